@@ -1,6 +1,7 @@
 /**
- * `npm run long-run -- FILE`: plays seeds of Sentinels and of clusters, as many of each, with all
- * profiles in turn, until it is stopped. Where the file ends it goes on the next time.
+ * `npm run long-run -- FILE [WORLD]`: plays seeds of Sentinels and of clusters, with all profiles
+ * in turn, until it is stopped. Where the file ends it goes on the next time. With `sentinels` or
+ * `clusters` it plays only those, so that two processes can share a file.
  *
  * A line of the file tells of a batch, or of a seed that failed, as it is played again:
  *
@@ -53,9 +54,10 @@ const worlds: readonly WorldKind[] = [
   },
 ];
 
-function main(file: string | undefined): void {
-  if (file === undefined) {
-    console.error('npm run long-run -- FILE');
+function main(file: string | undefined, only: string | undefined): void {
+  const chosen = worlds.filter(({ name }) => only === undefined || name === only);
+  if (file === undefined || chosen.length === 0) {
+    console.error('npm run long-run -- FILE [sentinels|clusters]');
     process.exitCode = 2;
     return;
   }
@@ -63,9 +65,9 @@ function main(file: string | undefined): void {
     .stdout.trim()
     .split('\n');
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  const next = worlds.map(({ name }) => seedAfter(lines, name));
+  const next = chosen.map(({ name }) => seedAfter(lines, name));
   for (;;) {
-    for (const [i, world] of worlds.entries()) {
+    for (const [i, world] of chosen.entries()) {
       appendFileSync(file, playBatch(world, next[i], commit));
       next[i] += batchSeeds;
     }
@@ -100,4 +102,4 @@ function playBatch(world: WorldKind, from: number, commit: string): string {
   return `${failed.join('')}${commit} ${name} ${from} ${batchSeeds} seeds, ${sums}\n`;
 }
 
-main(process.argv[2]);
+main(process.argv[2], process.argv[3]);
