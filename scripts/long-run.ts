@@ -12,10 +12,11 @@
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { drawCluster, playCluster } from '../src/sim/cluster/main.ts';
+import { drawCluster } from '../src/sim/cluster/main.ts';
 import { clusterProfiles, namedProfiles } from '../src/sim/cluster/scenario.ts';
-import { groupProfiles } from '../src/sim/sentinel/scenario.ts';
-import { play } from '../src/sim/sentinel/stage.ts';
+import { ClusterStage } from '../src/sim/cluster/stage.ts';
+import { groupProfiles, scenarioOf } from '../src/sim/sentinel/scenario.ts';
+import { Stage } from '../src/sim/sentinel/stage.ts';
 
 interface Result {
   readonly violations: readonly { readonly invariant: string; readonly text: string }[];
@@ -39,7 +40,9 @@ const worlds: readonly WorldKind[] = [
     option: '--sentinels',
     profiles: groupProfiles,
     play: (seed, at) => {
-      const { promotions, violations } = play(seed, undefined, groupProfiles[at]);
+      const stage = new Stage(scenarioOf(seed, groupProfiles[at]), () => {});
+      stage.world.isHashing = false;
+      const { promotions, violations } = stage.play();
       return { failovers: promotions, violations };
     },
   },
@@ -48,8 +51,9 @@ const worlds: readonly WorldKind[] = [
     option: '--cluster',
     profiles: clusters,
     play: (seed, at) => {
-      const { failovers, violations } = playCluster(drawCluster(seed, clusters[at]));
-      return { failovers, violations };
+      const stage = new ClusterStage(drawCluster(seed, clusters[at]));
+      stage.world.isHashing = false;
+      return stage.play();
     },
   },
 ];

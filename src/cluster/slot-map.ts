@@ -31,7 +31,14 @@ export class SlotMap {
   }
 
   #hasReplicas(): boolean {
-    return this.owners.some((owner) => owner !== undefined && owner.replicas.length > 0);
+    let latest: ClusterNode | undefined;
+    for (let slot = 0; slot < slotCount; slot++) {
+      const owner = this.owners[slot];
+      if (owner === latest || owner === undefined) continue;
+      if (owner.replicas.length > 0) return true;
+      latest = owner;
+    }
+    return false;
   }
 
   unassign(slot: number): void {

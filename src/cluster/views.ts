@@ -23,6 +23,7 @@ export interface AddressView {
 
 /** Undefined where the text is wrong. */
 export function parseViews(text: string): readonly AddressView[] | undefined {
+  if (text === '') return [];
   const words = text.split(' ').filter((word) => word !== '');
   const views = words.map(parseView);
   return views.includes(undefined) ? undefined : (views as readonly AddressView[]);

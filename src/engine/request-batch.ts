@@ -61,7 +61,10 @@ export class RequestBatch {
   #latestEnd = 0;
 
   constructor() {
-    for (let i = 0; i < requestsMax; i++) this.bounds.push(new Int32Array(2 * argumentsMax));
+    const all = new Int32Array(requestsMax * 2 * argumentsMax);
+    for (let at = 0; at < all.length; at += 2 * argumentsMax) {
+      this.bounds.push(all.subarray(at, at + 2 * argumentsMax));
+    }
   }
 
   /**

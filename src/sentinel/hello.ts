@@ -9,6 +9,7 @@
  *     of a server that leads. Where both lead, the smaller address gets a new epoch.
  * (2) A message is taken as a whole or not at all: every field must be good.
  */
+import { latin1Bytes } from '../base/bytes.ts';
 import { parseSafeInteger } from '../base/number.ts';
 import { type Address, isHost, isPort } from './address.ts';
 import { addPeer, closeChannel, movePrimary, removePeer, samePeers } from './members.ts';
@@ -202,7 +203,7 @@ function parseHello(text: string): Hello | undefined {
 }
 
 function numberOf(text: string): number {
-  const bytes = Uint8Array.from(text, (letter) => letter.charCodeAt(0));
+  const bytes = latin1Bytes(text);
   return parseSafeInteger(bytes, 0, bytes.length);
 }
 

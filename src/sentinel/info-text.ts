@@ -26,15 +26,14 @@ export interface Report {
 
 const runIdLength = 40;
 const idle = 'no-failover';
+/** Of some two hundred lines a Sentinel needs a dozen. */
+const wantedLines =
+  /(?:^|\r\n)((?:run_id|role|master_|slave|replica_|lost_writes_|starling_|server_)[^:\r]*):([^\r]*)/g;
 
 export function readInfo(text: string): Report {
   const fields = new Map<string, string>();
   const replicas: { host: string; port: number }[] = [];
-  for (const line of text.split('\r\n')) {
-    const colon = line.indexOf(':');
-    if (colon < 0) continue;
-    const name = line.slice(0, colon);
-    const value = line.slice(colon + 1);
+  for (const [, name, value] of text.matchAll(wantedLines)) {
     if (/^slave\d/.test(name)) replicas.push(...replicaOf(value));
     else fields.set(name, value);
   }

@@ -221,7 +221,7 @@ export class SimConnection implements Connection {
     do {
       const piece = this.#waiting[0];
       const length = Math.min(piece.length, received.length - end);
-      received.set(piece.subarray(0, length), end);
+      received.set(length === piece.length ? piece : piece.subarray(0, length), end);
       end += length;
       if (length === piece.length) this.#waiting.shift();
       else this.#waiting[0] = piece.subarray(length);

@@ -84,6 +84,8 @@ export class Life {
 export class Machine {
   readonly world: World;
   readonly name: string;
+  /** The last byte of its address. */
+  readonly number: number;
   readonly address: string;
   readonly disk: SimDisk;
   /** What is added to the wall clock on this machine. */
@@ -98,10 +100,11 @@ export class Machine {
   #lives = 0;
   #isPowered = true;
 
-  constructor(world: World, name: string, address: string) {
+  constructor(world: World, name: string, number: number) {
     this.world = world;
     this.name = name;
-    this.address = address;
+    this.number = number;
+    this.address = `10.0.0.${number}`;
     this.#random = world.forkRandom();
     this.disk = new SimDisk(this, this.#random.fork());
   }

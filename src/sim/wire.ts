@@ -6,7 +6,6 @@
  * (2) Between connections nothing is in order: each has its own delay.
  * (3) A cut works in one direction, from one machine to another.
  */
-import { copyBytes } from '../base/bytes.ts';
 import type { Prng } from '../base/prng.ts';
 import { type Done, type Failure, failure } from '../platform/failure.ts';
 import type {
@@ -34,6 +33,7 @@ const connectTimeoutUs = 127_000_000;
 /** When the system asks again; each time it waits twice as long. */
 const repeatFirstUs = 1_000_000;
 const flyingBytes = 65_536;
+const loopBytesMax = 64;
 
 interface Listener {
   readonly life: Life;
@@ -48,12 +48,12 @@ export class Wire {
   readonly #random: Prng;
   /** By machine and place: `10.0.0.1 tcp 0.0.0.0:6379`, `10.0.0.1 unix /tmp/x`. */
   readonly #listeners = new Map<string, Listener>();
-  /** Ways that are cut, `from to`, each with what waits for it to heal. */
-  readonly #cuts = new Map<string, (() => void)[]>();
+  /** Ways that are cut, each with what waits for it to heal. */
+  readonly #cuts = new Map<number, (() => void)[]>();
   /** Of those that are cut for a time. */
-  readonly #cutUntilUs = new Map<string, number>();
+  readonly #cutUntilUs = new Map<number, number>();
   /** Ways on which the next connection that sends breaks, each with the bytes that pass before. */
-  readonly #snips = new Map<string, number>();
+  readonly #snips = new Map<number, number>();
   /** Told of what programs write, before it leaves, for who looks on. */
   tap: ((from: Machine, to: Machine, bytes: Uint8Array) => void) | undefined;
   /** The connections that have written within `together`; undefined outside of it. */
@@ -189,8 +189,11 @@ export class Wire {
     }
     const at = this.#flyingEnd;
     this.#flyingEnd += length;
-    copyBytes(bytes, start, start + length, this.#flying, at);
-    return this.#flying.subarray(at, this.#flyingEnd);
+    // Not `copyBytes`: it makes a view for each buffer, and most of these are used once.
+    const flying = this.#flying;
+    if (length > loopBytesMax) flying.set(bytes.subarray(start, start + length), at);
+    else for (let i = 0; i < length; i++) flying[at + i] = bytes[start + i];
+    return flying.subarray(at, this.#flyingEnd);
   }
 
   /** How long the next bytes travel. */
@@ -350,8 +353,8 @@ export class Wire {
   }
 }
 
-function wayOf(from: Machine, to: Machine): string {
-  return `${from.address} ${to.address}`;
+function wayOf(from: Machine, to: Machine): number {
+  return (from.number << 8) | to.number;
 }
 
 function tcpPlace(address: string, host: string, port: number): string {

@@ -26,6 +26,8 @@ export class World {
   acting: Machine | undefined;
   /** Told of each effect as a line, for people who read a run. */
   tracer: ((line: string) => void) | undefined;
+  /** False where nobody compares runs: `hash` then says nothing, and effects cost less. */
+  isHashing = true;
   readonly #random: Prng;
   readonly #queue = new EventQueue();
   readonly #hash = new EffectHash();
@@ -58,7 +60,7 @@ export class World {
   /** Adds a machine; its address is 10.0.0.n, counted from 1. */
   addMachine(name: string): Machine {
     assert(this.#machines.length < 254, 'world: one network holds 254 machines');
-    const machine = new Machine(this, name, `10.0.0.${this.#machines.length + 1}`);
+    const machine = new Machine(this, name, this.#machines.length + 1);
     this.#machines.push(machine);
     return machine;
   }
@@ -79,16 +81,17 @@ export class World {
 
   /** Notes an effect: who did what, and a number that says how much. */
   note(who: string, what: string, amount: number): void {
+    this.tracer?.(`${this.#nowUs} ${who} ${what} ${amount}`);
+    if (!this.isHashing) return;
     this.#hash.addNumber(this.#nowUs);
     this.#hash.addText(who);
     this.#hash.addText(what);
     this.#hash.addNumber(amount);
-    this.tracer?.(`${this.#nowUs} ${who} ${what} ${amount}`);
   }
 
   noteBytes(who: string, what: string, bytes: Uint8Array, start: number, end: number): void {
     this.note(who, what, end - start);
-    this.#hash.addBytes(bytes, start, end);
+    if (this.isHashing) this.#hash.addBytes(bytes, start, end);
   }
 
   /** Lets the next event happen; false when there is none. */

@@ -9,7 +9,7 @@
  * (2) Byte ranges of a packet that was read are those of the buffer it was read from.
  */
 import { latin1, writeLatin1 } from '../../base/bytes.ts';
-import { isSafe, readFields, readNumber, writeFields, writeNumber } from './fields.ts';
+import { type Field, isSafe, readFields, readNumber, writeFields, writeNumber } from './fields.ts';
 import {
   type Body,
   type Extensions,
@@ -20,6 +20,7 @@ import {
   type GreetingType,
   gossipBytes,
   gossipFields,
+  type Header,
   headerBytes,
   headerFields,
   hostBytes,
@@ -57,33 +58,68 @@ let shelfEnd = shelfBytes;
 
 const nodeIds = new TextCache(idLength, isNodeId);
 const hosts = new TextCache(hostBytes, isHostText);
+const dialects = new TextCache(headerFields.dialect.bytes, () => true);
 
 /** Why a packet was not understood. `foreign`: of another version, or of a type that came later. */
 export type Unread = 'broken' | 'foreign';
 
 /** How long the packet is that begins at `at`, or 0 when none does. */
 export function packetLength(bytes: Uint8Array, at: number): number {
-  if (latin1(bytes, at, at + signature.length) !== signature) return 0;
+  for (let i = 0; i < signature.length; i++) {
+    if (bytes[at + i] !== signature.charCodeAt(i)) return 0;
+  }
   const length = readNumber(bytes, at + frameFields.length.at, 4);
   return length < headerBytes ? 0 : length;
 }
 
 /** `bytes` are exactly one packet. */
 export function decodePacket(bytes: Uint8Array): Packet | Unread {
-  const frame = readFields(frameFields, bytes, 0);
-  if (frame.version !== version) return 'foreign';
-  const type = packetTypes[frame.type];
+  if (numberIn(bytes, frameFields.version) !== version) return 'foreign';
+  const type = packetTypes[numberIn(bytes, frameFields.type)];
   if (type === undefined) return 'foreign';
-  const header = readFields(headerFields, bytes, 0);
-  const isNamed = isNodeId(header.sender) && (header.primary === '' || isNodeId(header.primary));
-  if (!isNamed || !isHostText(header.host) || !isSafe(header)) return 'broken';
+  const header = readHeader(bytes);
+  if (header === undefined) return 'broken';
   // Who knows them, but has nothing to say yet, announces none: then nothing is taken back.
   const isExtended = (header.marks & marks.extended) !== 0;
-  const extensions = isExtended && frame.extensions === 0 ? -1 : frame.extensions;
+  const announced = numberIn(bytes, frameFields.extensions);
+  const extensions = isExtended && announced === 0 ? -1 : announced;
   const body = isGreetingType(type)
-    ? greetingOf(type, bytes, frame.count, isExtended ? extensions : 0)
+    ? greetingOf(type, bytes, numberIn(bytes, frameFields.count), isExtended ? extensions : 0)
     : bodyOf(type, bytes);
   return body === undefined ? 'broken' : { header, body };
+}
+
+/** As `readFields`, written out: a node of a large cluster reads a thousand headers a second. */
+export function readHeader(bytes: Uint8Array): Header | undefined {
+  const fields = headerFields;
+  const sender = nodeIds.read(bytes, fields.sender.at);
+  const primary = bytes[fields.primary.at] === 0 ? '' : nodeIds.read(bytes, fields.primary.at);
+  const host = bytes[fields.host.at] === 0 ? '' : hosts.read(bytes, fields.host.at);
+  if (sender === undefined || primary === undefined || host === undefined) return undefined;
+  const currentEpoch = numberIn(bytes, fields.currentEpoch);
+  const configEpoch = numberIn(bytes, fields.configEpoch);
+  const offset = numberIn(bytes, fields.offset);
+  if (!Number.isSafeInteger(Math.max(currentEpoch, configEpoch, offset))) return undefined;
+  return {
+    port: numberIn(bytes, fields.port),
+    currentEpoch,
+    configEpoch,
+    offset,
+    sender,
+    slots: bytes.subarray(fields.slots.at, fields.slots.at + fields.slots.bytes),
+    primary,
+    host,
+    dialect: dialects.read(bytes, fields.dialect.at) ?? '',
+    otherPort: numberIn(bytes, fields.otherPort),
+    busPort: numberIn(bytes, fields.busPort),
+    flags: numberIn(bytes, fields.flags),
+    state: numberIn(bytes, fields.state),
+    marks: numberIn(bytes, fields.marks),
+  };
+}
+
+function numberIn(packet: Uint8Array, { at, bytes }: Field): number {
+  return readNumber(packet, at, bytes);
 }
 
 function bodyOf(type: Exclude<Body['is'], GreetingType>, bytes: Uint8Array): Body | undefined {
@@ -158,8 +194,8 @@ function readGossip(bytes: Uint8Array, at: number): Gossip | undefined {
 
 /** Types that we do not know are passed over. */
 function extensionsOf(bytes: Uint8Array, from: number, count: number): Extensions | undefined {
-  const found = { hostname: '', humanName: '', shardId: '', views: '', openSlots: '' };
   const forgotten: ForgottenNode[] = [];
+  const found = { hostname: '', humanName: '', shardId: '', views: '', openSlots: '', forgotten };
   let at = from;
   for (let i = 0; i < count; i++) {
     if (at + extensionHeadBytes > bytes.length) return undefined;
@@ -184,7 +220,7 @@ function extensionsOf(bytes: Uint8Array, from: number, count: number): Extension
   if (at !== bytes.length) return undefined;
   const isSound = (found.shardId === '' || isNodeId(found.shardId)) && isHostText(found.hostname);
   if (!isSound) return undefined;
-  return { ...found, forgotten };
+  return found;
 }
 
 function forgottenOf(bytes: Uint8Array, start: number, end: number): ForgottenNode | undefined {

@@ -15,8 +15,8 @@
  *   I42  a primary that dies for good is replaced
  *   I43  a replica runs for a primary only when it has had all of its data
  */
-import { decodePacket, packetLength, prefixBytes } from '../../cluster/bus/codec.ts';
-import { type RecordOf, readFields, readNumber } from '../../cluster/bus/fields.ts';
+import { decodePacket, packetLength, prefixBytes, readHeader } from '../../cluster/bus/codec.ts';
+import { readNumber } from '../../cluster/bus/fields.ts';
 import {
   frameFields,
   type Greeting,
@@ -24,7 +24,6 @@ import {
   gossipFields,
   type Header,
   headerBytes,
-  headerFields,
   isGreeting,
   isGreetingType,
   marks,
@@ -34,6 +33,7 @@ import {
 import type { Cluster } from '../../cluster/cluster.ts';
 import { nodeFlags } from '../../cluster/node.ts';
 import { rangesText } from '../../cluster/roles.ts';
+import { SlotSet } from '../../cluster/slot-set.ts';
 import type { Server } from '../../server/server.ts';
 import type { Machine } from '../machine.ts';
 import type { Violation } from '../replication/observer.ts';
@@ -44,18 +44,8 @@ const tickMs = 100;
 const lateMs = 200;
 /** What a paused node was told counts from when it reads it. */
 const heldMsMax = 15_000;
+const noSlots = new SlotSet();
 const failing = nodeFlags.suspected | nodeFlags.failed;
-
-/** What is looked at in every packet. */
-const startFields = {
-  type: frameFields.type,
-  count: frameFields.count,
-  currentEpoch: headerFields.currentEpoch,
-  sender: headerFields.sender,
-  slots: headerFields.slots,
-  primary: headerFields.primary,
-} as const;
-type Start = RecordOf<typeof startFields>;
 
 export class ClusterObserver {
   readonly violations: Violation[] = [];
@@ -75,7 +65,7 @@ export class ClusterObserver {
   /** Whose data a node has had, and the server that had them. */
   readonly #synced = new Map<ClusterMember, { readonly id: string; readonly server: Server }>();
   /** The fewest voters that each knew in the turn whose packets have not left yet. */
-  readonly #voters = new Map<ClusterMember, number>();
+  readonly #voters: (number | undefined)[] = [];
   /** Who has sent something since the last look. */
   #speaker: Machine | undefined;
   readonly #members: readonly ClusterMember[];
@@ -100,17 +90,18 @@ export class ClusterObserver {
   }
 
   #told(to: string, bytes: Uint8Array, atUs: number): void {
-    const start = readFields(startFields, bytes, 0);
+    const start = readHeader(bytes);
+    if (start === undefined) return;
     this.#toldEpoch(start, atUs);
     if (mayVote(start)) this.#votersUs.set(start.sender, atUs);
     // Most packets are greetings that doubt nobody: nothing else in them is of interest.
-    const isGreeting = isGreetingType(packetTypes[start.type]);
-    if (isGreeting && !doubtsSomebody(bytes, start.count)) return;
+    const isGreeting = isGreetingType(packetTypes[readNumber(bytes, frameFields.type.at, 2)]);
+    if (isGreeting && !doubtsSomebody(bytes)) return;
     const packet = decodePacket(bytes);
     if (typeof packet === 'object') this.#toldMore(to, packet, atUs);
   }
 
-  #toldEpoch({ currentEpoch, sender }: Start, atUs: number): void {
+  #toldEpoch({ currentEpoch, sender }: Header, atUs: number): void {
     // Within a turn packets leave connection by connection, not in the order of their making.
     const before = this.#epochs.get(sender) ?? { epoch: 0, atUs };
     if (currentEpoch < before.epoch && before.atUs < atUs) {
@@ -157,7 +148,7 @@ export class ClusterObserver {
     if (member === undefined || cluster === undefined) return;
     const sinceUs = atUs - (2 * cluster.settings.nodeTimeoutMs + heldMsMax) * 1000;
     // It has judged before the end of its turn, and may have heard of more voters since.
-    const voters = Math.min(votersOf(cluster), this.#voters.get(member) ?? nodesMax);
+    const voters = Math.min(votersOf(cluster), this.#voters[member.index] ?? nodesMax);
     // Some may have lost their slots since, in the same turn even: others vote in their place.
     const others = [...(this.#doubts.get(id) ?? [])].filter(([who, saidUs]) => {
       return who !== by && saidUs >= sinceUs;
@@ -184,8 +175,8 @@ export class ClusterObserver {
     const { cluster, server } = member;
     if (cluster === undefined || server === undefined) return;
     const voters = votersOf(cluster);
-    const before = this.#speaker === member.machine ? nodesMax : this.#voters.get(member);
-    this.#voters.set(member, Math.min(voters, before ?? nodesMax));
+    const before = this.#speaker === member.machine ? nodesMax : this.#voters[member.index];
+    this.#voters[member.index] = Math.min(voters, before ?? nodesMax);
     this.#speaker = undefined;
     const { primary } = cluster.myself;
     if (primary !== undefined && server.replication.link?.state === 'connected') {
@@ -278,13 +269,12 @@ function votersOf({ members }: Cluster): number {
 }
 
 function mayVote({ primary, slots }: Pick<Header, 'primary' | 'slots'>): boolean {
-  if (primary !== '') return false;
-  for (let at = 0; at < slots.length; at++) if (slots[at] !== 0) return true;
-  return false;
+  return primary === '' && !noSlots.equals(slots);
 }
 
 /** Whether a greeting says of a node that it fails. */
-function doubtsSomebody(bytes: Uint8Array, count: number): boolean {
+function doubtsSomebody(bytes: Uint8Array): boolean {
+  const count = readNumber(bytes, frameFields.count.at, 2);
   for (let i = 0; i < count; i++) {
     const at = headerBytes + i * gossipBytes + gossipFields.flags.at;
     if ((readNumber(bytes, at, 2) & failing) !== 0) return true;

@@ -50,7 +50,7 @@ export class ClusterStage {
   readonly #asker: Asker;
   readonly #trace: ClusterTrace;
   readonly #outages: SlotOutages;
-  readonly #linesRead = new Map<ClusterMember, number>();
+  readonly #linesRead: number[] = [];
   #isFounded = false;
   #failovers = 0;
   #isHealed = false;
@@ -143,13 +143,13 @@ export class ClusterStage {
 
   #readLines(member: ClusterMember): void {
     const { lines } = member.machine;
-    const from = this.#linesRead.get(member) ?? 0;
+    const from = this.#linesRead[member.index] ?? 0;
     if (from === lines.length) return;
     for (const line of lines.slice(from)) {
       if (line.endsWith(promotedLine)) this.#failovers++;
       this.#tell(member.name, line);
     }
-    this.#linesRead.set(member, lines.length);
+    this.#linesRead[member.index] = lines.length;
   }
 
   // The beginning.

@@ -60,6 +60,7 @@ export class Observer {
   promotions = 0;
   /** Servers that say nothing, by address, and since when in virtual time. */
   readonly silentSinceMs = new Map<string, number>();
+  readonly #keys = new Map<Primary, string>();
   /** By Sentinel and primary. */
   readonly #seen = new Map<string, Seen>();
   /** Whether the primary was down at the last look. */
@@ -89,17 +90,20 @@ export class Observer {
     }
   }
 
+  /** Made once: a new text would have to be hashed after each event. */
+  #keyOf(machine: Machine, primary: Primary): string {
+    let key = this.#keys.get(primary);
+    if (key === undefined) {
+      key = `${machine.name} ${primary.name}`;
+      this.#keys.set(primary, key);
+    }
+    return key;
+  }
+
   #lookAt({ machine }: SentinelMember, sentinel: Sentinel, primary: Primary): void {
-    const {
-      configEpoch,
-      currentAddress,
-      failover,
-      failoverStartMs,
-      unfitReplicas,
-      leaderEpoch,
-      name,
-    } = primary;
-    const key = `${machine.name} ${name}`;
+    const { configEpoch, currentAddress, failover, failoverStartMs, unfitReplicas, leaderEpoch } =
+      primary;
+    const key = this.#keyOf(machine, primary);
     const before = this.#seen.get(key);
     const address = currentAddress.ip;
     const wasDown = this.#down.get(key) === true;
@@ -240,9 +244,9 @@ export class Observer {
 
   /** Whether a Sentinel notices that nothing comes from its primary. */
   #listen({ machine }: SentinelMember, sentinel: Sentinel, { nowMs, primary }: Moment): void {
-    const { address, downAfterMs, isDown, name } = primary;
+    const { address, downAfterMs, isDown } = primary;
     const { state } = sentinel;
-    const key = `${machine.name} ${name}`;
+    const key = this.#keyOf(machine, primary);
     if (state.isTilted && sentinel.isPrimaryDown(address.ip, serverPort, 0, '*').isDown) {
       this.report('I50', `${key}: says in TILT that the primary is down`);
     }

@@ -5,6 +5,7 @@
 import { latin1 } from '../../base/bytes.ts';
 import type { Machine } from '../machine.ts';
 import { serverPort } from '../simulation.ts';
+import type { World } from '../world.ts';
 import { configFile, type DataMember, Group, type SentinelMember, sentinelPort } from './group.ts';
 import { Observer, type Violation } from './observer.ts';
 import { Outages } from './outages.ts';
@@ -36,7 +37,7 @@ export function play(
   return new Stage(scenario, trace).play();
 }
 
-class Stage {
+export class Stage {
   readonly #scenario: Scenario;
   readonly #group: Group;
   readonly #observer = new Observer();
@@ -68,6 +69,10 @@ class Stage {
     });
     this.#outages = new Outages(this.#group, this.#observer);
     if (writes !== undefined) this.#writers = new Writers(this.#group, this.#observer, scenario);
+  }
+
+  get world(): World {
+    return this.#group.world;
   }
 
   get #members(): readonly (DataMember | SentinelMember)[] {
