@@ -12,6 +12,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import { drawCluster } from '../src/sim/cluster/main.ts';
 import { clusterProfiles, namedProfiles } from '../src/sim/cluster/scenario.ts';
 import { ClusterStage } from '../src/sim/cluster/stage.ts';
@@ -58,7 +59,7 @@ const worlds: readonly WorldKind[] = [
   },
 ];
 
-function main(file: string | undefined, only: string | undefined): void {
+async function main(file: string | undefined, only: string | undefined): Promise<void> {
   const chosen = worlds.filter(({ name }) => only === undefined || name === only);
   if (file === undefined || chosen.length === 0) {
     console.error('npm run long-run -- FILE [sentinels|clusters]');
@@ -74,6 +75,8 @@ function main(file: string | undefined, only: string | undefined): void {
     for (const [i, world] of chosen.entries()) {
       appendFileSync(file, playBatch(world, next[i], commit));
       next[i] += batchSeeds;
+      // What has a weak reference is kept until the turn is over: the memory of every snapshot.
+      await setImmediate();
     }
   }
 }
@@ -106,4 +109,4 @@ function playBatch(world: WorldKind, from: number, commit: string): string {
   return `${failed.join('')}${commit} ${name} ${from} ${batchSeeds} seeds, ${sums}\n`;
 }
 
-main(process.argv[2], process.argv[3]);
+await main(process.argv[2], process.argv[3]);

@@ -7,6 +7,7 @@ const noBits = new Uint8Array(slotBytes);
 
 export class SlotSet {
   #bits: Uint8Array = noBits;
+  #view: DataView | undefined;
   size = 0;
   /** Of the slots as they are, since somebody asked. */
   #ranges: readonly (readonly [number, number])[] | undefined;
@@ -29,7 +30,10 @@ export class SlotSet {
   add(slot: number): void {
     if (this.has(slot)) return;
     this.#ranges = undefined;
-    if (this.#bits === noBits) this.#bits = new Uint8Array(slotBytes);
+    if (this.#bits === noBits) {
+      this.#bits = new Uint8Array(slotBytes);
+      this.#view = undefined;
+    }
     this.#bits[slot >> 3] |= 1 << (slot & 7);
     this.size++;
   }
@@ -44,7 +48,9 @@ export class SlotSet {
   /** Whether these bits are exactly the same slots. */
   equals(bits: Uint8Array): boolean {
     // Each greeting is compared: by words of four bytes, and most are equal.
-    const [ours, theirs] = [viewOf(this.#bits), viewOf(bits)];
+    this.#view ??= viewOf(this.#bits);
+    const ours = this.#view;
+    const theirs = viewOf(bits);
     for (let at = 0; at < slotBytes; at += 4) {
       if (ours.getInt32(at) !== theirs.getInt32(at)) return false;
     }
@@ -64,7 +70,9 @@ export class SlotSet {
       if (this.#bits[slot >> 3] === 0) slot |= 7;
       if (!this.has(slot)) continue;
       const first = slot;
-      while (slot + 1 < slotCount && this.has(slot + 1)) slot++;
+      while (slot + 1 < slotCount && this.has(slot + 1)) {
+        slot += (slot & 7) === 7 && this.#bits[(slot + 1) >> 3] === 0xff ? 8 : 1;
+      }
       found.push([first, slot]);
       left -= slot + 1 - first;
     }

@@ -18,13 +18,15 @@ export interface ArrivingFile {
 }
 
 const pieceBytes = 1024 * 1024;
+/** A pipe, or a file that still grows, has more than its size says. */
+const pieceBytesMin = 16 * 1024;
 
 export class RdbLoad {
   readonly reader: RdbReader;
   /** Size of the file when it was opened. */
   readonly totalBytes: number;
   readonly #file: File;
-  readonly #piece = new Uint8Array(pieceBytes);
+  readonly #piece: Uint8Array;
   /** Bytes of the file that were read. */
   #readBytes = 0;
   #failure: Failure | undefined;
@@ -39,6 +41,7 @@ export class RdbLoad {
     this.#file = file;
     this.#arriving = arriving;
     this.totalBytes = totalBytes;
+    this.#piece = new Uint8Array(Math.min(pieceBytes, totalBytes + pieceBytesMin));
     this.reader = new RdbReader({ ...options, fileBytes: totalBytes });
   }
 

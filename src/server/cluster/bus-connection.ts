@@ -23,8 +23,9 @@ export interface BusOwner {
 
 const heldBytesMin = 4096;
 const nothing = new Uint8Array(0);
-/** For the beginning of one short packet, of whichever connection. */
-let spare: Uint8Array<ArrayBuffer> | undefined;
+/** For the beginnings of short packets, of whichever connections. */
+const spares: Uint8Array<ArrayBuffer>[] = [];
+const sparesMax = 16;
 
 export class BusConnection implements ConnectionHandler {
   readonly link: Link;
@@ -124,7 +125,7 @@ export class BusConnection implements ConnectionHandler {
       const held = this.#held;
       this.#held = nothing;
       this.#read(held.subarray(0, length));
-      if (held.length === heldBytesMin) spare = held;
+      if (held.length === heldBytesMin && spares.length < sparesMax) spares.push(held);
       return at;
     }
     return at;
@@ -157,7 +158,5 @@ export class BusConnection implements ConnectionHandler {
 }
 
 function takeSpare(): Uint8Array<ArrayBuffer> {
-  const taken = spare ?? new Uint8Array(heldBytesMin);
-  spare = undefined;
-  return taken;
+  return spares.pop() ?? new Uint8Array(heldBytesMin);
 }
