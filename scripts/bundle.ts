@@ -285,10 +285,18 @@ async function workerCode(): Promise<string> {
   return `data:text/javascript;base64,${Buffer.from(outputFiles[0].contents).toString('base64')}`;
 }
 
+/**
+ * The thread begins with a short program, which imports the long one. Node would parse and copy a
+ * long address in the thread of the commands: 12 ms instead of 5 at first, later 4 instead of 1.
+ */
 function jobCode(address: string): Plugin {
+  const first = "import{workerData}from'node:worker_threads';import(workerData.program)";
   return replacement(`
-    let program;
-    export const workerProgram = () => (program ??= new URL('${address}'));`);
+    import { Worker } from 'node:worker_threads';
+    export const startWorker = (options) => new Worker(new URL("data:text/javascript,${first}"), {
+      ...options,
+      workerData: { ...options.workerData, program: '${address}' },
+    });`);
 }
 
 /** Puts another module in the place of `src/node/job-code.ts`, which its map goes on to name. */

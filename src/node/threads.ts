@@ -5,11 +5,11 @@
  * A worker that ends in any other way than by saying so, ends its job with a Failure. So does one
  * that is cancelled, when it has really ended.
  */
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import { type Done, Failure, failure } from '../platform/failure.ts';
 import type { JobOwner, RunningJob, ThreadData, Threads } from '../platform/threads.ts';
 import { attempt, failureOf } from './failures.ts';
-import { workerProgram } from './job-code.ts';
+import { startWorker } from './job-code.ts';
 
 /** What the worker says. */
 export type FromWorker =
@@ -35,9 +35,7 @@ export function nodeThreads(keepsProcess = true): Threads {
       const { isUrgent, module, name } = kind;
       const start: WorkerStart = { module, name, data, inbox, stepsBack: isUrgent !== true };
       // The system, a container's limit or Node's permission model may allow no thread.
-      const worker = attempt(
-        () => new Worker(workerProgram(), { workerData: start, transferList: [inbox] }),
-      );
+      const worker = attempt(() => startWorker({ workerData: start, transferList: [inbox] }));
       if (worker instanceof Failure) {
         outbox.close();
         return namedAgain(worker);

@@ -14,6 +14,8 @@ import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../platform/host.ts';
 
 const pauseUs = 1_000_000;
+/** Less than this share of the data is not worth a wait: it goes back when the server is quiet. */
+const littleShare = 0.01;
 const muchBytes = 256 * 1024 * 1024;
 /** Collections take at most one part of so many. */
 const shareMin = 20;
@@ -45,8 +47,9 @@ export class MemoryReturn {
   }
 
   tick(): void {
-    const { droppedBytes } = this.#engine.keyspace.arena;
-    if (droppedBytes === 0) {
+    const { droppedBytes, usedBytes } = this.#engine.keyspace.arena;
+    if (droppedBytes <= usedBytes * littleShare) {
+      if (droppedBytes > 0) this.#quietLeft = Math.max(1, this.#quietLeft);
       this.#collectWhenQuiet();
       return;
     }

@@ -214,3 +214,23 @@ test('the buffer of a long request goes back soon after it', () => {
   assert.equal(server.machine.releases, before + 1);
   assert.equal(server.ask('STRLEN', 'key'), 8 * 1024 * 1024);
 });
+
+test('the few pages that a snapshot has copied go back only when the server is quiet', () => {
+  const server = new SimServer(1);
+  server.start(['--enable-debug-command', 'yes']);
+  assert(server.isReady());
+  server.ask('DEBUG', 'POPULATE', 50_000, 'key', 64);
+  server.advance(20_000);
+  for (let i = 0; i < 1000; i++) server.ask('PING');
+  const before = server.machine.releases;
+  server.ask('BGSAVE');
+  server.ask('SET', 'key:1', 'other');
+  for (let second = 0; second < 12; second++) {
+    for (let i = 0; i < 200; i++) server.ask('PING');
+    server.advance(1000);
+  }
+  assert.match(String(server.ask('INFO', 'persistence')), /rdb_last_cow_size:[1-9]/);
+  assert.equal(server.machine.releases, before);
+  server.advance(12_000);
+  assert(server.machine.releases > before);
+});

@@ -2,13 +2,13 @@
  * The lanes of a network: I/O threads that serve accepted connections, each with a ring to and from
  * the thread of the commands. `docs/internals/network.md` tells how they work together.
  */
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Connection } from '../../platform/network.ts';
 import type { Handle } from '../doors.ts';
 import { attempt } from '../failures.ts';
 import { addressesOf } from '../handle-connection.ts';
-import { workerProgram } from '../job-code.ts';
+import { startWorker } from '../job-code.ts';
 import type { FromWorker } from '../threads.ts';
 import { monotonicMs } from '../timers.ts';
 import type { TlsServerParts } from '../tls.ts';
@@ -181,5 +181,5 @@ export class Lanes implements Exchange {
 function startThread(memory: LaneMemory, path: string): Worker {
   const data = { ...memory, path };
   const start = { module: 'node/lanes/io-thread-job', name: 'serveSockets', data };
-  return new Worker(workerProgram(), { workerData: start });
+  return startWorker({ workerData: start });
 }
