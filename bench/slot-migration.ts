@@ -30,7 +30,13 @@ interface Writers {
   stop(): Promise<{ longestMs: number; errors: number }>;
 }
 
-/** Writes to the slots that move, and tells the longest time that an answer took. */
+/** Keys of the slots that move, and a tenth as many that the target has already. */
+function isWritten(key: string): boolean {
+  const slot = keySlot(Buffer.from(key), 0, key.length);
+  return slot < slots || slot >= 16_384 - slots / 10;
+}
+
+/** Writes to these keys in turn, and tells the longest time that an answer took. */
 function write(names: readonly string[]): Writers {
   const client = new Cluster([{ host: '127.0.0.1', port: ports[0] }]);
   let isOver = false;
@@ -79,7 +85,7 @@ async function measure(name: string, command: readonly string[]): Promise<void> 
   await new Promise((done) => setTimeout(done, 5000));
   await until(async () => (await isWhole(source)) && (await isWhole(target)));
   const names = Array.from({ length: 10_000 }, (_, i) => `writer:${i}`);
-  const writers = write(names.filter((key) => keySlot(Buffer.from(key), 0, key.length) < slots));
+  const writers = write(names.filter(isWritten));
   await new Promise((done) => setTimeout(done, 3000));
   writers.warmedUp();
   const begunMs = performance.now();

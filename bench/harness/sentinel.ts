@@ -148,6 +148,8 @@ export async function measureSentinels(
     { row: 'killed', measure: () => failover('kill -9 of the primary', 'SIGKILL', pairs) },
     { row: 'hanging', measure: () => failover('SIGSTOP of the primary', 'SIGSTOP', pairs) },
     { row: 'planned', measure: () => plannedFailover(pairs) },
+    { row: 'asked-killed', measure: () => askedFailover('kill -9', 'SIGKILL') },
+    { row: 'asked-hanging', measure: () => askedFailover('SIGSTOP', 'SIGSTOP') },
     { row: 'size', measure: () => size(pairs) },
   ];
   return measureFigures(options, rows, attempt);
@@ -245,6 +247,38 @@ async function missingOf(server: Server, written: readonly string[][]): Promise<
   } finally {
     connection.close();
   }
+}
+
+// A failover that somebody asks for while the primary dies.
+
+/** After its death, a pair for each. It is found to be down a second or two after that. */
+const askedAfterMs = [-1, 0, 300, 700, 1100];
+
+/** Sentinels and servers are of one kind, as above. */
+async function askedFailover(what: string, signal: NodeJS.Signals): Promise<Figure[]> {
+  let runs = 0;
+  const times = await inPairs(askedAfterMs.length, async (name) => {
+    const afterMs = askedAfterMs[runs++ >> 1];
+    const group = await Group.start(name, name);
+    try {
+      const [sentinel] = group.sentinels;
+      const ask = () => sentinel.ask(['SENTINEL', 'FAILOVER', watched]);
+      await sleep(restMs(0));
+      if (afterMs < 0) await ask();
+      const startMs = performance.now();
+      process.kill(group.primary.pid, signal);
+      if (afterMs >= 0) await sleep(afterMs).then(ask);
+      await until(async () => {
+        const told = await sentinel.ask(['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', watched]);
+        return told.endsWith(`\r\n${group.replica.port}\r\n`) && takesWrites(group.replica);
+      }, lookEachMs);
+      return performance.now() - startMs;
+    } finally {
+      await group.stop();
+    }
+  });
+  const name = `From ${what} until clients are sent to the new one, with SENTINEL FAILOVER`;
+  return [{ name, unit: 'ms', target: { ratioMax: 1 }, pairs: times }];
 }
 
 // One Sentinel and one server.
