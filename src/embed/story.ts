@@ -1,6 +1,6 @@
 /** What the nodes of a group have noted of failovers, as one story. */
 
-import { isStory, witnessed } from '../server/journal/sentinel-story.ts';
+import { sentinelStory } from '../server/journal/sentinel-story.ts';
 import type { Witnessed } from '../server/journal/story.ts';
 import type { Runtime } from '../server/runtime.ts';
 import { SentinelNode } from '../server/sentinel/node.ts';
@@ -41,7 +41,7 @@ function idOf(node: Runtime): string {
 function entriesOf(node: Runtime, id: string): Witnessed[] {
   if (node instanceof SentinelNode) {
     const entries = node.sentinel.state.journal.latest(entriesMax).reverse();
-    return entries.filter(({ event }) => isStory(event)).map((entry) => witnessed(entry, id));
+    return sentinelStory(entries, id);
   }
   if (!(node instanceof Server) || node.cluster === undefined) return [];
   const entries = node.cluster.cluster.journal.latest(entriesMax);

@@ -1,7 +1,7 @@
 /** The journals that nodes keep of failovers, as parts of one story. */
 import type { State } from '../../sentinel/state.ts';
 import type { Server } from '../server.ts';
-import { isStory, witnessed } from './sentinel-story.ts';
+import { sentinelStory } from './sentinel-story.ts';
 import type { Witnessed } from './story.ts';
 
 /** Each node keeps about as many. */
@@ -21,5 +21,5 @@ export function clusterJournal({ cluster }: Server): Witnessed[] {
 
 export function sentinelJournal({ journal, myId }: State): Witnessed[] {
   const entries = journal.latest(entriesMax).reverse();
-  return entries.filter(({ event }) => isStory(event)).map((entry) => witnessed(entry, myId));
+  return sentinelStory(entries, myId);
 }

@@ -5,6 +5,9 @@
  *
  * (1) An event that has no place in a story (who was found, what comes next) stays as it is, for
  *     those who want to see everything.
+ * (2) A server that is silent stays so until it answers. After a failover a Sentinel watches each
+ *     server anew and finds the silent ones down once more, and the others no longer agree that the
+ *     old primary is down: neither is news.
  */
 import type { Witnessed } from './story.ts';
 
@@ -24,14 +27,26 @@ const words: ReadonlyMap<string, readonly [event: string, about: 'subject' | 'wi
   ['+elected-leader', ['election-won', 'witness']],
   ['+selected-slave', ['chosen', 'subject']],
   ['+promoted-slave', ['promoted', 'subject']],
-  ['+convert-to-slave', ['follows', 'subject']],
-  ['+slave-reconf-done', ['follows', 'subject']],
+  ['+convert-to-slave', ['converted', 'subject']],
+  ['+slave-reconf-done', ['repointed', 'subject']],
+  ['+fix-slave-config', ['repointed', 'subject']],
+  ['+failover-state-send-failover', ['handover-asked', 'subject']],
   ['+tilt', ['clock-jumped', 'witness']],
   ['+failover-requested', ['failover-asked', 'subject']],
   ['+failover-without-handover', ['handover-missed', 'subject']],
   ['+lost-writes', ['writes-lost', 'subject']],
   ['+unsaved-writes', ['writes-unsaved', 'subject']],
 ]);
+/** Events about a server that has answered. */
+const answers: ReadonlySet<string> = new Set([
+  '-sdown',
+  '+convert-to-slave',
+  '+fix-slave-config',
+  '+slave-reconf-done',
+  '+promoted-slave',
+]);
+/** Later than this after a failover, a silent server may have answered without an event. */
+const watchedAnewMs = 35_000;
 const givenUp = '-failover-abort-';
 /** A primary that is down because it says that it is a replica. */
 const liveReplica = ' #role slave';
@@ -39,6 +54,28 @@ const liveWords: ReadonlyMap<string, string> = new Map([
   ['suspected', 'silent-role'],
   ['failed', 'unseated'],
 ]);
+
+/** What the story needs of the journal of one Sentinel, which has the oldest entry first. */
+export function sentinelStory(entries: readonly SentinelEntry[], witness: string): Witnessed[] {
+  /** By address (2). */
+  const silent = new Set<string>();
+  let switchedMs = Number.NEGATIVE_INFINITY;
+  const isNews = ({ atMs, detail, event }: SentinelEntry): boolean => {
+    const server = detail.split(' ').slice(2, 4).join(' ');
+    const wasSilent = silent.has(server);
+    if (event === '+switch-master') switchedMs = atMs;
+    if (event === '-odown') return !wasSilent;
+    if (event !== '+sdown' || detail.endsWith(liveReplica)) {
+      if (answers.has(event)) silent.delete(server);
+      return true;
+    }
+    silent.add(server);
+    return !wasSilent || atMs - switchedMs > watchedAnewMs;
+  };
+  return entries
+    .filter((entry) => isStory(entry.event) && isNews(entry))
+    .map((entry) => witnessed(entry, witness));
+}
 
 export function witnessed({ atMs, detail, event }: SentinelEntry, witness: string): Witnessed {
   const parts = detail.split(' ');
@@ -63,13 +100,15 @@ export function witnessed({ atMs, detail, event }: SentinelEntry, witness: strin
     atMs,
     event: (isLive ? liveWords.get(word) : undefined) ?? word,
     node: about === 'witness' ? witness : subject,
-    detail: / #(quorum [^ ]+)/.exec(detail)?.[1] ?? addedTo(event, detail),
+    detail: addedTo(event, detail),
     witness,
   };
 }
 
 /** What an event says besides whom it is about. */
 function addedTo(event: string, detail: string): string {
+  const quorum = / #quorum (\d+)\/(\d+)/.exec(detail);
+  if (quorum !== null) return `${quorum[1]} agree, the quorum is ${quorum[2]}`;
   const [, , , , ...added] = detail.split(' ');
   if (event === '+failover-requested') return added.slice(1).join(' ');
   if (event === '+failover-without-handover') return added.join(' ');
@@ -77,7 +116,7 @@ function addedTo(event: string, detail: string): string {
 }
 
 /** Whether an event is one of those that the story needs (1). */
-export function isStory(event: string): boolean {
+function isStory(event: string): boolean {
   const isNamed = words.has(event) || event.startsWith(givenUp);
   return isNamed || event === '+vote-for-leader' || event === '+switch-master';
 }

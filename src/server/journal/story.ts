@@ -49,6 +49,8 @@ export interface Told {
 const sameEventMs = 5000;
 /** Sentinels learn of lost writes when they ask a server for its INFO. */
 const slowEventMs = 15_000;
+/** How long requests were refused is read from these times: they have to be close. */
+const sameStateMs = 300;
 const roleEvents: ReadonlySet<string> = new Set(['promoted', 'demoted', 'follows']);
 const shownIdLength = 8;
 const idPattern = /\b[0-9a-f]{40}\b/g;
@@ -72,6 +74,8 @@ const explains = (kind: EventKind, level: EventLevel, text: string): Saying => (
 const sayings: ReadonlyMap<string, Saying> = new Map([
   ['suspected', says('reach', 'warning', '{node} does not answer {seen}')],
   ['reachable', says('reach', 'info', '{node} answers {seen} again')],
+  ['cut-off', says('reach', 'warning', '{node} gets no answer from {seen}')],
+  ['rejoined', says('reach', 'info', '{node} reaches {seen} again')],
   ['reported', says('reach', 'info', '{seen} heard that {node} does not answer: {detail}')],
   ['failed', explains('reach', 'error', '{node} IS TAKEN FOR DEAD')],
   ['recovered', says('reach', 'info', '{node} is back')],
@@ -87,9 +91,21 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
   ['promoted', says('failover', 'warning', '{node} is a primary now')],
   ['demoted', explains('failover', 'warning', '{node} is no primary any more')],
   ['follows', explains('failover', 'info', '{node} is a replica now')],
+  [
+    'converted',
+    says('failover', 'warning', '{node} was a primary until now, and is made a replica'),
+  ],
+  ['repointed', says('failover', 'info', '{node} follows the new primary')],
   ['slots-taken', explains('slots', 'info', '{node} serves more slots')],
   ['slots-lost', explains('slots', 'info', '{node} serves fewer slots')],
-  ['writes-lost', explains('writes', 'error', '{node} HAS WRITES that its new primary lacks')],
+  [
+    'writes-lost',
+    explains(
+      'writes',
+      'error',
+      '{node} HAS WRITES that the new primary lacks; clients may have been told OK',
+    ),
+  ],
   [
     'writes-unsaved',
     explains(
@@ -102,11 +118,26 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
   ['migration-ended', explains('slots', 'info', 'slots of {node} no longer move')],
   [
     'writes-unconfirmed',
-    explains('writes', 'warning', 'writes at {node} are kept, but END AS UNCONFIRMED'),
+    explains(
+      'writes',
+      'warning',
+      'writes at {node} are kept, but END AS UNCONFIRMED: clients get that error',
+    ),
   ],
   ['writes-confirmed', says('writes', 'info', 'replicas confirm writes at {node} again')],
   ['failover-asked', says('failover', 'info', '{detail} asks {seen} for a failover of {node}')],
-  ['handover-missed', says('failover', 'warning', '{node} DOES NOT HAND OVER: {detail}')],
+  [
+    'handover-asked',
+    says('failover', 'info', 'the primary is asked to hand all its writes over to {node}'),
+  ],
+  [
+    'handover-missed',
+    says(
+      'failover',
+      'warning',
+      '{node} DOES NOT HAND OVER: {detail}; a replica takes over with what it has',
+    ),
+  ],
   ['silent-role', says('reach', 'warning', '{node} answers {seen}, but as a replica')],
   ['unseated', explains('failover', 'warning', '{node} IS A REPLICA, and has to be replaced')],
   ['chosen', says('failover', 'info', '{node} is to take over')],
@@ -116,8 +147,11 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
     'clock-jumped',
     says('pause', 'warning', 'the clock of {node} jumped: it decides nothing for a while'),
   ],
-  ['state-ok', says('state', 'info', 'requests are served by {seen}')],
-  ['state-fail', says('state', 'error', 'the cluster is DOWN, requests are refused by {seen}')],
+  ['state-ok', says('state', 'info', 'the cluster is up for {seen}')],
+  [
+    'state-fail',
+    says('state', 'error', 'the cluster is DOWN for {seen}: requests are refused there'),
+  ],
 ]);
 
 /** The story in order, the oldest first. */
@@ -157,11 +191,10 @@ function merge(entries: readonly Witnessed[]): Moment[] {
     if (entry.event === 'demoted' && role?.event === 'follows') continue;
     const what = whatOf(entry);
     const moment = latest.get(what);
-    const limitMs = entry.event.startsWith('writes-') ? slowEventMs : sameEventMs;
     const isRole = roleEvents.has(entry.event);
     const isMoved = entry.event === 'switched' && moment?.detail === entry.detail;
     const isOld = isMoved || (isRole && moment !== undefined && role === moment);
-    const isSame = isOld || (moment !== undefined && atMs - moment.atMs <= limitMs);
+    const isSame = isOld || (moment !== undefined && atMs - moment.atMs <= sameMs(entry.event));
     if (moment !== undefined && isSame && !moment.witnesses.includes(witness)) {
       moment.witnesses.push(witness);
       continue;
@@ -173,6 +206,12 @@ function merge(entries: readonly Witnessed[]): Moment[] {
     moments.push(next);
   }
   return moments;
+}
+
+/** For how long others may tell of the same event. */
+function sameMs(event: string): number {
+  if (event.startsWith('state-')) return sameStateMs;
+  return event.startsWith('writes-') ? slowEventMs : sameEventMs;
 }
 
 /** Entries with the same text tell the same. */

@@ -2,19 +2,43 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { present } from './present.ts';
 
+function told(...infos: readonly string[]): string[] {
+  return present(infos.map((info, i) => ({ address: `h:${i}`, info })));
+}
+
+function replicaOf(port: number, link = 'up'): string {
+  return `role:slave\r\nmaster_host:h\r\nmaster_port:${port}\r\nmaster_link_status:${link}\r\n`;
+}
+
 test('a server is told as an operator needs it', () => {
-  const replica = 'role:slave\r\nmaster_host:10.0.0.2\r\nmaster_port:6379\r\n';
-  const said = [
-    'role:master\r\nconnected_slaves:2\r\n',
+  const said = told(
+    'role:master\r\nconnected_slaves:2\r\nsync_writes_state:on\r\n',
     'role:master\r\nconnected_slaves:0\r\n',
-    `${replica}master_link_status:up\r\nlost_writes_commands:40\r\nlost_writes_unsaved:0\r\n`,
-    `${replica}master_link_status:down\r\nlost_writes_commands:0\r\nlost_writes_unsaved:7\r\n`,
-  ].map(present);
+    `${replicaOf(0, 'down')}lost_writes_commands:0\r\nlost_writes_unsaved:7\r\n`,
+    replicaOf(2),
+    'role:master\r\nconnected_slaves:0\r\nsync_writes_state:on\r\n',
+    'role:master\r\nconnected_slaves:1\r\nsync_writes_state:fallback\r\n',
+  );
   assert.deepEqual(said, [
-    'primary with 2 replicas',
-    'primary, WITHOUT A REPLICA',
-    'replica of 10.0.0.2:6379; 40 writes that its primary lacks are kept there: see REPLICATION LEDGER',
-    'replica of 10.0.0.2:6379, WITHOUT A LINK to it; ' +
+    'h:0  primary with 2 replicas',
+    'h:1  primary, WITHOUT A REPLICA',
+    'h:2  replica of h:0, WITHOUT A LINK to it; ' +
       '7 writes that only it has CANNOT BE SAVED: do not restart it, its log says why',
+    'h:3  replica of h:2, WHICH IS A REPLICA itself',
+    'h:4  primary, WITHOUT A REPLICA; no replica can confirm its writes (repl-sync-replicas)',
+    'h:5  primary with 1 replica; it answers writes WITHOUT WAITING for replicas',
   ]);
+  assert.deepEqual(present([{ address: 'h:0', error: 'Refused' }]), [
+    'h:0  DOES NOT ANSWER: Refused',
+  ]);
+});
+
+test('writes that were left behind come with what to do, also at a server that leads again', () => {
+  const lost = 'lost_writes_commands:40\r\n';
+  const primary = `role:master\r\nconnected_slaves:1\r\n${lost}`;
+  const [line, ...advice] = told(primary);
+  assert.equal(line, 'h:0  primary with 1 replica; keeps 40 writes that a failover left behind');
+  assert.match(advice.join(' '), /until they are replayed.*REPLICATION LEDGER/);
+  assert.doesNotMatch(advice.join(' '), /same writes/);
+  assert.match(told(primary, replicaOf(0) + lost).join(' '), /same writes/);
 });

@@ -7,36 +7,65 @@ import { errorOf, Link, type Login } from './link.ts';
 import type { Place } from './node.ts';
 import { say } from './screen.ts';
 
-/** Asks all at once. */
-export async function tellPresent(places: readonly Place[], login: Login): Promise<void> {
-  const lines = await Promise.all(
-    places.map(async (place) => `${place.host}:${place.port}  ${await stateOf(place, login)}`),
-  );
-  if (lines.length === 0) return;
-  say('info', '>>> How it is now');
-  say('plain', lines.sort().join('\n'));
+/** What a server has answered to INFO, or why it has not. */
+export interface Answer {
+  readonly address: string;
+  readonly info?: string;
+  readonly error?: string;
 }
 
-async function stateOf(place: Place, login: Login): Promise<string> {
+type Field = (name: string) => string;
+
+/** Asks all at once. */
+export async function tellPresent(places: readonly Place[], login: Login): Promise<void> {
+  if (places.length === 0) return;
+  const answers = await Promise.all(places.map((place) => answerOf(place, login)));
+  say('info', '>>> How it is now');
+  say('plain', present(answers).join('\n'));
+}
+
+async function answerOf(place: Place, login: Login): Promise<Answer> {
+  const address = `${place.host}:${place.port}`;
   const link = await Link.open(place, login);
-  if (typeof link === 'string') return `DOES NOT ANSWER: ${link.slice(link.indexOf(': ') + 2)}`;
+  if (typeof link === 'string') return { address, error: link.slice(link.indexOf(': ') + 2) };
   const reply = await link.askSoon('INFO');
   link.close();
   const error = errorOf(reply);
-  return error === undefined ? present(replyText(reply) ?? '') : `DOES NOT SAY: ${error}`;
+  return error === undefined ? { address, info: replyText(reply) ?? '' } : { address, error };
 }
 
-/** What INFO says, in words. Pure. */
-export function present(info: string): string {
-  const field = (name: string): string =>
-    new RegExp(`^${name}:(.*)$`, 'm').exec(info)?.[1].trim() ?? '';
-  const [unsaved, lost] = [field('lost_writes_unsaved'), field('lost_writes_commands')].map(Number);
+/** What INFO of each says, in words, and what follows from it. Pure. */
+export function present(answers: readonly Answer[]): string[] {
+  const known = new Map(answers.map(({ address, info }) => [address, fieldsOf(info ?? '')]));
+  const lines = answers.map(({ address, error, info = '' }) => {
+    const state =
+      error === undefined ? stateOf(fieldsOf(info), known) : `DOES NOT ANSWER: ${error}`;
+    return `${address}  ${state}`;
+  });
+  const keepers = [...known.values()].filter((field) => Number(field('lost_writes_commands')) > 0);
+  if (keepers.length === 0) return lines.sort();
   return [
-    field('role') === 'slave' ? following(field) : leading(Number(field('connected_slaves'))),
+    ...lines.sort(),
+    'Writes that were left behind are missing in the data until they are replayed. The command',
+    'REPLICATION LEDGER lists their files, and the log of that server tells how to replay them.',
+    ...(keepers.length > 1 ? ['Servers may keep the same writes: a replay runs each once.'] : []),
+  ];
+}
+
+function fieldsOf(info: string): Field {
+  return (name) => new RegExp(`^${name}:(.*)$`, 'm').exec(info)?.[1].trim() ?? '';
+}
+
+function stateOf(field: Field, known: ReadonlyMap<string, Field>): string {
+  const [unsaved, lost] = [field('lost_writes_unsaved'), field('lost_writes_commands')].map(Number);
+  const isReplica = field('role') === 'slave';
+  return [
+    isReplica ? following(field, known) : leading(Number(field('connected_slaves'))),
+    isReplica ? '' : confirming(field),
     unsaved > 0
       ? `${unsaved} writes that only it has CANNOT BE SAVED: do not restart it, its log says why`
       : '',
-    lost > 0 ? `${lost} writes that its primary lacks are kept there: see REPLICATION LEDGER` : '',
+    lost > 0 ? `keeps ${lost} writes that a failover left behind` : '',
   ]
     .filter((part) => part !== '')
     .join('; ');
@@ -47,8 +76,17 @@ function leading(replicas: number): string {
   return `primary with ${replicas} replica${replicas === 1 ? '' : 's'}`;
 }
 
-function following(field: (name: string) => string): string {
+/** Only where writes are meant to wait for replicas, and something is wrong with that. */
+function confirming(field: Field): string {
+  const state = field('sync_writes_state');
+  if (state === 'fallback') return 'it answers writes WITHOUT WAITING for replicas';
+  const isAlone = state === 'on' && field('connected_slaves') === '0';
+  return isAlone ? 'no replica can confirm its writes (repl-sync-replicas)' : '';
+}
+
+function following(field: Field, known: ReadonlyMap<string, Field>): string {
   const primary = `${field('master_host')}:${field('master_port')}`;
   const isLinked = field('master_link_status') === 'up';
-  return `replica of ${primary}${isLinked ? '' : ', WITHOUT A LINK to it'}`;
+  const chain = known.get(primary)?.('role') === 'slave' ? ', WHICH IS A REPLICA itself' : '';
+  return `replica of ${primary}${chain}${isLinked ? '' : ', WITHOUT A LINK to it'}`;
 }

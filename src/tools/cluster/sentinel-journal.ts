@@ -1,6 +1,10 @@
 /** `journal` of a group of Sentinels: what they have noted of failovers, as one timeline. */
 import type { Reply } from '../../resp/reply.ts';
-import { isStory, witnessed } from '../../server/journal/sentinel-story.ts';
+import {
+  type SentinelEntry,
+  sentinelStory,
+  witnessed,
+} from '../../server/journal/sentinel-story.ts';
 import type { Witnessed } from '../../server/journal/story.ts';
 import { replyText } from '../cli/format.ts';
 import { address } from './description.ts';
@@ -25,7 +29,8 @@ export async function tellSentinels(
 ): Promise<boolean> {
   const first = { host: place.host, port: place.port, link, id: await idOf(link) };
   const primaries = itemsOf(await link.askSoon('SENTINEL', 'MASTERS')).map(fieldsOf);
-  const sentinels: Sentinel[] = [first, ...(await findOthers(link, login, primaries))];
+  const others = await findOthers(link, login, primaries);
+  const sentinels: Sentinel[] = [first, ...others.filter((other) => other !== undefined)];
   const entries: Witnessed[] = [];
   let isHeard = false;
   const replies = await Promise.all(
@@ -40,34 +45,48 @@ export async function tellSentinels(
     }
     isHeard = true;
     // The latest comes first.
-    for (const item of reply.is === 'array' ? reply.items.toReversed() : []) {
-      const fields = fieldsOf(item);
-      const [event, detail] = [fields.get('event') ?? '', fields.get('detail') ?? ''];
-      const atMs = Number(fields.get('timestamp-ms'));
-      if (isVerbose || isStory(event))
-        entries.push(witnessed({ atMs, event, detail }, sentinel.id));
-    }
+    const noted = itemsOf(reply).map(entryOf).reverse();
+    if (isVerbose) entries.push(...noted.map((entry) => witnessed(entry, sentinel.id)));
+    else entries.push(...sentinelStory(noted, sentinel.id));
   }
   const places = new Map(sentinels.map((sentinel) => [sentinel.id, address(sentinel)]));
   // Any other name belongs to a server, and is its address.
   for (const { node } of entries) if (!places.has(node)) places.set(node, node);
   const lines = timeline(entries, places, isVerbose);
-  say('info', `>>> What ${sentinels.length} Sentinels have seen, by their own clocks, in UTC`);
+  const known = 1 + others.length;
+  const heard = known > sentinels.length ? `${sentinels.length} of ${known}` : known;
+  const who = known === 1 ? 'one Sentinel has' : `${heard} Sentinels have`;
+  say('info', `>>> What ${who} seen, by their own clocks, in UTC`);
   say('plain', lines.length === 0 ? 'Nothing.' : lines.join('\n'));
   await tellPresent(await findServers(link, primaries), login);
+  await tellMissingMajorities(link, primaries);
   return isHeard;
+}
+
+function entryOf(reply: Reply): SentinelEntry {
+  const fields = fieldsOf(reply);
+  const atMs = Number(fields.get('timestamp-ms'));
+  return { atMs, event: fields.get('event') ?? '', detail: fields.get('detail') ?? '' };
+}
+
+async function tellMissingMajorities(link: Link, primaries: readonly Fields[]): Promise<void> {
+  for (const name of primaries.map((primary) => primary.get('name') ?? '')) {
+    const error = errorOf(await link.askSoon('SENTINEL', 'CKQUORUM', name)) ?? '';
+    if (!error.startsWith('NOQUORUM')) continue;
+    say('warning', `*** ${name} CANNOT FAIL OVER by itself: too few Sentinels answer`);
+  }
 }
 
 async function idOf(link: Link): Promise<string> {
   return replyText(await link.askSoon('SENTINEL', 'MYID')) ?? '';
 }
 
-/** The other Sentinels of all primaries that this one watches. */
+/** The other Sentinels of all primaries that this one watches; undefined for a silent one. */
 async function findOthers(
   link: Link,
   login: Login,
   primaries: readonly Fields[],
-): Promise<Sentinel[]> {
+): Promise<(Sentinel | undefined)[]> {
   const found = new Map<string, Place>();
   for (const other of await askOfEach(link, 'SENTINELS', primaries)) {
     found.set(other.get('runid') ?? '', placeOf(other));
@@ -79,10 +98,10 @@ async function findOthers(
       link: await Link.open(place, login),
     })),
   );
-  return opened.flatMap(({ link: opened, ...place }) => {
-    if (typeof opened !== 'string') return [{ ...place, link: opened }];
+  return opened.map(({ link: opened, ...place }) => {
+    if (typeof opened !== 'string') return { ...place, link: opened };
     say('warning', `*** ${opened}`);
-    return [];
+    return undefined;
   });
 }
 

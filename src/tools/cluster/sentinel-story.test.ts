@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isStory, witnessed } from '../../server/journal/sentinel-story.ts';
+import { sentinelStory } from '../../server/journal/sentinel-story.ts';
 import { timeline } from './timeline.ts';
 
 const [a, b] = ['a'.repeat(40), 'b'.repeat(40)];
@@ -11,10 +11,12 @@ const places = new Map([
 
 type Told = readonly (readonly [witness: string, event: string, detail: string])[];
 
-function storyOf(events: Told): string[] {
-  const entries = events
-    .filter(([, event]) => isStory(event))
-    .map(([witness, event, detail], i) => witnessed({ atMs: i, event, detail }, witness));
+function storyOf(events: Told, stepMs = 1): string[] {
+  const noted = events.map(([by, event, detail], i) => ({ by, atMs: i * stepMs, event, detail }));
+  const entries = [a, b].flatMap((id) => {
+    const own = noted.filter(({ by }) => by === id);
+    return sentinelStory(own, id);
+  });
   const names = new Map([...entries.map(({ node }) => [node, node] as const), ...places]);
   return timeline(entries, names).map((line) => line.slice('1970-01-01 00:00:00.000  '.length));
 }
@@ -34,7 +36,7 @@ test('the events of Sentinels become the story of a failover', () => {
   ];
   assert.deepEqual(storyOf(events), [
     'shop (10.0.0.1:6379) does not answer one, two',
-    'shop (10.0.0.1:6379) IS TAKEN FOR DEAD (quorum 2/2)',
+    'shop (10.0.0.1:6379) IS TAKEN FOR DEAD (2 agree, the quorum is 2)',
     'one asks for votes',
     'one gets the votes of one, two',
     '10.0.0.2:6379 is to take over',
@@ -53,10 +55,10 @@ test('a planned failover tells who asked, why nobody handed over, and what that 
   ];
   assert.deepEqual(storyOf(events), [
     '10.0.0.9:5000 asks one for a failover of shop (10.0.0.1:6379)',
-    'shop (10.0.0.1:6379) DOES NOT HAND OVER: no answer within 750 ms',
+    'shop (10.0.0.1:6379) DOES NOT HAND OVER: no answer within 750 ms; a replica takes over with what it has',
     'shop MOVES 10.0.0.1:6379 -> 10.0.0.2:6379',
     '10.0.0.1:6379 CANNOT SAVE writes that only it has, and follows nobody until it can (40 commands)',
-    '10.0.0.1:6379 HAS WRITES that its new primary lacks (40 commands)',
+    '10.0.0.1:6379 HAS WRITES that the new primary lacks; clients may have been told OK (40 commands)',
   ]);
 });
 
@@ -67,6 +69,26 @@ test('a primary that lives on as a replica has not failed', () => {
   ];
   assert.deepEqual(storyOf(events), [
     'shop (10.0.0.1:6379) answers one, but as a replica',
-    'shop (10.0.0.1:6379) IS A REPLICA, and has to be replaced (quorum 2/2)',
+    'shop (10.0.0.1:6379) IS A REPLICA, and has to be replaced (2 agree, the quorum is 2)',
+  ]);
+});
+
+test('a dead primary is not back, nor silent a second time, because it was replaced', () => {
+  const old = 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379';
+  const events: Told = [
+    [a, '+sdown', 'master shop 10.0.0.1 6379'],
+    [a, '-odown', 'master shop 10.0.0.1 6379'],
+    [a, '+switch-master', 'shop 10.0.0.1 6379 10.0.0.2 6379'],
+    [a, '+sdown', old],
+    [a, '-sdown', old],
+    [a, '+convert-to-slave', old],
+    [a, '+sdown', old],
+  ];
+  assert.deepEqual(storyOf(events, 1000), [
+    'shop (10.0.0.1:6379) does not answer one',
+    'shop MOVES 10.0.0.1:6379 -> 10.0.0.2:6379',
+    '10.0.0.1:6379 answers one again',
+    '10.0.0.1:6379 was a primary until now, and is made a replica',
+    '10.0.0.1:6379 does not answer one',
   ]);
 });

@@ -74,3 +74,25 @@ test('an unknown node is called by the beginning of its id', () => {
   const [line] = timeline([entry(0, a, 'news', 'f'.repeat(40), 'x')], places);
   assert.match(line, / {2}ffffffff\.\.\.: news \(x\)$/);
 });
+
+test('a node that alone misses the others is the one that is cut off, and down for itself', () => {
+  const lines = timeline(
+    [
+      entry(1000, a, 'suspected', b),
+      entry(1000, a, 'suspected', c),
+      entry(1000, a, 'state-fail', a),
+      entry(1100, b, 'suspected', a),
+      entry(1150, c, 'suspected', a),
+      entry(1400, a, 'suspected', d),
+      entry(1900, b, 'state-fail', b),
+      entry(1910, c, 'state-fail', c),
+    ],
+    places,
+  );
+  assert.deepEqual(lines, [
+    '1970-01-01 00:00:01.000  host:7000 gets no answer from host:7001, host:7002, host:7003',
+    '1970-01-01 00:00:01.000  the cluster is DOWN for host:7000: requests are refused there',
+    '1970-01-01 00:00:01.100  host:7000 does not answer host:7001, host:7002',
+    '1970-01-01 00:00:01.900  the cluster is DOWN for host:7001, host:7002: requests are refused there',
+  ]);
+});
