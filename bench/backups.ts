@@ -2,7 +2,7 @@
  * What backups to a folder cost a server, and how fast it starts from one in a bucket of an S3
  * server on this machine.
  *
- *   node dist/bench/backups.js [KEYS] [requests|memory|pause|restore]...
+ *   node dist/bench/backups.js [KEYS] [requests|memory|pause|restore|loss]...
  *
  * Each figure is of pairs: without and with backups, one right after the other.
  */
@@ -26,6 +26,8 @@ import { spreadOf } from './harness/statistics.ts';
 
 const comparedMs = 3000;
 const lookEachMs = 20;
+const everySeconds = 2;
+const kills = 8;
 const bucket = 's3://backups';
 const folder = temporaryFolder();
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -213,6 +215,35 @@ async function restore(files: string): Promise<void> {
   print('Start from the bucket', fromBucket, 's');
 }
 
+/** The time from the last write that a restore has until `kill -9`, with the server's disk gone. */
+async function loss(): Promise<void> {
+  const lost: number[] = [];
+  for (let run = 0; run < kills; run++) {
+    const place = ['--backup-to', folder, '--backup-name', `loss-${run}`];
+    const server = await Server.start('starling', {
+      args: [...place, '--backup-changes-every', String(everySeconds)],
+    });
+    const connection = await Connection.open(server.port);
+    // Each run ends at another moment of the interval.
+    const endMs = Date.now() + everySeconds * 1000 * (2 + run / kills);
+    let writtenMs = 0;
+    for (; writtenMs < endMs; await sleep(1)) {
+      writtenMs = Date.now();
+      await connection.run(['SET', 'time', String(writtenMs)]);
+    }
+    connection.close();
+    process.kill(server.pid, 'SIGKILL');
+    await server.stop();
+    const from = ['--restore-from', join(folder, `loss-${run}`)];
+    const restored = await Server.start('starling', { args: from });
+    const reader = await Connection.open(restored.port);
+    lost.push((writtenMs - Number((await reader.ask(['GET', 'time'])).split('\r\n')[1])) / 1000);
+    reader.close();
+    await restored.stop();
+  }
+  print(`Writes lost by kill -9, with changes every ${everySeconds} s`, lost, 's');
+}
+
 moveToClientCore();
 const files = await makeData();
 console.log(`${keys} keys of 16 bytes with values of 64, ${pairs} pairs`);
@@ -220,4 +251,5 @@ if (isAsked('requests')) await requests(files);
 if (isAsked('memory')) await memory(files);
 if (isAsked('pause')) await pause(files);
 if (isAsked('restore')) await restore(files);
+if (isAsked('loss')) await loss();
 process.exit(0);

@@ -134,7 +134,7 @@ export class Cluster {
     }
     this.gossip.tellNews();
     const released = this.slots.takeReleased();
-    if (released !== undefined) this.effect({ do: 'releaseChannels', slots: released });
+    if (released !== undefined) this.effect({ do: 'releaseSlots', slots: released });
     if (this.#isUnsaved) {
       const save = { do: 'save', text: writeNodes(this), isSynced: this.#isUnsynced } as const;
       this.#effects.unshift(save);

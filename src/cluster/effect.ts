@@ -26,8 +26,8 @@ export type Effect =
   /** Keys of slots that are another node's now. */
   | { readonly do: 'deleteKeys'; readonly slots: readonly number[] }
   | { readonly do: 'deleteAll' }
-  /** The slots may be another node's now: whoever listens to their channels has to go there. */
-  | { readonly do: 'releaseChannels'; readonly slots: SlotSet }
+  /** The slots may be another node's now: their subscribers go there, their statistics end. */
+  | { readonly do: 'releaseSlots'; readonly slots: SlotSet }
   | {
       readonly do: 'publish';
       readonly isSharded: boolean;

@@ -70,6 +70,6 @@ export const helpLines: readonly string[] = [
   '    Return running and earlier migrations of slots, or call them off.',
   'FLUSHSLOT <slot> [ASYNC|SYNC]',
   '    Delete all keys of <slot>.',
-  'SLOT-STATS (SLOTSRANGE <start> <end>|ORDERBY key-count [LIMIT <limit>] [ASC|DESC])',
-  '    Return how many keys slots of this node have.',
+  'SLOT-STATS (SLOTSRANGE <start> <end>|ORDERBY <metric> [LIMIT <limit>] [ASC|DESC])',
+  '    Return the keys of slots of this node, and with cluster-slot-stats-enabled their load.',
 ];

@@ -13,6 +13,7 @@ import { keySlot, slotCount } from '../base/crc16.ts';
 import { scanned, scanOptions } from '../commands/scan.ts';
 import type { Context } from '../engine/context.ts';
 import { fail, replyErrors } from '../engine/reply-error.ts';
+import { effortMetrics } from '../engine/slot-efforts.ts';
 import { eventClasses } from '../keyspace/events.ts';
 import type { ClusterService } from './commands.ts';
 import { replyFields } from './topology.ts';
@@ -82,10 +83,16 @@ export function clusterScan(ctx: Context, service: ClusterService): void {
 
 // CLUSTER SLOT-STATS
 
-/** SLOTSRANGE first last | ORDERBY key-count [LIMIT limit] [ASC|DESC] */
+/** SLOTSRANGE first last | ORDERBY metric [LIMIT limit] [ASC|DESC] */
 export function slotStats(ctx: Context, { cluster }: ClusterService): void {
-  const { args, reply } = ctx;
+  const { args, engine, reply } = ctx;
   const { holdings, myself, slots } = cluster;
+  const isCounted = engine.config.bool('cluster-slot-stats-enabled');
+  const metrics = ['key-count', ...(isCounted ? effortMetrics : [])] as const;
+  const figureOf = (slot: number, metric: (typeof metrics)[number]): number =>
+    metric === 'key-count'
+      ? holdings.keysInSlot(slot)
+      : (engine.scrutiny.slotEfforts?.of(slot, metric) ?? 0);
   let shown = slots.owners.flatMap((owner, slot) => (owner === myself.head ? [slot] : []));
   if (args.is(2, 'slotsrange') && args.count === 5) {
     const [first, last] = [3, 4].map((at) => args.integerIn(at, 0, slotCount - 1, noSlot));
@@ -94,10 +101,11 @@ export function slotStats(ctx: Context, { cluster }: ClusterService): void {
     }
     shown = shown.filter((slot) => slot >= first && slot <= last);
   } else if (args.is(2, 'orderby')) {
-    if (!args.is(3, 'key-count')) fail('ERR Unrecognized sort metric for ORDERBY.');
+    const metric = metrics.find((name) => args.is(3, name));
+    if (metric === undefined) fail('ERR Unrecognized sort metric for ORDERBY.');
     const { isRising, limit } = readOrder(ctx);
     const sign = isRising ? 1 : -1;
-    const counts = new Map(shown.map((slot) => [slot, sign * holdings.keysInSlot(slot)]));
+    const counts = new Map(shown.map((slot) => [slot, sign * figureOf(slot, metric)]));
     const countOf = (slot: number): number => counts.get(slot) ?? 0;
     shown = shown.sort((one, other) => countOf(one) - countOf(other) || one - other);
     shown = shown.slice(0, limit);
@@ -108,7 +116,7 @@ export function slotStats(ctx: Context, { cluster }: ClusterService): void {
   for (const slot of shown) {
     reply.array(2);
     reply.integer(slot);
-    replyFields(reply, [['key-count', holdings.keysInSlot(slot)]]);
+    replyFields(reply, metrics.map((metric) => [metric, figureOf(slot, metric)]));
   }
 }
 

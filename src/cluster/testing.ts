@@ -21,7 +21,7 @@ const portOf = (name: string): number => 7000 + Number.parseInt(name, 16);
 const busPortDistance = 10_000;
 
 /** Silent effects: the text shows what they lead to. */
-const unseen = new Set(['save', 'connect', 'disconnect', 'releaseChannels', 'record', 'migrate']);
+const unseen = new Set(['save', 'connect', 'disconnect', 'releaseSlots', 'record', 'migrate']);
 
 export interface LabNode {
   readonly name: string;

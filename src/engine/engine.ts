@@ -352,6 +352,7 @@ export class Engine implements KeyspaceListener {
     this.acl.resetStats();
     this.memoryLimit.resetStats();
     this.keyspace.resetStats();
+    this.scrutiny.slotEfforts?.reset();
   }
 
   /** DISCARD, and what ends a transaction otherwise. */

@@ -1,12 +1,13 @@
 /**
- * Who looks at how long single commands take: the slow log, the latency monitor and the search for
- * hot keys. While none does, small commands run and are timed in groups.
+ * Who looks at how long single commands take: the slow log, the latency monitor, the search for
+ * hot keys and the statistics of slots. While none does, small commands run and are timed in groups.
  */
 import { type Command, commandFlags } from './command.ts';
 import type { Config } from './config/config.ts';
 import type { Engine } from './engine.ts';
 import type { HotKeys } from './hot-keys.ts';
 import type { Session } from './session.ts';
+import { SlotEfforts } from './slot-efforts.ts';
 
 /** Below this threshold of the slow log or the latency monitor every command is timed alone. */
 const togetherUsMin = 1000;
@@ -19,6 +20,11 @@ export class Scrutiny {
   slowUs = 0;
   /** Commands may run in one go, and be timed so. */
   allowsGroups = false;
+  /** Somebody wants to know what each command has cost: `collect`. */
+  isCollecting = false;
+  /** From when they were first switched on; they stay while they are off. */
+  slotEfforts: SlotEfforts | undefined;
+  #countsSlots = false;
   #hotKeys: HotKeys | undefined;
   readonly #engine: Engine;
 
@@ -36,13 +42,19 @@ export class Scrutiny {
         this.#choose();
       },
     );
+    config.watch(['cluster-slot-stats-enabled'], () => {
+      this.#countsSlots = config.bool('cluster-slot-stats-enabled') && config.bool('cluster-enabled');
+      if (this.#countsSlots) this.slotEfforts ??= new SlotEfforts();
+      this.#choose();
+    });
   }
 
   #choose(): void {
     const { latency, logs } = this.#engine;
     this.slowUs = Math.min(logs.slowUs, latency.thresholdUs);
+    this.isCollecting = this.#hotKeys !== undefined || this.#countsSlots;
     this.allowsGroups =
-      this.#hotKeys === undefined &&
+      !this.isCollecting &&
       this.slowUs >= togetherUsMin &&
       logs.requestBytes > togetherRequestBytesMax &&
       logs.replyBytes > togetherReplyBytesMax;
@@ -58,16 +70,21 @@ export class Scrutiny {
     this.#choose();
   }
 
-  /** The command in the context has cost so much: for the search for hot keys. */
+  /** The command in the context has cost so much. */
   collect(command: Command, us: number, replyBytes: number): void {
     const { cluster, context, keyspace } = this.#engine;
     const { args } = context;
     const search = this.#hotKeys;
-    if (search === undefined || !search.isActive(keyspace.nowMs)) {
+    const needsSlot = this.#countsSlots || search?.options.slots !== undefined;
+    const slot = needsSlot ? (cluster?.slotOf(command) ?? -1) : -1;
+    // A primary gets no replies to its stream.
+    const sentBytes = context.session.isPrimary ? 0 : replyBytes;
+    if (this.#countsSlots && slot >= 0) this.slotEfforts?.add(slot, us, args, sentBytes);
+    if (search === undefined) return;
+    if (!search.isActive(keyspace.nowMs)) {
       this.hotKeys = undefined;
       return;
     }
-    const slot = search.options.slots === undefined ? -1 : (cluster?.slotOf(command) ?? -1);
     const bytes = args.end(args.count - 1) - args.start(0) + replyBytes;
     search.ran(command, args, { slot, us, bytes });
   }

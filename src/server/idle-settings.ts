@@ -40,7 +40,6 @@ const rows: Rows = {
   'cluster-announce-client-ipv4': [],
   'cluster-announce-client-ipv6': [],
   'cluster-blacklist-ttl': [],
-  'cluster-slot-stats-enabled': [],
   'debug-context': [],
   'dual-channel-replication-enabled': [],
   'enable-debug-assert': [],

@@ -388,3 +388,18 @@ test('where the clock is set back changes begin anew, and seconds behind that ar
   assert(other.isReady());
   assert.equal(digestOf(other), digest);
 });
+
+test('a place that is left gets the changes up to that moment', () => {
+  const server = new SimServer(1);
+  const args = [...on, '--backup-changes-every', '30', '--enable-protected-configs', 'yes'];
+  server.start(args, prepareFolder);
+  assert(server.isReady());
+  server.advance(5000);
+  server.ask('SET', 'last', 'write');
+  server.advance(2000);
+  server.ask('CONFIG', 'SET', 'backup-to', '');
+  server.advance(1000);
+  const other = restored(server, '');
+  assert(other.isReady());
+  assert.equal(other.ask('GET', 'last'), 'write');
+});

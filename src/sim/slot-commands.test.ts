@@ -84,3 +84,32 @@ test('MIGRATESLOTS is understood as valkey-cli writes it, with a NUL behind a wo
     /Invalid node name: x/,
   );
 });
+
+test('SLOT-STATS tells the load of slots, until they leave or statistics are reset', () => {
+  const server = nodeWithAll('--cluster-slot-stats-enabled', 'yes');
+  const bytesOf = (...words: readonly string[]): unknown[] => {
+    const [[slot, fields]] = server.ask('CLUSTER', 'SLOT-STATS', ...words) as [number, unknown[]][];
+    return [slot, ...fields.slice(4)];
+  };
+  const counted = (taken: number, sent: number): unknown[] => {
+    return [3300, 'network-bytes-in', taken, 'network-bytes-out', sent];
+  };
+  // The figures of Valkey 9.1.
+  server.ask('SET', 'b', 'hello');
+  server.ask('GET', 'b');
+  server.ask('SET', 'x', 'v');
+  assert.deepEqual(bytesOf('ORDERBY', 'network-bytes-out', 'LIMIT', '1'), counted(51, 16));
+  server.ask('CONFIG', 'SET', 'cluster-slot-stats-enabled', 'no');
+  server.ask('DEL', 'b');
+  assert.match(String(server.ask('CLUSTER', 'SLOT-STATS', 'ORDERBY', 'cpu-usec')), /Unrecognized/);
+  server.ask('CONFIG', 'SET', 'cluster-slot-stats-enabled', 'yes');
+  assert.deepEqual(bytesOf('SLOTSRANGE', '3300', '3300'), counted(51, 16));
+  server.ask('CLUSTER', 'DELSLOTS', '3300');
+  server.ask('CLUSTER', 'ADDSLOTS', '3300');
+  server.advance(6000);
+  assert.deepEqual(bytesOf('SLOTSRANGE', '3300', '3300'), counted(0, 0));
+  server.ask('GET', 'b');
+  assert.deepEqual(bytesOf('SLOTSRANGE', '3300', '3300'), counted(20, 5));
+  server.ask('CONFIG', 'RESETSTAT');
+  assert.deepEqual(bytesOf('SLOTSRANGE', '3300', '3300'), counted(0, 0));
+});

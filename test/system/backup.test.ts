@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { Client, scratchFolder, startServer } from './program.ts';
@@ -102,6 +103,46 @@ test('an encrypted backup is restored with its secret key, and with no other', a
   const again = await startServer(t, [...debug, ...from]);
   const reader = await Client.connect(t, again.port);
   assert.equal(await reader.run('DEBUG', 'DIGEST'), digest);
+});
+
+/** Never to be written anew. One stream: without a key, then to one, then to another. */
+const golden = fileURLToPath(new URL('../../../test/golden/backup/', import.meta.url));
+
+test('a backup of the first format is restored, whichever key it was written to', async (t) => {
+  const ring = join(golden, 'key-ring.txt');
+  const place = join(golden, 'files');
+  const keyFile = join(scratchFolder(t), 'key.txt');
+  writeFileSync(keyFile, readFileSync(ring, 'latin1').trim().split('\n').at(-1) ?? '');
+  for (const line of readFileSync(join(golden, 'seconds.txt'), 'latin1').trim().split('\n')) {
+    const [time, key, digest] = line.split(' ');
+    // Behind its first snapshot the latest key needs no other.
+    const keys = key === 'second' ? keyFile : ring;
+    const from = ['--restore-from', place, '--restore-to', time, '--restore-identity', keys];
+    const server = await startServer(t, ['--enable-debug-command', 'yes', ...from]);
+    const client = await Client.connect(t, server.port);
+    assert.equal(await client.run('DEBUG', 'DIGEST'), digest, line);
+  }
+  assert.equal((await backup('check', place, '--identity', ring)).code, undefined);
+  assert.equal((await backup('check', place, '--identity', keyFile)).code, 1);
+});
+
+test('a change of keys begins a snapshot, and leaves no gap', async (t) => {
+  const place = scratchFolder(t);
+  const args = ['--backup-to', place, '--backup-name', 'one', '--backup-changes-every', '60'];
+  const server = await startServer(t, [...args, '--save', '']);
+  const client = await Client.connect(t, server.port);
+  await sent(client);
+  await client.run('SET', 'before', 'the change');
+  await client.run('CONFIG', 'SET', 'backup-recipients', publicKey);
+  const names = (): string[] => readdirSync(join(place, 'one')).sort();
+  const has = (ending: string): boolean => names().some((name) => name.endsWith(ending));
+  while (!has('.rdb.age')) await client.run('PING');
+  client.send('SHUTDOWN');
+  await server.program.end();
+  const snapshots = names().filter((name) => name.includes('.rdb'));
+  const streams = snapshots.map((name) => /Z-([0-9a-f]{8})-/.exec(name)?.[1]);
+  assert.deepEqual(streams, [streams[0], streams[0]]);
+  for (const name of names()) assert(!readFileSync(join(place, 'one', name)).includes('before'));
 });
 
 test('with backup-by replica the primary makes backups only while nobody follows it', async (t) => {

@@ -12,6 +12,7 @@ import { backupFiles } from '../../backup/catalog.ts';
 import { isMark, snapshotName } from '../../backup/names.ts';
 import { type Retention, superfluous } from '../../backup/retention.ts';
 import { isDue, parseSchedule, restAfter, type Schedule } from '../../backup/schedule.ts';
+import { splitBlanks } from '../../base/ascii.ts';
 import { dayMs } from '../../base/calendar.ts';
 import { pathIn, type RdbFilePlan } from '../../persistence/rdb-file.ts';
 import { saveJob, threadPlan } from '../../persistence/save-job.ts';
@@ -35,13 +36,13 @@ interface RunningBackup {
   readonly stream: string;
   readonly number: number;
   readonly keys: number;
+  readonly recipients: string;
 }
 
 /** A change of these makes the server look again at what is there. */
 const placeNames = [
   'backup-to',
   'backup-name',
-  'backup-recipients',
   'backup-s3-endpoint',
   'backup-s3-region',
   'backup-s3-path-style',
@@ -84,6 +85,8 @@ export class Backups {
   /** Who follows whom, and since when. */
   #roles = '';
   #rolesUs = 0;
+  /** The public keys with which the latest good snapshot was begun. */
+  #basedRecipients: string;
 
   constructor(server: Server) {
     this.#server = server;
@@ -91,6 +94,7 @@ export class Backups {
     this.#continuity = new Continuity(server, this.time);
     const { config } = server;
     config.onApply(['backup-recipients'], () => this.#wrongRecipient());
+    this.#basedRecipients = this.#recipients;
     config.watch(placeNames, () => this.#aim());
     config.watch(['backup-schedule'], () => {
       this.#schedule = parseSchedule(config.text('backup-schedule'));
@@ -100,6 +104,10 @@ export class Backups {
   /** When the latest one that is whole was begun; undefined without one. */
   get lastMs(): number | undefined {
     return this.#target?.lastMs;
+  }
+
+  get #recipients(): string {
+    return this.#server.config.text('backup-recipients');
   }
 
   get isOn(): boolean {
@@ -127,7 +135,7 @@ export class Backups {
   }
 
   #wrongRecipient(): string | undefined {
-    const { recipients = [] } = accessOf(this.#server.config);
+    const recipients = splitBlanks(this.#recipients);
     const sealed = this.#server.platform.sealing?.seal(recipients);
     return sealed instanceof Failure ? sealed.message : undefined;
   }
@@ -138,7 +146,10 @@ export class Backups {
     const to = config.text('backup-to');
     const wasOn = this.isOn;
     replication.stream.isStamped = false;
-    this.#endStream();
+    // The old place gets the changes up to now.
+    if (this.#sender?.hasBase === true) this.#sender.endComplete();
+    else this.#sender?.end();
+    this.#sender = undefined;
     this.#continuity.end();
     this.#failures = 0;
     const open = (): Target =>
@@ -264,8 +275,10 @@ export class Backups {
       this.#leaveStream(target);
     }
     const needsStream = isContinuous && this.#sender === undefined;
+    // Changes go on under new keys at once. From the next snapshot on these alone restore.
+    const hasNewKeys = this.#recipients !== this.#basedRecipients;
     const times = {
-      lastMs: needsStream ? undefined : target.lastMs,
+      lastMs: needsStream || hasNewKeys ? undefined : target.lastMs,
       failures: this.#failures,
       failedUs: this.#failedUs,
       nowMs,
@@ -328,6 +341,7 @@ export class Backups {
       stream: this.#sender?.id ?? noStream,
       number: this.#sender?.cut() ?? 0,
       keys: engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0),
+      recipients: this.#recipients,
     };
     target.tellSlots(running.stream);
     const plan = this.#plan(staging, temporary);
@@ -404,7 +418,7 @@ export class Backups {
       this.#failed(failed.message);
       return;
     }
-    if (!this.#isVerified()) {
+    if (!this.#isVerified(running)) {
       this.#good(running, sizeBytes);
       return;
     }
@@ -428,11 +442,11 @@ export class Backups {
   }
 
   /** Whether the backup that was just made is read back. What is encrypted cannot be. */
-  #isVerified(): boolean {
+  #isVerified({ recipients }: RunningBackup): boolean {
     const { config } = this.#server;
     const every = config.integer('backup-verify-every');
     const isItsTurn = every > 0 && this.#made++ % every === 0;
-    return isItsTurn && config.text('backup-recipients') === '';
+    return isItsTurn && recipients === '' && this.#recipients === '';
   }
 
   #good(running: RunningBackup, sizeBytes: number): void {
@@ -440,6 +454,7 @@ export class Backups {
     if (this.#sender?.id === running.stream) this.#sender.hasBase = true;
     this.#failures = 0;
     this.isOk = true;
+    this.#basedRecipients = running.recipients;
     running.target.lastMs = running.startedMs;
     this.latestBytes = sizeBytes;
     this.latestSeconds = Math.floor((engine.monotonicUs() - running.startedUs) / 1_000_000);

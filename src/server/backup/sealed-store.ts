@@ -28,7 +28,7 @@ export interface SealedStoreOptions {
   readonly disk: Disk;
   readonly sealing: Sealing;
   /** Public keys; none: new files are stored as they are. */
-  readonly recipients: readonly string[];
+  readonly recipients: () => readonly string[];
   /** Secret keys. */
   readonly identities: readonly string[];
 }
@@ -73,8 +73,8 @@ export class SealedStore implements BackupStore {
 
   /** Undefined where nothing is to be sealed. */
   #sealer(): Sealer | Failure | undefined {
-    const { recipients, sealing } = this.#options;
-    return recipients.length === 0 ? undefined : sealing.seal(recipients);
+    const recipients = this.#options.recipients();
+    return recipients.length === 0 ? undefined : this.#options.sealing.seal(recipients);
   }
 
   put(folder: string, name: string, bytes: Uint8Array, done: Done<undefined>): void {

@@ -17,8 +17,8 @@ const scheme = 's3://';
 export interface StoreAccess {
   /** Absent: the environment and files decide. */
   readonly directive?: S3Directive;
-  /** Public keys for new files. */
-  readonly recipients?: readonly string[];
+  /** Public keys for new files, as they are at the moment. */
+  readonly recipients?: () => readonly string[];
   /** Secret keys for old ones. */
   readonly identities?: readonly string[];
 }
@@ -26,7 +26,7 @@ export interface StoreAccess {
 export function openStore(
   platform: Platform,
   place: string,
-  { directive = () => '', identities = [], recipients = [] }: StoreAccess,
+  { directive = () => '', identities = [], recipients = () => [] }: StoreAccess,
 ): BackupStore {
   const { disk, host, sealing } = platform;
   const store = place.startsWith(scheme)
@@ -40,7 +40,7 @@ export function openStore(
 export function accessOf(config: Config): StoreAccess {
   return {
     directive: (name) => config.textOf(`backup-s3-${name}`),
-    recipients: splitBlanks(config.text('backup-recipients')),
+    recipients: () => splitBlanks(config.text('backup-recipients')),
   };
 }
 

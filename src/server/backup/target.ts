@@ -25,6 +25,8 @@ const lateMs = 5000;
 const lateIntervals = 3;
 /** A server that asks for a successor looks for one this often. */
 export const successorMs = 5000;
+/** Each restart in the group begins a stream, and only the latest ones matter. */
+const streamsMax = 1000;
 const streamStepMs = 100;
 const serverDigits = 4;
 const streamDigits = 8;
@@ -120,8 +122,8 @@ export class Target {
     this.#listedMs = engine.keyspace.nowMs;
     this.lastMs = files.findLast(({ is }) => is === 'snapshot')?.atMs ?? this.lastMs;
     for (const { is, stream } of files) {
-      if (is === 'handover') this.#leaving.add(stream);
-      if (is === 'snapshot') this.#based.add(stream);
+      if (is === 'handover') remember(this.#leaving, stream);
+      if (is === 'snapshot') remember(this.#based, stream);
     }
     const isOther = (stream: string): boolean =>
       stream !== noStream && !stream.startsWith(this.#digits) && !this.#leaving.has(stream);
@@ -175,7 +177,7 @@ export class Target {
   /** (2) */
   handOver(stream: string): void {
     if (this.#leaving.has(stream)) return;
-    this.#leaving.add(stream);
+    remember(this.#leaving, stream);
     const name = handoverName({ atMs: this.#server.engine.keyspace.nowMs, stream });
     this.store.put(this.folder, name, new Uint8Array(0), (failed) => {
       // The next tick tries again.
@@ -199,6 +201,13 @@ export class Target {
       if (failed !== undefined) this.#slots = '';
     });
   }
+}
+
+function remember(streams: Set<string>, stream: string): void {
+  streams.delete(stream);
+  streams.add(stream);
+  const [oldest] = streams;
+  if (streams.size > streamsMax) streams.delete(oldest);
 }
 
 /** Changes that are not in the store after so many milliseconds are late. */

@@ -26,7 +26,7 @@ import { ServerHoldings } from './holdings.ts';
 import { JournalFile } from './journal-file.ts';
 import { NodesStore } from './nodes-store.ts';
 import { ClusterSettings } from './settings.ts';
-import { releaseChannels, removeSlots } from './slot-data.ts';
+import { releaseSlots, removeSlots } from './slot-data.ts';
 import { SlotEnds } from './slot-migration/ends.ts';
 
 const tickMs = 100;
@@ -261,8 +261,8 @@ export class ClusterMode implements ClusterService {
       case 'deleteAll':
         for (const database of engine.keyspace.databases) engine.keyspace.empty(database, true);
         return;
-      case 'releaseChannels':
-        releaseChannels(engine, effect.slots);
+      case 'releaseSlots':
+        releaseSlots(engine, effect.slots);
         return;
       case 'publish':
         this.#publish(effect);

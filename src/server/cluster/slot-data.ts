@@ -18,7 +18,7 @@ export function removeSlots({ engine }: Server, slots: readonly number[]): void 
 }
 
 /** Ends subscriptions to shard channels of these slots, and tells the subscribers. */
-export function releaseChannels({ pubsub, sessions }: Engine, released: SlotSet): void {
+function releaseChannels({ pubsub, sessions }: Engine, released: SlotSet): void {
   if (pubsub.count('shardChannels') === 0) return;
   const names = [...pubsub.names('shardChannels')].filter((name) => {
     const bytes = latin1Bytes(name);
@@ -31,4 +31,12 @@ export function releaseChannels({ pubsub, sessions }: Engine, released: SlotSet)
       session.carrier.wake();
     }
   }
+}
+
+/** These slots have another owner, or none. */
+export function releaseSlots(engine: Engine, released: SlotSet): void {
+  releaseChannels(engine, released);
+  const { slotEfforts } = engine.scrutiny;
+  if (slotEfforts === undefined) return;
+  for (const [first, last] of released.ranges()) slotEfforts.reset(first, last);
 }
