@@ -92,13 +92,15 @@ export class Outages {
   #limitMs(shard: Shard, able: readonly SentinelMember[]): number {
     // One that has lost its file names whom its operator once wrote there; the others may not.
     const told = new Set(able.map((sentinel) => sentinel.told(shard.name)));
-    const isReplica = shard.servers.some(({ machine, server }) => {
+    const replicas = shard.servers.filter(({ machine, server }) => {
       return told.has(machine.address) && server?.replication.isReplica === true;
     });
-    const isSomebody = shard.servers.some(
-      ({ isPrimary, machine }) => isPrimary && !machine.isPaused,
-    );
-    const roleMs = isReplica ? infoMs + (isSomebody ? helloMs : 2 * infoMs) : 0;
+    // A primary that it does not follow, such as an old one that has started again, is no heir.
+    const hasHandedOver = replicas.every(({ follows }) => {
+      const heir = shard.servers.find(({ machine }) => machine.address === follows);
+      return heir?.isPrimary === true && !heir.machine.isPaused;
+    });
+    const roleMs = replicas.length > 0 ? infoMs + (hasHandedOver ? helloMs : 2 * infoMs) : 0;
     const ends = able.map(({ node }) => {
       const { state } = node?.sentinel ?? {};
       const primary = state?.primaries.get(shard.name);

@@ -43,6 +43,10 @@ test('a replica that comes back too late for a failover takes over with the next
   assert.deepEqual(play(1_003_984, undefined, 'accidents').violations, []);
 });
 
+test('a new primary that an operator makes follow its own replica is replaced', () => {
+  assert.deepEqual(play(1_008_806, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
