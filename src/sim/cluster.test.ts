@@ -53,3 +53,7 @@ test('the same seed gives the same run', () => {
   const hashes = [1, 2].map(() => playCluster(drawCluster(7, 'all')).hash);
   assert.equal(hashes[0], hashes[1]);
 });
+
+test('two replicas that ask for votes in the same moment split them, and one wins later', () => {
+  assert.deepEqual(playCluster(drawCluster(1_006_444, 'failovers')).violations, []);
+});

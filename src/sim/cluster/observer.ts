@@ -52,6 +52,10 @@ export class ClusterObserver {
   votes = 0;
   /** Who voted last. */
   voter = '';
+  /** Epochs in which the votes went to several candidates. */
+  readonly splitEpochs = new Set<number>();
+  /** Who got the first vote of each epoch. */
+  readonly #favourites = new Map<number, string>();
   /** Voter and epoch, and who got the vote. */
   readonly #votes = new Map<string, string>();
   /** The latest epoch that each has told, and when it did so first. */
@@ -123,6 +127,9 @@ export class ClusterObserver {
     const other = this.#votes.get(ballot) ?? to;
     if (other !== to) this.report('I27', `${ballot}: votes for ${other} and ${to}`);
     this.#votes.set(ballot, to);
+    const favourite = this.#favourites.get(currentEpoch) ?? to;
+    this.#favourites.set(currentEpoch, favourite);
+    if (favourite !== to) this.splitEpochs.add(currentEpoch);
   }
 
   #memberOf(id: string): ClusterMember | undefined {

@@ -10,8 +10,8 @@
  *   more, until one has the votes ∙ until the others have heard of it
  *
  * (1) The time counts from the latest fault, or end of one: each may begin everything anew.
- * (2) Where there was a vote about the same primary just before, the next may take four node
- *     timeouts more, or four seconds.
+ * (2) Where there was a vote about the same primary just before, or the votes are split meanwhile,
+ *     the next may take four node timeouts more, or four seconds. That is granted once.
  * (3) One slot of each shard is looked at. Where one has lost its data for good, none is served
  *     (`cluster-require-full-coverage`).
  */
@@ -30,7 +30,9 @@ const electionMsMin = 4 * secondMs;
 
 interface Outage {
   readonly sinceMs: number;
-  readonly limitMs: number;
+  readonly hasVoted: boolean;
+  /** Split votes before it. */
+  readonly splits: number;
 }
 
 export class SlotOutages {
@@ -78,20 +80,29 @@ export class SlotOutages {
   }
 
   #wait(group: readonly ClusterMember[], slot: number, nowMs: number): void {
-    const outage = this.#open.get(slot) ?? { sinceMs: nowMs, limitMs: this.#limitMs(group, slot) };
+    const splits = this.#observer.splitEpochs.size;
+    const outage = this.#open.get(slot) ?? {
+      sinceMs: nowMs,
+      hasVoted: this.#hasVoted(group, slot),
+      splits,
+    };
     this.#open.set(slot, outage);
     const waitedMs = nowMs - outage.sinceMs;
-    if (waitedMs <= outage.limitMs) return;
+    if (waitedMs <= this.#limitMs(outage.hasVoted || splits > outage.splits)) return;
     this.#observer.report('I55', `nobody has served slot ${slot} for ${waitedMs.toFixed(0)} ms`);
   }
 
-  #limitMs(group: readonly ClusterMember[], slot: number): number {
-    const { nodeTimeoutMs, replicasEach } = this.#scenario;
-    const hasVoted = group.some(({ cluster }) => {
+  #hasVoted(group: readonly ClusterMember[], slot: number): boolean {
+    const { nodeTimeoutMs } = this.#scenario;
+    return group.some(({ cluster }) => {
       const votedMs = cluster?.slots.owners[slot]?.votedMs ?? 0;
       return cluster !== undefined && votedMs !== 0 && cluster.nowMs - votedMs < 4 * nodeTimeoutMs;
     });
-    const retryMs = hasVoted ? Math.max(4 * nodeTimeoutMs, electionMsMin) : 0;
+  }
+
+  #limitMs(isRepeated: boolean): number {
+    const { nodeTimeoutMs, replicasEach } = this.#scenario;
+    const retryMs = isRepeated ? Math.max(4 * nodeTimeoutMs, electionMsMin) : 0;
     return 2 * nodeTimeoutMs + (1 + replicasEach) * secondMs + newsMs + retryMs;
   }
 }
