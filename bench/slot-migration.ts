@@ -5,6 +5,7 @@
  *   STARLING_VALKEY=valkey-server node dist/bench/slot-migration.js
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -103,6 +104,8 @@ async function measure(name: string, command: readonly string[]): Promise<void> 
   console.log(`${name}: ${state} after ${seconds} s; ${waited}`);
   for (const node of nodes) node.disconnect();
   for (const server of servers) server.kill('SIGKILL');
+  // The next run needs their ports.
+  await Promise.all(servers.map((server) => once(server, 'exit')));
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 }
 

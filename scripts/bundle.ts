@@ -293,9 +293,10 @@ function jobCode(address: string): Plugin {
   const first = "import{workerData}from'node:worker_threads';import(workerData.program)";
   return replacement(`
     import { Worker } from 'node:worker_threads';
+    const program = '${address}';
     export const startWorker = (options) => new Worker(new URL("data:text/javascript,${first}"), {
       ...options,
-      workerData: { ...options.workerData, program: '${address}' },
+      workerData: { ...options.workerData, program },
     });`);
 }
 

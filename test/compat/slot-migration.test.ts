@@ -16,6 +16,10 @@ import { skipWithoutValkey as skip, valkey } from './valkey.ts';
 /** `{x}` is slot 16287, of the second node; `{b}` 3300, of the first. */
 const values: readonly (readonly string[])[] = [
   ['SET', '{b}string', 'some text'],
+  // Around the length up to which strings share an MSET, and more than fit one.
+  ...Array.from({ length: 100 }, (_, i) => ['SET', `{b}long${i}`, `${i}`.padEnd(1820 + i, '.')]),
+  ['SET', '{b}longest', 'x'.repeat(100_000)],
+  ['SET', '{b}integer', '-9223372036854775808'],
   ['SET', '{b}number', '-17', 'PXAT', '4000000000000'],
   ['RPUSH', '{b}list', ...Array.from({ length: 300 }, (_, i) => `element ${i}`)],
   ['SADD', '{b}set', 'one', 'two', 'three'],

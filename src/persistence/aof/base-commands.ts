@@ -50,6 +50,8 @@ import { StreamCommands } from './stream-commands.ts';
 const elementsPerCommand = 64;
 /** Strings that one MSET sets, where that is wanted. */
 const stringsPerCommand = 32;
+/** Of a key with its string. So many of them fit the buffer of a RequestOutput. */
+const joinedBytesMax = 1900;
 
 export interface BaseCommandsOptions {
   /** Unix seconds that stand at the beginning as an annotation; 0 for none. */
@@ -97,13 +99,18 @@ export class BaseCommands {
   /** The next element of a list that is a listpack. */
   #at = 0;
   #produced: Iterator<string> | undefined;
-  /** Strings for the next MSET. */
-  #strings: number[] = [];
+  /**
+   * The arguments of the next MSET, written while each record is at hand. They leave only behind
+   * its head.
+   */
+  readonly #pairs: RequestOutput | undefined;
+  #pairCount = 0;
 
   constructor(view: View, sink: ByteSink, options: BaseCommandsOptions) {
     this.#view = view;
     this.#options = options;
     this.#output = new RequestOutput(sink);
+    this.#pairs = options.joinsStrings === true ? new RequestOutput(sink) : undefined;
     this.#walk = new KeyWalk(view);
     this.#list = new QuicklistCursor(view);
     this.#hash = new HashCursor(view);
@@ -177,8 +184,9 @@ export class BaseCommands {
     this.keys++;
     readKey(view, ref, this.#key);
     const type = typeOf(view, ref);
-    if (this.#options.joinsStrings === true && type === types.string && !expires(view, ref)) {
-      if (this.#strings.push(ref) === stringsPerCommand) this.#joined();
+    if (this.#pairs !== undefined && type === types.string && this.#mayJoin(ref)) {
+      this.#stringAndKey(ref, this.#pairs);
+      if (++this.#pairCount === stringsPerCommand) this.#joined();
       return;
     }
     if (type === types.string) {
@@ -201,27 +209,33 @@ export class BaseCommands {
     this.#command();
   }
 
+  #mayJoin(ref: number): boolean {
+    const view = this.#view;
+    const encoding = encodingOf(view, ref);
+    let bytes = this.#key.end - this.#key.start;
+    if (encoding === encodings.block) bytes += view.i32(rootOf(view, ref), 0);
+    else if (encoding !== encodings.int) bytes += tailOf(view, ref);
+    return bytes <= joinedBytesMax && !expires(view, ref);
+  }
+
   /** Sets the strings that were kept for it. */
   #joined(): void {
-    if (this.#strings.length === 0) return;
-    this.#output.head(1 + 2 * this.#strings.length);
+    if (this.#pairCount === 0) return;
+    this.#output.head(1 + 2 * this.#pairCount);
     this.#output.text('MSET');
-    for (const ref of this.#strings) {
-      readKey(this.#view, ref, this.#key);
-      this.#stringAndKey(ref);
-    }
-    this.#strings = [];
+    this.#output.flush();
+    this.#pairs?.flush();
+    this.#pairCount = 0;
   }
 
   #string(ref: number): void {
     this.#output.head(3);
     this.#output.text('SET');
-    this.#stringAndKey(ref);
+    this.#stringAndKey(ref, this.#output);
   }
 
-  #stringAndKey(ref: number): void {
+  #stringAndKey(ref: number, output: RequestOutput): void {
     const view = this.#view;
-    const output = this.#output;
     const encoding = encodingOf(view, ref);
     output.element(this.#key);
     if (encoding === encodings.int) {
