@@ -54,7 +54,8 @@ interface Campaign {
   /** 0 until then. */
   epoch: number;
   readonly voters: Set<ClusterNode>;
-  /** The latest vote. */
+  /** All who have voted, also those whose votes did not count, and when the latest did. */
+  readonly spent: Set<ClusterNode>;
   votedMs: number;
   /** An operator has asked for it. */
   readonly isManual: boolean;
@@ -167,6 +168,7 @@ export class Election {
       rank,
       epoch: 0,
       voters: new Set(),
+      spent: new Set(),
       votedMs: 0,
       isManual,
       isOutdated: false,
@@ -190,9 +192,9 @@ export class Election {
   #pauseMs(): number {
     const { health, members, nowMs, settings } = this.#cluster;
     const campaign = this.#campaign;
-    if (campaign === undefined || campaign.voters.size === 0) return 0;
+    if (campaign === undefined || campaign.spent.size === 0) return 0;
     const isFree = (node: ClusterNode): boolean =>
-      node.isVoter && !node.isInDoubt && !campaign.voters.has(node);
+      node.isVoter && !node.isInDoubt && !campaign.spent.has(node);
     if (members.all.filter(isFree).length >= health.quorum) return 0;
     return Math.max(0, campaign.votedMs + settings.nodeTimeoutMs * voteTimeouts - nowMs);
   }
@@ -223,9 +225,12 @@ export class Election {
     const cluster = this.#cluster;
     const campaign = this.#campaign;
     const counts = campaign !== undefined && campaign.epoch !== 0 && epoch >= campaign.epoch;
-    if (!voter.isVoter || !counts) return;
-    campaign.voters.add(voter);
+    if (!counts) return;
+    // The vote of a new primary can come before the news that it is one.
+    campaign.spent.add(voter);
     campaign.votedMs = cluster.nowMs;
+    if (!voter.isVoter) return;
+    campaign.voters.add(voter);
     cluster.note('vote-received', voter);
     cluster.wantsFailover();
   }

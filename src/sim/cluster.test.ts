@@ -57,3 +57,7 @@ test('the same seed gives the same run', () => {
 test('two replicas that ask for votes in the same moment split them, and one wins later', () => {
   assert.deepEqual(playCluster(drawCluster(1_006_444, 'failovers')).violations, []);
 });
+
+test('a replica waits for a new primary whose vote came before it was known to have one', () => {
+  assert.deepEqual(playCluster(drawCluster(1_011_001, 'moves')).violations, []);
+});
