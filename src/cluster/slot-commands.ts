@@ -116,7 +116,10 @@ export function slotStats(ctx: Context, { cluster }: ClusterService): void {
   for (const slot of shown) {
     reply.array(2);
     reply.integer(slot);
-    replyFields(reply, metrics.map((metric) => [metric, figureOf(slot, metric)]));
+    replyFields(
+      reply,
+      metrics.map((metric) => [metric, figureOf(slot, metric)]),
+    );
   }
 }
 

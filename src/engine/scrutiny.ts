@@ -1,6 +1,6 @@
 /**
- * Who looks at how long single commands take: the slow log, the latency monitor, the search for
- * hot keys and the statistics of slots. While none does, small commands run and are timed in groups.
+ * Who looks at how long single commands take: the slow log, the latency monitor, the search for hot
+ * keys and the statistics of slots. While none does, small commands run and are timed in groups.
  */
 import { type Command, commandFlags } from './command.ts';
 import type { Config } from './config/config.ts';
@@ -43,7 +43,8 @@ export class Scrutiny {
       },
     );
     config.watch(['cluster-slot-stats-enabled'], () => {
-      this.#countsSlots = config.bool('cluster-slot-stats-enabled') && config.bool('cluster-enabled');
+      this.#countsSlots =
+        config.bool('cluster-slot-stats-enabled') && config.bool('cluster-enabled');
       if (this.#countsSlots) this.slotEfforts ??= new SlotEfforts();
       this.#choose();
     });
