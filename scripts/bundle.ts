@@ -288,15 +288,15 @@ async function workerCode(): Promise<string> {
 /**
  * The thread begins with a short program, which imports the long one. Node would parse and copy a
  * long address in the thread of the commands: 12 ms instead of 5 at first, later 4 instead of 1.
+ * The address stands in the function: outside of it the code cache would have a second copy.
  */
 function jobCode(address: string): Plugin {
   const first = "import{workerData}from'node:worker_threads';import(workerData.program)";
   return replacement(`
     import { Worker } from 'node:worker_threads';
-    const program = '${address}';
     export const startWorker = (options) => new Worker(new URL("data:text/javascript,${first}"), {
       ...options,
-      workerData: { ...options.workerData, program },
+      workerData: { ...options.workerData, program: '${address}' },
     });`);
 }
 
