@@ -278,11 +278,14 @@ export class Wire {
   ): void {
     const { machine } = life;
     let repeatUs = repeatFirstUs;
+    const repeat = (): void => {
+      this.#world.after(repeatUs, ask);
+      repeatUs *= 2;
+    };
     const request = (): void => {
       if (caller.isGivenUp()) return;
       if (!target.isPowered) {
-        this.#world.after(repeatUs, ask);
-        repeatUs *= 2;
+        repeat();
         return;
       }
       const listener = this.#listenerOf(target, to);
@@ -296,7 +299,12 @@ export class Wire {
         return;
       }
       if (listener.life.isPaused) {
-        listener.life.after(0, request);
+        // Where the program ends before it goes on, the request was lost.
+        listener.life.atEnd(repeat);
+        listener.life.after(0, () => {
+          listener.life.notAtEnd(repeat);
+          request();
+        });
         return;
       }
       const client = this.#pair(life, handler, listener, to);

@@ -47,6 +47,10 @@ test('a new primary that an operator makes follow its own replica is replaced', 
   assert.deepEqual(play(1_008_806, undefined, 'accidents').violations, []);
 });
 
+test('a replica that hung and then lost its power is reached again, and takes over', () => {
+  assert.deepEqual(play(1_019_846, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
