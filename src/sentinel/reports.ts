@@ -4,10 +4,13 @@
  *
  * (1) A role is corrected only after a while, in which a newer configuration may arrive, and only
  *     if the known primary looks well.
+ * (2) A server that lists the known primary as its replica is not told to follow it, until that one
+ *     has said anew that it leads. They would follow each other.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { isHost, isPort } from './address.ts';
 import { dropClients, promotionSeen, sendReplicaOf } from './failover.ts';
+import { askInfoNow } from './health.ts';
 import { type Report, readInfo } from './info-text.ts';
 import { addReplica } from './members.ts';
 import type { State } from './state.ts';
@@ -30,9 +33,27 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
   if (report.role === undefined) return;
   if (about.kind === 'replica') sendClientsOn(state, about, report.role);
   if (report.role !== about.role) noteRole(state, about, report.role);
-  if (state.isTilted || about.kind === 'primary') return;
-  if (report.role === 'master') actAsPrimary(state, about);
-  else actAsReplica(state, about);
+  if (state.isTilted) return;
+  if (about.kind === 'primary') settleRivals(state, about);
+  else if (report.role === 'slave') actAsReplica(state, about);
+  else if (!isRival(state, about, report)) actAsPrimary(state, about);
+}
+
+/** (2) Asks the primary where that is so. */
+function isRival(state: State, replica: Replica, { replicas }: Report): boolean {
+  const { primary } = replica;
+  const isFollowed = replicas.some(({ host, port }) => state.isAt(primary.address, host, port));
+  replica.isRival = isFollowed && !replica.isPromoted && looksSane(state, primary);
+  if (replica.isRival) askInfoNow(state, primary);
+  return replica.isRival;
+}
+
+/** (2) The primary has just said what it is. */
+function settleRivals(state: State, { replicas }: Primary): void {
+  for (const replica of replicas.values()) {
+    if (replica.isRival && replica.role === 'master') actAsPrimary(state, replica);
+    replica.isRival = false;
+  }
 }
 
 /**

@@ -190,6 +190,8 @@ export class Replica extends DataServer {
   isAnnounced = true;
   /** It was the primary, and has not been asked for INFO since. */
   hasJustLed = false;
+  /** It leads and says that the primary follows it; the primary has been asked. */
+  isRival = false;
   primaryHost = '';
   primaryPort = 0;
   isLinkUp = false;

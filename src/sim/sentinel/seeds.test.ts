@@ -51,6 +51,10 @@ test('a replica that hung and then lost its power is reached again, and takes ov
   assert.deepEqual(play(1_019_846, undefined, 'accidents').violations, []);
 });
 
+test('a server that the primary has begun to follow is not told to follow the primary', () => {
+  assert.deepEqual(play(1_025_112, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
