@@ -78,7 +78,8 @@ export class Outages {
     const needed = views.map((view) => {
       return Math.max(view?.quorum ?? 1, Math.floor((view?.peers.size ?? 0) / 2 + 0.5) + 1);
     });
-    if (able.length < Math.max(...needed)) return [];
+    // One that has lost its file takes itself for all there are, and may know no replica.
+    if (able.length < Math.max(...needed) || able.length <= sentinels.length / 2) return [];
     const isFit = ({ machine, server }: DataMember): boolean => {
       const isThere = machine.isRunning && !machine.isPaused && server !== undefined;
       // One that has started again without its data says that nobody should choose it.

@@ -55,6 +55,10 @@ test('a server that the primary has begun to follow is not told to follow the pr
   assert.deepEqual(play(1_025_112, undefined, 'accidents').violations, []);
 });
 
+test('a Sentinel that is alone and has lost its file waits for the others', () => {
+  assert.deepEqual(play(1_029_026, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
