@@ -61,3 +61,7 @@ test('two replicas that ask for votes in the same moment split them, and one win
 test('a replica waits for a new primary whose vote came before it was known to have one', () => {
   assert.deepEqual(playCluster(drawCluster(1_011_001, 'moves')).violations, []);
 });
+
+test('a node that slept through its replacement and is flushed follows its successor', () => {
+  assert.deepEqual(playCluster(drawCluster(1_017_477, 'handovers')).violations, []);
+});

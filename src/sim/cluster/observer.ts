@@ -210,6 +210,8 @@ export class ClusterObserver {
   /** A node finds out at a tick whom it does not reach; a short pause may hold that tick up. */
   #judgeWrite({ name, server }: ClusterMember, cluster: Cluster): void {
     const { members, myself, settings, ticks } = cluster;
+    // FLUSHALL names no key, and runs whatever the state of the cluster is, as in Redis.
+    if (server?.engine.keyspace.databases[0].size === 0) return;
     const nowMs = server?.cluster?.nowMs ?? 0;
     const voters = members.all.filter(({ isVoter }) => isVoter);
     const heard = voters
