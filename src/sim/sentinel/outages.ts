@@ -97,9 +97,14 @@ export class Outages {
       return told.has(machine.address) && server?.replication.isReplica === true;
     });
     // A primary that it does not follow, such as an old one that has started again, is no heir.
+    // Nor is one that these Sentinels have never met: it may belong to somebody else.
     const hasHandedOver = replicas.every(({ follows }) => {
       const heir = shard.servers.find(({ machine }) => machine.address === follows);
-      return heir?.isPrimary === true && !heir.machine.isPaused;
+      const isKnown = able.some(({ node }) => {
+        const known = node?.sentinel.state.primaries.get(shard.name)?.replicas.values() ?? [];
+        return [...known].some(({ address }) => address.ip === follows);
+      });
+      return isKnown && heir?.isPrimary === true && !heir.machine.isPaused;
     });
     const roleMs = replicas.length > 0 ? infoMs + (hasHandedOver ? helloMs : 2 * infoMs) : 0;
     const ends = able.map(({ node }) => {

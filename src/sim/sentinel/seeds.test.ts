@@ -59,6 +59,10 @@ test('a Sentinel that is alone and has lost its file waits for the others', () =
   assert.deepEqual(play(1_029_026, undefined, 'accidents').violations, []);
 });
 
+test('Sentinels that have lost their files replace a primary that follows a stranger', () => {
+  assert.deepEqual(play(1_034_758, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
