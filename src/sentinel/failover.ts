@@ -38,6 +38,11 @@ const patienceMs = 5000;
 const freshInfoMsMax = 300;
 /** The new primary is asked again and again whether it is one. */
 const promotionInfoMs = 100;
+const beforePromotion: ReadonlySet<FailoverState> = new Set([
+  'select_slave',
+  'send_slaveof_noone',
+  'wait_promotion',
+]);
 
 /** Begins a failover where a primary is down and the last attempt is long enough ago. */
 export function startIfNeeded(state: State, primary: Primary): void {
@@ -119,11 +124,25 @@ function enter(state: State, primary: Primary, next: FailoverState): void {
 /** Goes on as far as possible. */
 export function goOn(state: State, primary: Primary): void {
   if (primary.failover === 'wait_start') waitForStart(state, primary);
+  if (callOffIfOverruled(state, primary)) return;
   if (primary.failover === 'select_slave') selectReplica(state, primary);
   if (primary.failover === 'send_slaveof_noone') promote(state, primary);
   if (primary.failover === 'wait_promotion') waitForPromotion(state, primary);
   if (primary.failover === 'reconf_slaves') reconfigure(state, primary);
   if (primary.failover === 'update_config') switchPrimary(state, primary);
+}
+
+/**
+ * Later failovers may have led back to the same primary while this Sentinel slept. No change of
+ * address ends its own one then.
+ */
+function callOffIfOverruled(state: State, primary: Primary): boolean {
+  const { configEpoch, failover, failoverEpoch } = primary;
+  if (!beforePromotion.has(failover) || configEpoch <= failoverEpoch) return false;
+  state.event('warning', '-failover-abort-overruled', primary);
+  callOff(state, primary);
+  primary.failoverStartMs = 0;
+  return true;
 }
 
 function waitForStart(state: State, primary: Primary): void {
@@ -275,6 +294,7 @@ function waitForPromotion(state: State, primary: Primary): void {
 
 /** The replica says that it is a primary now. */
 export function promotionSeen(state: State, primary: Primary, replica: Replica): void {
+  if (callOffIfOverruled(state, primary)) return;
   primary.configEpoch = primary.failoverEpoch;
   enter(state, primary, 'reconf_slaves');
   state.isChanged = true;

@@ -63,6 +63,10 @@ test('Sentinels that have lost their files replace a primary that follows a stra
   assert.deepEqual(play(1_034_758, undefined, 'accidents').violations, []);
 });
 
+test('a Sentinel that slept through two failovers back to the same primary gives up its own', () => {
+  assert.deepEqual(play(2_002_319, undefined, 'rushes').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
