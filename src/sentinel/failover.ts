@@ -295,6 +295,11 @@ function waitForPromotion(state: State, primary: Primary): void {
 /** The replica says that it is a primary now. */
 export function promotionSeen(state: State, primary: Primary, replica: Replica): void {
   if (callOffIfOverruled(state, primary)) return;
+  // A planned failover needs no votes, so the one that led to this primary may have had our epoch.
+  if (primary.configEpoch === primary.failoverEpoch) {
+    state.epochIs(state.currentEpoch + 1, primary);
+    primary.failoverEpoch = state.currentEpoch;
+  }
   primary.configEpoch = primary.failoverEpoch;
   enter(state, primary, 'reconf_slaves');
   state.isChanged = true;

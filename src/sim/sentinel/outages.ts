@@ -97,10 +97,10 @@ export class Outages {
       return told.has(machine.address) && server?.replication.isReplica === true;
     });
     // A primary that it does not follow, such as an old one that has started again, is no heir.
-    // Nor is one that these Sentinels have never met: it may belong to somebody else.
+    // Nor is one that one of these Sentinels has never met: it may belong to somebody else.
     const hasHandedOver = replicas.every(({ follows }) => {
       const heir = shard.servers.find(({ machine }) => machine.address === follows);
-      const isKnown = able.some(({ node }) => {
+      const isKnown = able.every(({ node }) => {
         const known = node?.sentinel.state.primaries.get(shard.name)?.replicas.values() ?? [];
         return [...known].some(({ address }) => address.ip === follows);
       });

@@ -61,10 +61,15 @@ test('a Sentinel that is alone and has lost its file waits for the others', () =
 
 test('Sentinels that have lost their files replace a primary that follows a stranger', () => {
   assert.deepEqual(play(1_034_758, undefined, 'accidents').violations, []);
+  assert.deepEqual(play(2_005_294, undefined, 'accidents').violations, []);
 });
 
 test('a Sentinel that slept through two failovers back to the same primary gives up its own', () => {
   assert.deepEqual(play(2_002_319, undefined, 'rushes').violations, []);
+});
+
+test('a failover whose epoch turns out to be that of the last one takes a new epoch', () => {
+  assert.deepEqual(play(2_003_201, undefined, 'rushes').violations, []);
 });
 
 test('the same seed gives the same end', () => {
