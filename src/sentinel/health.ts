@@ -15,6 +15,8 @@ const pendingMax = 100;
 const triesWithinDownAfter = 4;
 /** While the primary is down, its replicas are asked this often. */
 const closeInfoMs = 1000;
+/** A connection may take this long, or half of `down-after` where that is more. */
+const connectMsMin = 2000;
 
 // Connections.
 
@@ -44,6 +46,7 @@ export function reconnect(state: State, about: AnyWatched): void {
 function open(state: State, about: AnyWatched, channel: Channel): void {
   const { contact } = about;
   contact.openedMs[channel] = state.nowMs;
+  contact.isConnecting[channel] = true;
   const renamed = (name: string): string =>
     about.primary.renames.get(asciiLower(name))?.[1] ?? name;
   const kind = channel === 'commands' ? 'cmd' : 'pubsub';
@@ -130,6 +133,8 @@ export function takePong(state: State, about: AnyWatched, text: string): void {
 // Verdicts.
 
 export function judge(state: State, about: AnyWatched): void {
+  giveUpConnecting(state, about, 'commands');
+  giveUpConnecting(state, about, 'messages');
   giveUpSilent(state, about);
   const isDown = isSilent(state, about) || (about.kind === 'primary' && isNoPrimary(state, about));
   if (isDown === about.isDown) return;
@@ -137,6 +142,18 @@ export function judge(state: State, about: AnyWatched): void {
   if (isDown) about.downSinceMs = state.nowMs;
   else if (about.kind !== 'sentinel') about.isScriptKilled = false;
   state.event('warning', isDown ? '+sdown' : '-sdown', about, '', reasonOf(state, about));
+}
+
+/** The system repeats its request ever more rarely: a machine that is back would be found late. */
+function giveUpConnecting(
+  state: State,
+  { contact, downAfterMs }: AnyWatched,
+  channel: Channel,
+): void {
+  const openedMs = contact.openedMs[channel];
+  if (openedMs === 0 || !contact.isConnecting[channel]) return;
+  const limitMs = Math.max(connectMsMin, downAfterMs / 2);
+  if (state.nowMs - openedMs > limitMs) closeChannel(state, contact, channel);
 }
 
 /** A connection that seems to be there, but over which nothing comes, is made anew. */

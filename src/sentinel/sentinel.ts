@@ -102,6 +102,7 @@ export class Sentinel {
   /** A connection is there; `localHost`: this machine as the other side sees it. */
   opened(contact: Contact, channel: Channel, localHost: string): void {
     contact.localHost = localHost;
+    contact.isConnecting[channel] = false;
     if (channel === 'messages') contact.heardMessageMs = this.state.nowMs;
   }
 

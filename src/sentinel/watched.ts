@@ -16,6 +16,8 @@ export class Contact {
   owners = 1;
   /** Since when there are connections; 0: there is none. */
   readonly openedMs = { commands: 0, messages: 0 };
+  /** The other side has not taken the connection yet. */
+  readonly isConnecting: Record<Channel, boolean> = { commands: false, messages: false };
   /** Requests without a reply. */
   pending = 0;
   heardMessageMs = 0;

@@ -72,6 +72,10 @@ test('a failover whose epoch turns out to be that of the last one takes a new ep
   assert.deepEqual(play(2_003_201, undefined, 'rushes').violations, []);
 });
 
+test('a machine that is back after nine seconds is found in time to take over', () => {
+  assert.deepEqual(play(2_010_118, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
