@@ -25,7 +25,7 @@ import { sendHellosSoon } from './hello.ts';
 import { closeChannel, movePrimary } from './members.ts';
 import { runReconfigScript } from './reconfig-script.ts';
 import type { State } from './state.ts';
-import { leaderInstead } from './successor.ts';
+import { followedBy, leaderInstead } from './successor.ts';
 import type { FailoverState, Primary, Replica } from './watched.ts';
 import { isDisconnected } from './watched.ts';
 
@@ -187,7 +187,7 @@ function selectReplica(state: State, primary: Primary): void {
     chooseReplica(state, primary);
   if (replica === undefined) {
     state.event('warning', '-failover-abort-no-good-slave', primary);
-    if (nobodyLeads(primary)) {
+    if (nobodyLeads(state, primary)) {
       state.event('warning', '+fix-master-role', primary);
       sendTransaction(state, primary, ['NO', 'ONE'], 'none');
     }
@@ -204,10 +204,14 @@ function selectReplica(state: State, primary: Primary): void {
 /**
  * The primary has become a replica, and those that could lead in its place have no data: a failover
  * was under way when the new primary died, and came back as a replica. Then the old one leads on.
+ * So it does where all have started again without their data, and follow each other.
  */
-function nobodyLeads(primary: Primary): boolean {
+function nobodyLeads(state: State, primary: Primary): boolean {
   const servers = [primary, ...primary.replicas.values()];
-  const isFit = primary.priority !== 0 && !isDisconnected(primary);
+  const isEmptyRing =
+    followedBy(state, primary) !== undefined &&
+    servers.every((each) => each.priority === 0 && (each === primary || !each.isDown));
+  const isFit = (primary.priority !== 0 || isEmptyRing) && !isDisconnected(primary);
   return isFit && servers.every(({ role }) => role === 'slave');
 }
 

@@ -76,6 +76,10 @@ test('a machine that is back after nine seconds is found in time to take over', 
   assert.deepEqual(play(2_010_118, undefined, 'accidents').violations, []);
 });
 
+test('servers that start again empty and follow each other get a primary', () => {
+  assert.deepEqual(play(1_049_426, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
