@@ -3,7 +3,8 @@
  * primary that has the most.
  *
  * (1) The one that is left keeps `cluster-migration-barrier` replicas that work and have its data:
- *     one that has just come could not replace it.
+ *     one that has just come could not replace it. Where nothing was written yet no offset tells
+ *     that, and the primary has to be heard a while after the latest one came.
  * (2) Of all replicas that could move, the one with the smallest id does: each finds out by itself
  *     whether it is the one. Two may err at once; the next round mends that.
  * (3) A primary must have been without replicas for a while: after a failover they need time to say
@@ -13,9 +14,14 @@ import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
 
 const patienceMs = 5000;
+/** An empty data set is copied by then. */
+const copyMs = 1000;
 
 export class ReplicaMigration {
   readonly #cluster: Cluster;
+  /** How many replicas our primary has, and when the latest came. */
+  #replicas = 0;
+  #joinedMs = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -27,13 +33,17 @@ export class ReplicaMigration {
     const { health, members, myself, nowMs, roles, settings } = cluster;
     const orphans = members.all.filter((node) => this.#isOrphan(node));
     const { primary } = myself;
+    const replicas = primary?.replicas.length ?? 0;
+    if (replicas > this.#replicas) this.#joinedMs = nowMs;
+    this.#replicas = replicas;
     if (orphans.length === 0 || primary === undefined || !settings.allowsReplicaMigration) return;
     const most = Math.max(
       ...members.all.map((node) => (node.isPrimary ? node.workingReplicas : 0)),
     );
     if (most < 2 || primary.workingReplicas !== most || !health.isOk) return;
+    const isEmpty = roles.offset === 0 && primary.dataReceivedMs > this.#joinedMs + copyMs;
     const working = primary.replicas.filter((replica) => {
-      return !replica.isInDoubt && (replica === myself || replica.offset > 0 || roles.offset === 0);
+      return !replica.isInDoubt && (replica === myself || replica.offset > 0 || isEmpty);
     });
     if (working.length <= settings.migrationBarrier) return;
     const target = orphans.find((node) => node.slots.size > 0);

@@ -65,3 +65,13 @@ test('a replica waits for a new primary whose vote came before it was known to h
 test('a node that slept through its replacement and is flushed follows its successor', () => {
   assert.deepEqual(playCluster(drawCluster(1_017_477, 'handovers')).violations, []);
 });
+
+test('no semi-synchronous write is lost', () => {
+  for (let seed = 1; seed <= 2 * seedsEach; seed++) {
+    assert.deepEqual(playCluster(drawCluster(seed, 'confirmed')).violations, [], `seed ${seed}`);
+  }
+});
+
+test('the only replica with the data of an empty shard stays when another one has just come', () => {
+  assert.deepEqual(playCluster(drawCluster(3_000_063, 'losses')).violations, []);
+});

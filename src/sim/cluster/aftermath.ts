@@ -169,7 +169,7 @@ export class Aftermath {
   }
 
   #lose(how: 'one' | 'unheard' | 'joined'): void {
-    const { members, scenario, tell } = this.#course;
+    const { members, observer, runs, scenario, tell } = this.#course;
     const [victim, other] = this.#leaders();
     // Of two that decide one is no majority. Slots were assigned until no more were left.
     const voters = members.filter(({ cluster }) => cluster?.myself.isVoter === true);
@@ -185,10 +185,14 @@ export class Aftermath {
     const left = members.filter((member) => member !== victim);
     const { handover, nodeTimeoutMs, replicasEach } = scenario;
     const foundOutMs = 3 * nodeTimeoutMs;
-    // A node that has just started may be late to notice it, and its vote is missing.
-    const retryMs = handover === 'struck' ? Math.max(4 * nodeTimeoutMs, electionMsMin) : 0;
+    const retryUs = Math.max(4 * nodeTimeoutMs, electionMsMin) * usPerMs;
     const votedUs = (2 + replicasEach) * voteUs;
-    this.#isWhole(left, (foundOutMs + retryMs) * usPerMs + votedUs + handoverUsMax);
+    const usualUs = foundOutMs * usPerMs + votedUs + handoverUsMax;
+    const splits = observer.splitEpochs.size;
+    if (runs(() => observer.apartness(left) === undefined, usualUs)) return;
+    // Votes were split, or a node that has just started was late to notice it.
+    const isRepeated = handover === 'struck' || observer.splitEpochs.size > splits;
+    this.#isWhole(left, isRepeated ? retryUs : 0);
   }
 
   /** The victim takes a new epoch while its replicas do not hear it. */

@@ -14,7 +14,8 @@ export class ClusterMember {
   #server: Server | undefined;
   #lives = 0;
 
-  constructor(index: number, machine: Machine, { appendsAlways, nodeTimeoutMs }: ClusterScenario) {
+  constructor(index: number, machine: Machine, scenario: ClusterScenario) {
+    const { appendsAlways, nodeTimeoutMs, syncReplicas } = scenario;
     this.index = index;
     this.machine = machine;
     this.keepsData = appendsAlways;
@@ -22,6 +23,7 @@ export class ClusterMember {
       ...['--cluster-enabled', 'yes', '--cluster-node-timeout', String(nodeTimeoutMs)],
       ...['--save', '', '--repl-diskless-sync-delay', '0', '--repl-timeout', '6'],
       ...['--appendonly', appendsAlways ? 'yes' : 'no', '--appendfsync', 'always'],
+      ...['--repl-sync-replicas', String(syncReplicas)],
     ];
   }
 

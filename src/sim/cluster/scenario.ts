@@ -12,8 +12,10 @@ export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failo
  * By name only. `handovers`: whole slots move, and something happens to an end at some step.
  * `rushes`: several replicas of a primary are told to take over at once, and it may hang.
  * `losses`: nodes are cut off with their writes while their slots go elsewhere. No memory is lost.
+ * `confirmed`: writes are semi-synchronous, and nodes that die have their data on the disk. Where
+ * not all replicas have to confirm, one node at a time is in trouble.
  */
-export const namedProfiles = ['handovers', 'rushes', 'losses'] as const;
+export const namedProfiles = ['handovers', 'rushes', 'losses', 'confirmed'] as const;
 export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[number];
 
 /** What happens; numbers of nodes count from 0, `forMs` is how long it lasts. */
@@ -72,6 +74,8 @@ export interface ClusterScenario {
   readonly idlers: number;
   readonly nodeTimeoutMs: number;
   readonly appendsAlways: boolean;
+  /** How many replicas have what is acknowledged: none, some, or all. */
+  readonly syncReplicas: number;
   readonly callers: number;
   /** They write hashes, lists, sorted sets and streams, too. */
   readonly hasAllKinds: boolean;
@@ -136,6 +140,7 @@ const deedsOf: Record<ClusterProfile, readonly DeedKind[]> = {
   handovers: ['move', 'strike'],
   rushes: ['rush'],
   losses: ['cut', 'split', 'split', 'pause', 'failover', 'move', 'assign'],
+  confirmed: ['cut', 'split', 'snip', 'pause', 'kill', 'crash', 'failover', 'rush', 'move'],
 };
 
 export function clusterScenarioOf(
@@ -149,7 +154,9 @@ export function clusterScenarioOf(
   const replicasEach = 1 + random.below(Math.max(1, Math.floor(nodesMax / shards) - 1));
   const troubleMs = (7 + random.below(14)) * second;
   const nodes = shards * (1 + replicasEach);
-  const armed = deedsOf[profile].filter(() => profile !== 'all' || random.chance(0.5));
+  const isConfirmed = profile === 'confirmed';
+  const hasSome = profile === 'all' || isConfirmed;
+  const armed = deedsOf[profile].filter(() => !hasSome || random.chance(0.5));
   const count = armed.length === 0 ? 0 : 1 + random.below(stepsMax);
   const steps = Array.from({ length: count }, (): ClusterStep => {
     const kind = armed[random.below(armed.length)];
@@ -158,14 +165,15 @@ export function clusterScenarioOf(
     return { atMs: random.below(troubleMs * lateMost), ...deed };
   });
   const late = new Prng(seed + lateSeed);
-  return {
+  const scenario: ClusterScenario = {
     seed,
     profile,
     shards,
     replicasEach,
     idlers: late.chance(0.3) ? 1 + late.below(2) : 0,
     nodeTimeoutMs: random.chance(0.7) ? 2000 : 500 + random.below(3000),
-    appendsAlways: random.chance(0.5),
+    appendsAlways: random.chance(0.5) || isConfirmed,
+    syncReplicas: isConfirmed ? replicasEach : 0,
     callers: 1 + random.below(4),
     hasAllKinds: profile === 'handovers' || profile === 'moves',
     steps: steps.sort((one, other) => one.atMs - other.atMs),
@@ -176,6 +184,23 @@ export function clusterScenarioOf(
     givesSlot: late.chance(0.3),
     movesWhole: profile === 'handovers' || seed % 2 === 1,
   };
+  return isConfirmed && replicasEach > 1 && late.chance(0.6) ? withFewer(late, scenario) : scenario;
+}
+
+/** One replica confirms a write, and accidents come one after the other, most to primaries. */
+function withFewer(random: Prng, scenario: ClusterScenario): ClusterScenario {
+  const { profile, replicasEach, shards } = scenario;
+  const kinds = ['pause', 'kill', 'crash', 'split', 'rush'] as const;
+  let endMs = second;
+  const steps = Array.from({ length: 1 + random.below(3) }, (): ClusterStep => {
+    const nodes = random.chance(0.7) ? shards : shards * (1 + replicasEach);
+    const drawn = deedOf(random, kinds[random.below(kinds.length)], nodes, profile);
+    const deed = drawn.is === 'split' ? { ...drawn, nodes: [random.below(nodes)] } : drawn;
+    const atMs = endMs + random.below(second);
+    endMs = atMs + ('forMs' in deed ? deed.forMs : 0) + 2 * second;
+    return { atMs, ...deed };
+  });
+  return { ...scenario, steps, syncReplicas: 1, troubleMs: endMs };
 }
 
 function deedOf(random: Prng, kind: DeedKind, nodes: number, profile: ClusterProfile): ClusterDeed {

@@ -394,7 +394,7 @@ export class ClusterStage {
   /** Whether no node was lost, or only for so short a time that it came back with its data. */
   get #losesNothing(): boolean {
     const { appendsAlways, nodeTimeoutMs, profile, steps } = this.#scenario;
-    if (profile !== 'handovers') return profile === 'moves' || profile === 'rushes';
+    if (profile !== 'handovers') return ['moves', 'rushes', 'confirmed'].includes(profile);
     return steps.every((step) => {
       if (step.is !== 'strike' || step.how === 'cancel' || step.how === 'snip') return true;
       const isShort = step.forMs < nodeTimeoutMs / 2;
@@ -410,6 +410,8 @@ export class ClusterStage {
 
   /** Where no node was lost, no acknowledged write is. */
   #checkWrites(): void {
+    // The operator's connections may lead to machines that have lost their power since.
+    const asker = new Asker(this.#asker.platform);
     let waiting = 0;
     for (const { written } of this.#callers) {
       for (const [key, entry] of written) {
@@ -418,7 +420,7 @@ export class ClusterStage {
         if (member === undefined || entry.acknowledged === '') continue;
         waiting++;
         const { kind, sent } = entry;
-        this.#asker.ask(member.machine.address, kind.read(key, sent), (reply) => {
+        asker.ask(member.machine.address, kind.read(key, sent), (reply) => {
           waiting--;
           const values = kind.values(reply, sent);
           if (kind === text) this.#checkWrite(key, entry, values[0]);
@@ -432,7 +434,8 @@ export class ClusterStage {
   #checkWrite(key: string, { acknowledged, unsure }: Written, value: string): void {
     if (value === acknowledged || unsure.includes(value)) return;
     const hangs = this.#scenario.steps.some((step) => step.is === 'rush' && step.forMs > 0);
-    if ((hangs || this.#keepsMemory) && this.#isInLedger(acknowledged)) return;
+    const mayBeKept = (hangs || this.#keepsMemory) && this.#scenario.syncReplicas === 0;
+    if (mayBeKept && this.#isInLedger(acknowledged)) return;
     this.observer.report('W', `${key} was ${acknowledged}, and is '${value}'`);
   }
 
