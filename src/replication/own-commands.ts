@@ -27,6 +27,8 @@ export interface ReplicationRecords {
   readonly aftermath: Aftermath;
   /** Notes which streams the data have come from until now. */
   descend(): void;
+  /** Undefined for a primary. */
+  readonly link: { fence(forMs: number): void } | undefined;
   readonly ledger: {
     files(): readonly LedgerFile[];
     /** Its requests; undefined when there is no such file. */
@@ -36,11 +38,15 @@ export interface ReplicationRecords {
 
 const countDefault = 10;
 const all = -1;
+const fenceMsMax = 60_000;
 /** A file begins with a request, its name does not. */
 const star = 42;
 const noFile = 'ERR No such file of lost writes';
 
 const helpLines = [
+  'FENCE <milliseconds>',
+  '    Confirm no writes of the primary for so long, or until REPLICAOF (0 ends it). Sentinels send',
+  '    it to replicas before they choose one.',
   'JOURNAL [<count>]',
   '    Return the latest resynchronizations, the latest first (default: 10, -1 means all), and',
   '    why each of them was partial or full.',
@@ -58,6 +64,12 @@ const helpLines = [
 export function ownFamily(records: () => ReplicationRecords): CommandDefinition[] {
   return family(ownRows, {
     replication: {
+      fence({ args, reply }) {
+        const error = `ERR value is out of range, must be between 0 and ${fenceMsMax}`;
+        const forMs = args.integerIn(2, 0, fenceMsMax, error);
+        records().link?.fence(forMs);
+        reply.ok();
+      },
       help: (ctx) => replyHelp(ctx, helpLines),
       journal(ctx) {
         const entries = records().journal.latest(countOf(ctx));

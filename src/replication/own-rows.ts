@@ -12,6 +12,7 @@ export const ownRows = {
     categories: '',
     since,
     subcommands: {
+      fence: { arity: 3, flags: 'admin noscript loading stale', categories: '', since },
       help: { arity: 2, flags: 'loading stale', categories: '', since },
       journal: {
         arity: -2,
@@ -38,6 +39,11 @@ export const ownReplicationDocs: DocsOf<typeof ownRows> = {
     summary: 'Tell what became of replicas and of writes',
     complexity: 'Depends on the subcommand',
     subcommands: {
+      fence: {
+        summary: 'Confirm no writes of the primary for a while',
+        complexity: 'O(1)',
+        arguments: [{ name: 'milliseconds', type: 'integer' }],
+      },
       help: { summary: 'List the subcommands', complexity: 'O(1)' },
       journal: {
         summary: 'List the latest resynchronizations, and why each was partial or full',

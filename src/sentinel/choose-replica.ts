@@ -1,9 +1,10 @@
 /**
  * Which replica takes over: one that is there, has said lately how it is, and did not lose its
  * primary long before everybody else. Of those the lowest priority wins, then the most data, then
- * the smallest run id.
+ * the smallest run id. Behind a fence (fence.ts) the data come before the priority.
  */
 import { asciiLower } from '../base/ascii.ts';
+import { furthest } from './fence.ts';
 import type { State } from './state.ts';
 import type { Primary, Replica } from './watched.ts';
 import { isDisconnected } from './watched.ts';
@@ -22,7 +23,8 @@ export function chooseReplica(
   const fit = [...primary.replicas.values()].filter((replica) => {
     return isFit(state, primary, replica) && suits(state, replica);
   });
-  return fit.sort(compare)[0];
+  const best = primary.fence === undefined ? fit : [...furthest(primary, fit)];
+  return best.sort(compare)[0];
 }
 
 /** Whether a replica is there and may be promoted at all. */

@@ -9,7 +9,15 @@ import type { AnyWatched, Channel, Contact } from './watched.ts';
 export type Level = 'debug' | 'verbose' | 'notice' | 'warning';
 
 /** What a request asks, for the one who gets its reply. */
-export type Question = 'ping' | 'info' | 'hello' | 'down' | 'handover' | 'promotion' | 'none';
+export type Question =
+  | 'ping'
+  | 'info'
+  | 'hello'
+  | 'down'
+  | 'handover'
+  | 'fence'
+  | 'promotion'
+  | 'none';
 
 export type Effect =
   | {

@@ -13,6 +13,7 @@
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
 import { askPeers, askReplicas, desyncMsMax, isElected, isSplit, stand } from './election.ts';
+import { hasFenceLapsed, isSemiSync, keepFence, waitsBehindFence } from './fence.ts';
 import {
   beginHandover,
   type HandoverStep,
@@ -124,7 +125,8 @@ function enter(state: State, primary: Primary, next: FailoverState): void {
 /** Goes on as far as possible. */
 export function goOn(state: State, primary: Primary): void {
   if (primary.failover === 'wait_start') waitForStart(state, primary);
-  if (callOffIfOverruled(state, primary)) return;
+  if (callOffIfOverruled(state, primary) || callOffIfLapsed(state, primary)) return;
+  if (primary.fence !== undefined) keepFence(state, primary);
   if (primary.failover === 'select_slave') selectReplica(state, primary);
   if (primary.failover === 'send_slaveof_noone') promote(state, primary);
   if (primary.failover === 'wait_promotion') waitForPromotion(state, primary);
@@ -140,6 +142,15 @@ function callOffIfOverruled(state: State, primary: Primary): boolean {
   const { configEpoch, failover, failoverEpoch } = primary;
   if (!beforePromotion.has(failover) || configEpoch <= failoverEpoch) return false;
   state.event('warning', '-failover-abort-overruled', primary);
+  callOff(state, primary);
+  primary.failoverStartMs = 0;
+  return true;
+}
+
+/** The replicas may have confirmed writes since one of them was chosen. */
+function callOffIfLapsed(state: State, primary: Primary): boolean {
+  if (!hasFenceLapsed(state, primary)) return false;
+  state.event('warning', '-failover-abort-fence-lapsed', primary);
   callOff(state, primary);
   primary.failoverStartMs = 0;
   return true;
@@ -179,6 +190,7 @@ function selectReplica(state: State, primary: Primary): void {
     perform(state, primary, seekHandover(state, primary));
     return;
   }
+  if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
   const replica =
     leaderInstead(state, primary) ??
@@ -217,6 +229,7 @@ function nobodyLeads(state: State, primary: Primary): boolean {
 
 /** Whether a replica that could be chosen has not told yet how far it is now. */
 function waitsForReports(state: State, primary: Primary): boolean {
+  if (primary.fence !== undefined) return waitsBehindFence(state, primary);
   if (state.nowMs - primary.failoverStateMs > freshInfoMsMax) return false;
   return [...primary.replicas.values()].some(
     (replica) => isCandidate(state, replica) && replica.infoMs < replica.infoAskedMs,
@@ -298,7 +311,8 @@ function waitForPromotion(state: State, primary: Primary): void {
 
 /** The replica says that it is a primary now. */
 export function promotionSeen(state: State, primary: Primary, replica: Replica): void {
-  if (callOffIfOverruled(state, primary)) return;
+  if (callOffIfOverruled(state, primary) || callOffIfLapsed(state, primary)) return;
+  primary.fence = undefined;
   // A planned failover needs no votes, so the one that led to this primary may have had our epoch.
   if (primary.configEpoch === primary.failoverEpoch) {
     state.epochIs(state.currentEpoch + 1, primary);
@@ -331,8 +345,10 @@ export function dropClients(state: State, server: Primary | Replica): void {
 
 /** Tells the other replicas to follow the new primary, a few at a time. */
 function reconfigure(state: State, primary: Primary): void {
-  const { parallelSyncs, promoted } = primary;
+  const { promoted } = primary;
   if (promoted === undefined) return;
+  // One that stays with the old primary would confirm its writes.
+  const parallelSyncs = isSemiSync(primary) ? primary.replicas.size : primary.parallelSyncs;
   const replicas = [...primary.replicas.values()].filter((replica) => replica !== promoted);
   const isUnderWay = ({ reconfiguration }: Replica): boolean =>
     reconfiguration === 'sent' || reconfiguration === 'inprog';
@@ -394,9 +410,12 @@ function switchPrimary(state: State, primary: Primary): void {
 }
 
 function callOffIfLate(state: State, primary: Primary, limitMs: number): void {
-  if (state.nowMs - primary.failoverStateMs <= limitMs) return;
+  // Behind a fence nobody gets a write confirmed, so one that is down is not waited for.
+  const isInVain = primary.fence !== undefined && primary.promoted?.isDown === true;
+  if (!isInVain && state.nowMs - primary.failoverStateMs <= limitMs) return;
   state.event('warning', '-failover-abort-slave-timeout', primary);
   callOff(state, primary);
+  if (isInVain) primary.failoverStartMs = 0;
 }
 
 function callOff(state: State, primary: Primary): void {
@@ -407,6 +426,7 @@ function callOff(state: State, primary: Primary): void {
   primary.isForced = false;
   primary.handover = 'none';
   primary.promoted = undefined;
+  primary.fence = undefined;
   enter(state, primary, 'none');
 }
 

@@ -13,6 +13,7 @@
  * (3) Where another failover is under way at the primary, this one joins it.
  */
 import { chooseReplica } from './choose-replica.ts';
+import { isSemiSync } from './fence.ts';
 import { askInfoNow } from './health.ts';
 import { readInfo } from './info-text.ts';
 import type { State } from './state.ts';
@@ -92,6 +93,8 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
     return { do: 'goWithout', reason: `${successor.name} cannot take over from it` };
   }
   if (!isLate) return wait;
+  // None that could take over has what it has confirmed.
+  if (isSemiSync(primary)) return { do: 'callOff', reason: 'no-good-slave' };
   return { do: 'goWithout', reason: refusal || 'no replica is connected to it' };
 }
 

@@ -1,4 +1,6 @@
 /** Reads what a server says of itself in INFO, as far as a Sentinel needs it. */
+import { readAncestors } from '../replication/ancestors.ts';
+import type { Place } from '../replication/lost-writes.ts';
 
 export interface Report {
   readonly runId: string;
@@ -15,6 +17,8 @@ export interface Report {
   readonly lostWrites: number;
   /** Those that it cannot save, for which it keeps its old data. */
   readonly unsavedWrites: number;
+  /** Undefined where its writes are not semi-synchronous. */
+  readonly standing: Standing | undefined;
   /** Of a replica; undefined where it does not say. */
   readonly primaryHost: string | undefined;
   readonly primaryPort: number | undefined;
@@ -24,11 +28,23 @@ export interface Report {
   readonly isAnnounced: boolean | undefined;
 }
 
+/** Which of the confirmed writes a server has. */
+export interface Standing {
+  readonly syncReplicas: number;
+  /** It confirms no writes now. */
+  readonly isFenced: boolean;
+  /** How far it is, or was when it stopped confirming. */
+  readonly place: Place;
+  /** Where its history has left the one before. */
+  readonly parent: Place | undefined;
+  readonly formerIds: readonly string[];
+}
+
 const runIdLength = 40;
 const idle = 'no-failover';
 /** Of some two hundred lines a Sentinel needs a dozen. */
 const wantedLines =
-  /(?:^|\r\n)((?:run_id|role|master_|slave|replica_|lost_writes_|starling_|server_)[^:\r]*):([^\r]*)/g;
+  /(?:^|\r\n)((?:run_id|role|master_|slave|replica_|lost_writes_|starling_|server_|sync_w|second_|former_)[^:\r]*):([^\r]*)/g;
 
 export function readInfo(text: string): Report {
   const fields = new Map<string, string>();
@@ -51,12 +67,31 @@ export function readInfo(text: string): Report {
     clockMs: clockUs === undefined ? undefined : clockUs / 1000,
     lostWrites: integer(fields.get('lost_writes_commands')) ?? 0,
     unsavedWrites: integer(fields.get('lost_writes_unsaved')) ?? 0,
+    standing: standingOf(fields),
     primaryHost: fields.get('master_host'),
     primaryPort: integer(fields.get('master_port')),
     isLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
     priority: integer(fields.get('slave_priority')),
     offset: integer(fields.get('slave_repl_offset')),
     isAnnounced: announced === undefined ? undefined : announced !== 0,
+  };
+}
+
+function standingOf(fields: ReadonlyMap<string, string>): Standing | undefined {
+  const syncReplicas = integer(fields.get('sync_writes_replicas')) ?? 0;
+  const fencedAt = integer(fields.get('sync_writes_fenced_offset'));
+  if (syncReplicas <= 0 && fencedAt === undefined) return undefined;
+  const offset = fencedAt ?? integer(fields.get('master_repl_offset')) ?? 0;
+  const parentOffset = (integer(fields.get('second_repl_offset')) ?? 0) - 1;
+  const parentId = fields.get('master_replid2') ?? '';
+  const parent = parentOffset < 0 ? undefined : { id: parentId, offset: parentOffset };
+  const formerIds = readAncestors(fields.get('former_replids') ?? '').map(([id]) => id);
+  return {
+    syncReplicas,
+    isFenced: fencedAt !== undefined,
+    place: { id: fields.get('master_replid') ?? '', offset },
+    parent,
+    formerIds: parent === undefined ? formerIds : [...formerIds, parentId],
   };
 }
 

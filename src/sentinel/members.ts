@@ -158,6 +158,7 @@ export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean
   primary.isForced = false;
   primary.handover = 'none';
   primary.isUndated = false;
+  primary.fence = undefined;
   primary.runId = '';
   primary.role = 'master';
   primary.roleSinceMs = state.nowMs;

@@ -23,6 +23,7 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
   const report = readInfo(text);
   about.info = text.slice(0, infoBytesMax);
   about.isStarling = report.isStarling;
+  about.standing = report.standing;
   about.linkDownMs = report.linkDownMs;
   about.priority = report.priority ?? about.priority;
   noteRunId(state, about, report.runId);

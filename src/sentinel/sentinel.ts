@@ -135,6 +135,9 @@ export class Sentinel {
       case 'down':
         if (about.kind === 'sentinel') this.#answered(about, reply);
         return;
+      case 'fence':
+        if (about.kind === 'replica') about.refusesFence = reply.is === 'error';
+        return;
       case 'promotion':
         if (about.kind === 'replica') askInfoNow(state, about);
         return;

@@ -7,6 +7,7 @@
  *     `Contact`: it is asked over one connection whether it is there.
  */
 import type { Address } from './address.ts';
+import type { Standing } from './info-text.ts';
 
 /** Commands go over one connection, messages of the hello channel come over another. */
 export type Channel = 'commands' | 'messages';
@@ -94,6 +95,7 @@ abstract class DataServer extends Watched {
   isScriptKilled = false;
   /** Undefined before its first INFO. */
   losses: Losses | undefined;
+  standing: Standing | undefined;
 
   constructor(options: WatchedOptions, role: Role) {
     super(options);
@@ -157,6 +159,8 @@ export class Primary extends DataServer {
   clockAheadMs = 0;
   /** It takes no time for a request to hand over: an earlier version. */
   isUndated = false;
+  /** Its replicas were told to confirm no writes: first, and last (fence.ts). */
+  fence: { readonly sinceMs: number; readonly keptMs: number } | undefined;
 
   constructor(options: WatchedOptions, quorum: number, failoverTimeoutMs: number) {
     super(options, 'master');
@@ -202,6 +206,10 @@ export class Replica extends DataServer {
   followsSinceMs: number;
   reconfiguration: Reconfiguration = 'none';
   reconfiguredMs = 0;
+  /** When it was last told to confirm no writes. */
+  fencedMs = 0;
+  /** It does not know that command, or we may not send it. */
+  refusesFence = false;
 
   constructor(options: WatchedOptions, primary: Primary) {
     super(options, 'slave');

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimClient } from './clients.ts';
 import type { Machine } from './machine.ts';
-import { type Settings, Shard } from './shard/testing.ts';
+import { asked, type Settings, Shard } from './shard/testing.ts';
 import { serverPort } from './simulation.ts';
 
 const sync: Settings = [
@@ -254,4 +254,41 @@ test('when the primary is killed, the furthest replica has every write that was 
     });
   }
   assert.ok(confirmed > 100 * seeds, `${confirmed} writes were confirmed`);
+});
+
+test('a fenced replica has writes and confirms none, until its time is over or it is told', () => {
+  const shard = new Shard(20, ['primary', 'replica'], sync);
+  const [primary, replica] = shard.machines;
+  shard.advance(2000);
+  const [writer, sentinel] = [shard.connect(primary), shard.connect(replica)];
+  const endings = [
+    () => shard.advance(1200),
+    () => sentinel.say(['REPLICATION', 'FENCE', 0]),
+    () => sentinel.say(['REPLICAOF', primary.address, serverPort]),
+  ];
+  for (const [i, end] of endings.entries()) {
+    const { offset } = shard.server(replica).replication;
+    assert.equal(asked(shard, sentinel, 'REPLICATION', 'FENCE', 3000), 'OK');
+    writer.say(['SET', 'k', i]);
+    shard.advance(2000);
+    assert.deepEqual([writer.heard(), asked(shard, sentinel, 'GET', 'k')], [[], `${i}`]);
+    const info = String(asked(shard, sentinel, 'INFO', 'replication'));
+    assert.ok(info.includes(`sync_writes_fenced_offset:${offset}\r\n`), info);
+    end();
+    shard.advance(100);
+    assert.deepEqual(writer.heard(), ['OK']);
+    sentinel.heard();
+  }
+});
+
+test('a fence has a limit, and is nothing to a primary', () => {
+  const shard = new Shard(21, ['primary', 'replica'], sync);
+  const client = shard.connect(shard.machines[0]);
+  shard.advance(2000);
+  const refusal = '-ERR value is out of range, must be between 0 and 60000';
+  for (const ms of [-1, 60_001, 'soon']) {
+    assert.equal(asked(shard, client, 'REPLICATION', 'FENCE', ms), refusal);
+  }
+  assert.equal(asked(shard, client, 'REPLICATION', 'FENCE', 60_000), 'OK');
+  assert.equal(asked(shard, client, 'SET', 'k', 1), 'OK');
 });

@@ -107,9 +107,15 @@ function historyFields({ config, replication }: Server): InfoField[] {
   ];
 }
 
-function syncFields({ replication: { syncWrites } }: Server): InfoField[] {
-  if (syncWrites.state === 'off') return [];
+function syncFields({ config, replication: { link, syncWrites } }: Server): InfoField[] {
+  const wanted = config.integer('repl-sync-replicas');
+  const fields: InfoField[] = wanted === 0 ? [] : [['sync_writes_replicas', wanted]];
+  if (link?.fencedOffset !== undefined) {
+    fields.push(['sync_writes_fenced_offset', link.fencedOffset]);
+  }
+  if (syncWrites.state === 'off') return fields;
   return [
+    ...fields,
     ['sync_writes_state', syncWrites.state],
     ['sync_writes_waiting_clients', syncWrites.waiting],
   ];

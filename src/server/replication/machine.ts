@@ -57,6 +57,7 @@ export class ServerReplication implements ReplicationMachine {
         'REPLICAOF would result into synchronization with the master we are already connected ' +
           'with. No operation performed.',
       );
+      link.fence(0);
       return false;
     }
     replication.follow(host, port);

@@ -18,6 +18,7 @@ import {
 import { explain, type Resync, reasonOf } from '../../replication/journal.ts';
 import type { Lineage } from '../../replication/lineage.ts';
 import { LinkCourse, type LinkEffect, type LinkState } from '../../replication/link-course.ts';
+import type { Place } from '../../replication/lost-writes.ts';
 import type { Setbacks } from '../../replication/setbacks.ts';
 import { PrimaryStream } from '../../replication/stream.ts';
 import { Transfer } from '../../replication/transfer.ts';
@@ -32,9 +33,12 @@ import { LinkCarrier } from './link-carrier.ts';
 import { FileReception, type Reception } from './reception.ts';
 
 const secondMs = 1000;
+const usPerMs = 1000;
 const newline = 10;
 const lineBytesMax = 16 * 1024;
 const keepAlive = Uint8Array.of(newline);
+/** Keeps the link alive and confirms nothing. */
+const stillHere = encodeRequest(['REPLCONF', 'ACK', 0]);
 const nothing = new Uint8Array(0);
 /** Of the stream so much is kept during a pause; the rest waits at the primary. */
 const heldBytesMax = 16 * 1024 * 1024;
@@ -76,6 +80,8 @@ export class PrimaryLink {
   #isHeld = false;
   /** The primary is to be told when the log is as far as this on the disk; -1: it need not be. */
   #owedOffset = -1;
+  /** Until then the primary is not told how far we are; `place`: where we were when it began. */
+  #fence: { readonly untilUs: number; readonly place: Place } | undefined;
   #reception: Reception | undefined;
   /** What the data set that is coming is. */
   #coming: { readonly id: string; readonly offset: number } = { id: '', offset: -1 };
@@ -480,6 +486,9 @@ export class PrimaryLink {
   goOn(): void {
     const { keyspace, pause } = this.#server.engine;
     this.#do(this.#course.soon(keyspace.nowMs));
+    if (this.#fence !== undefined && this.#server.engine.monotonicUs() >= this.#fence.untilUs) {
+      this.fence(0);
+    }
     if (!this.#isHeld) return;
     this.#course.lastIoMs = keyspace.nowMs;
     if (pause.holds(keyspace.nowMs)) return;
@@ -488,9 +497,38 @@ export class PrimaryLink {
     this.#takeStream(nothing, 0, 0);
   }
 
+  /** We confirm no writes for so long, while a successor of the primary is chosen. 0 ends that. */
+  fence(forMs: number): void {
+    const { engine, replication } = this.#server;
+    const before = this.#fence;
+    if (forMs > 0) {
+      const { id, offset } = replication.history;
+      const place = before?.place ?? { id, offset };
+      this.#fence = { untilUs: engine.monotonicUs() + forMs * usPerMs, place };
+      if (before !== undefined) return;
+      this.#log('notice', `Fenced at offset ${offset}: no writes of the master are confirmed.`);
+    } else if (before !== undefined) {
+      this.#fence = undefined;
+      this.#log('notice', 'The fence is over: writes of the master are confirmed again.');
+      this.answer();
+    }
+  }
+
+  /** Nothing beyond it was confirmed; undefined without a fence. */
+  get fencedOffset(): number | undefined {
+    if (this.#fence === undefined) return undefined;
+    const { place } = this.#fence;
+    const { id, offset } = this.#server.replication.history;
+    return place.id === id ? place.offset : offset;
+  }
+
   /** Tells the primary how far we are, and our append-only log. */
   acknowledge(): void {
     if (this.state !== 'connected') return;
+    if (this.#fence !== undefined) {
+      this.#send(stillHere);
+      return;
+    }
     const { aof, replication } = this.#server;
     const { offset } = replication.history;
     const { syncedOffset } = aof.log;

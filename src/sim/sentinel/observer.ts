@@ -236,7 +236,9 @@ export class Observer {
       // One that still owes an answer may hang, and is not waited for.
       const isReported = isFresh(infoMs) && infoMs >= other.infoAskedMs;
       const isFit = isThere && isReported && linkDownMs <= freshMs && priority !== 0 && isOwn;
-      if (isFit && isBetter(other, chosen)) {
+      // Behind a fence the data come first, which I53 judges.
+      const isAsFar = placeOf(other) === placeOf(chosen);
+      if (isFit && (primary.fence === undefined || isAsFar) && isBetter(other, chosen)) {
         this.report('I52', `${key}: ${chosen.name} is chosen, ${other.name} is better`);
       }
     }
@@ -287,6 +289,10 @@ interface Change {
 interface Moment {
   readonly primary: Primary;
   readonly nowMs: number;
+}
+
+function placeOf({ standing }: Replica): string {
+  return `${standing?.place.id} ${standing?.place.offset}`;
 }
 
 /** A lower priority, then more data, then the smaller run id. */

@@ -26,6 +26,13 @@ export type Deed =
       readonly how: 'kill' | 'crash' | 'pause';
       readonly forMs: number;
     }
+  /** No Sentinel reaches the primary of a shard; `isAlone`: nor does a replica. Applications do. */
+  | {
+      readonly is: 'hide';
+      readonly shard: number;
+      readonly isAlone: boolean;
+      readonly forMs: number;
+    }
   /** All lose their power, and come back one after the other. */
   | { readonly is: 'blackout'; readonly forMs: readonly number[] }
   /** A Sentinel dies and comes back without its file, as another one at the same address. */
@@ -72,7 +79,7 @@ export interface Scenario {
   readonly syncReplicas: number;
 }
 
-type Kind = Exclude<Deed['is'], 'rush'>;
+type Kind = Exclude<Deed['is'], 'rush' | 'hide'>;
 
 const kinds: readonly Kind[] = [
   'cut',
@@ -99,12 +106,14 @@ const renewalMsMin = 11 * second;
 /** What was added to scenarios is drawn apart, so that the steps of a seed stay what they were. */
 const lateSeed = 1e12;
 
-export const groupProfiles = ['accidents', 'rushes'] as const;
+/** `confirmed` is played by name only. */
+export const groupProfiles = ['accidents', 'rushes', 'confirmed'] as const;
 export type GroupProfile = (typeof groupProfiles)[number];
 
 /** `profile`: undefined lets the seed choose. */
 export function scenarioOf(seed: number, profile?: GroupProfile): Scenario {
   const late = new Prng(seed + lateSeed);
+  if (profile === 'confirmed') return confirmedOf(late, seed);
   const own = late.chance(0.5) ? 'rushes' : 'accidents';
   return (profile ?? own) === 'rushes' ? rushesOf(late, seed) : accidentsOf(new Prng(seed), seed);
 }
@@ -182,6 +191,31 @@ function rushesOf(random: Prng, seed: number): Scenario {
     writes,
     syncReplicas: writes === 'confirmed' ? fewer : 0,
   };
+}
+
+/**
+ * Semi-synchronous writes while ways are cut. Where all replicas confirm, any ways; where fewer do,
+ * those of one server at a time: it loses everybody, or the Sentinels only.
+ */
+function confirmedOf(random: Prng, seed: number): Scenario {
+  const group = rushesOf(random, seed);
+  const [servers] = group.shards;
+  const syncReplicas = random.chance(0.5) ? 1 + random.below(servers - 1) : servers - 1;
+  const kinds = ['cut', 'isolate', 'split', 'pause', 'failover'] as const;
+  let endMs = 4 * second;
+  const steps = Array.from({ length: 1 + random.below(rushesMax) }, (): Step => {
+    const atMs = endMs + random.below(3 * second);
+    const forMs = random.below(12 * second);
+    if (syncReplicas === servers - 1) {
+      endMs = atMs;
+      return { atMs, ...deedOf(random, kinds[random.below(kinds.length)], group) };
+    }
+    endMs = atMs + forMs + 3 * second;
+    return { atMs, is: 'hide', shard: 0, isAlone: random.chance(0.3), forMs };
+  });
+  const priorities = group.priorities.map((priority) => priority || 100);
+  const troubleMs = endMs + (syncReplicas === servers - 1 ? random.below(12 * second) : 0);
+  return { ...group, priorities, steps, syncReplicas, troubleMs, writes: 'confirmed' };
 }
 
 interface RushSize {

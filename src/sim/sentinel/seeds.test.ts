@@ -80,6 +80,22 @@ test('servers that start again empty and follow each other get a primary', () =>
   assert.deepEqual(play(1_049_426, undefined, 'accidents').violations, []);
 });
 
+test('a primary that wakes up gets no write confirmed by replicas that are still to be told', () => {
+  assert.deepEqual(play(2_022_571, undefined, 'rushes').violations, []);
+});
+
+test('nor does one that only the Sentinels have lost', () => {
+  for (const seed of [46, 47, 51]) {
+    assert.deepEqual(play(seed, undefined, 'confirmed').violations, [], `seed ${seed}`);
+  }
+});
+
+test('a former primary without the confirmed writes is not promoted, whatever its priority', () => {
+  for (const seed of [8, 186, 381]) {
+    assert.deepEqual(play(seed, undefined, 'rushes').violations, [], `seed ${seed}`);
+  }
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });

@@ -178,6 +178,9 @@ export class Stage {
         }
         return;
       }
+      case 'hide':
+        this.#hide(this.#group.shards[step.shard].primary, step.isAlone, step.forMs);
+        return;
       case 'blackout':
         for (const [i, member] of members.entries()) this.#stop(member, 'crash', step.forMs[i]);
         return;
@@ -229,6 +232,7 @@ export class Stage {
         const who = member === undefined ? shards[shard].primary : this.#members[member];
         if (who === undefined || this.#isHealed) return;
         this.#tell(`${who.machine.name} hangs for ${forMs} ms`);
+        this.#writers?.hangs(who, forMs);
         this.#stop(who, 'pause', forMs);
       });
     }
@@ -254,6 +258,15 @@ export class Stage {
 
   #cut(from: Machine, to: Machine, forMs: number): void {
     this.#group.world.wire.cutFor(from, to, forMs * 1000, () => this.#outages.disturbed());
+  }
+
+  #hide(server: DataMember | undefined, isAlone: boolean, forMs: number): void {
+    if (server === undefined) return;
+    for (const { machine } of isAlone ? this.#members : this.#group.sentinels) {
+      if (machine === server.machine) continue;
+      this.#cut(machine, server.machine, forMs);
+      this.#cut(server.machine, machine, forMs);
+    }
   }
 
   #split(sides: number, forMs: number): void {

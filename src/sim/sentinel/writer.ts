@@ -15,8 +15,6 @@ const retryMs = 50;
 export class Writer {
   /** Keys whose write was answered with OK. */
   readonly acknowledged: string[] = [];
-  /** Those of a primary that hung, and did not know yet that another one had taken over. */
-  readonly late = new Set<string>();
   readonly shard: Shard;
   isDone = false;
   isCalm = false;
@@ -59,21 +57,11 @@ export class Writer {
   #answered(key: string, reply: Reply | undefined): void {
     if (textOf(reply) === 'OK') {
       this.acknowledged.push(key);
-      if (this.#isReplaced()) this.late.add(key);
       this.#later(1 + this.#random.below(this.isCalm ? calmMsMax : restMsMax));
       return;
     }
     this.#host = '';
     this.#later(retryMs);
-  }
-
-  #isReplaced(): boolean {
-    const { servers } = this.shard;
-    const id = servers.find(({ machine }) => machine.address === this.#host)?.server?.replication
-      .history.id;
-    return servers.some(
-      ({ isPrimary, server }) => isPrimary && server?.replication.history.secondId === id,
-    );
   }
 
   #later(ms: number): void {

@@ -4,31 +4,34 @@
  *   I53  what was answered with OK is there, or in a ledger of lost writes
  *
  * (1) It is there where nobody ever hung, and where all replicas had to have it first
- *     (`repl-sync-replicas`). Where some had to, it is there if primaries alone hung, and no
- *     replica has a better priority than another; but not what a primary that woke up took while
- *     another one led already, and replicas still followed it.
+ *     (`repl-sync-replicas`). Where k had to, it is there unless more than k servers were away at
+ *     once: then none of the others need have it. One with the priority 0 is always away.
  */
 import { Asker } from '../cluster/asker.ts';
-import type { Group, Shard } from './group.ts';
+import type { DataMember, Group, SentinelMember, Shard } from './group.ts';
 import type { Observer } from './observer.ts';
 import type { Scenario } from './scenario.ts';
 import { Writer } from './writer.ts';
 
 const writersEach = 3;
+/** Sentinels connect to a server again, and hear from it, within this time after it woke up. */
+const returnUs = 3_000_000;
 
 export class Writers {
   readonly #observer: Observer;
   readonly #writers: readonly Writer[];
   readonly #asker: Asker;
-  /** Nothing may be in a ledger only. */
-  readonly #isStrict: boolean;
-  /** All replicas have a write before it is answered. */
-  readonly #needsAll: boolean;
+  readonly #group: Group;
+  readonly #scenario: Scenario;
+  /** Until when each server that hung is away. */
+  readonly #awayUntilUs = new Map<DataMember, number>();
+  /** Writes may be in a ledger only, see (1). */
+  #mayLose = false;
 
   constructor(group: Group, observer: Observer, scenario: Scenario) {
     this.#observer = observer;
-    this.#isStrict = isStrict(scenario);
-    this.#needsAll = scenario.syncReplicas === scenario.shards[0] - 1;
+    this.#group = group;
+    this.#scenario = scenario;
     const { sentinels, shards, world } = group;
     this.#writers = shards.flatMap((shard, at) =>
       Array.from({ length: writersEach }, (_, i) => {
@@ -48,6 +51,21 @@ export class Writers {
     for (const writer of this.#writers) writer.next();
   }
 
+  /** A server or a Sentinel hangs from now on. */
+  hangs(who: DataMember | SentinelMember, forMs: number): void {
+    const { priorities, syncReplicas } = this.#scenario;
+    const { servers, world } = this.#group;
+    const untilUs = world.nowUs + forMs * 1000 + returnUs;
+    if (!('node' in who)) {
+      this.#awayUntilUs.set(who, Math.max(untilUs, this.#awayUntilUs.get(who) ?? 0));
+    }
+    const away = servers.filter((server, i) => {
+      return priorities[i] === 0 || (this.#awayUntilUs.get(server) ?? 0) > world.nowUs;
+    });
+    const needsAll = syncReplicas === servers.length - 1;
+    this.#mayLose ||= syncReplicas === 0 || (!needsAll && away.length > syncReplicas);
+  }
+
   /** Everything is whole again. */
   calmDown(): void {
     for (const writer of this.#writers) writer.isCalm = true;
@@ -56,7 +74,7 @@ export class Writers {
   /** All is quiet: looks for every write. `runs` goes on until a condition holds. */
   account(runs: (condition: () => boolean) => boolean): void {
     for (const writer of this.#writers) writer.isDone = true;
-    for (const { acknowledged: all, late, shard } of this.#writers) {
+    for (const { acknowledged: all, shard } of this.#writers) {
       // The last write may still be under way.
       const acknowledged = [...all];
       const host = shard.primary?.machine.address ?? '';
@@ -67,29 +85,17 @@ export class Writers {
         missing = acknowledged.filter((_, i) => items[i]?.is !== 'bulk');
       });
       runs(() => missing !== undefined);
-      this.#judge(shard, missing ?? acknowledged, late);
+      this.#judge(shard, missing ?? acknowledged);
     }
   }
 
-  #judge(shard: Shard, missing: readonly string[], late: ReadonlySet<string>): void {
-    const kept = missing.length === 0 ? '' : ledgersOf(shard);
-    const lost = missing.filter((key) => {
-      const mayBeKept = !this.#isStrict || (late.has(key) && !this.#needsAll);
-      return !(mayBeKept && kept.includes(`\r\n${key}\r\n`));
-    });
+  #judge(shard: Shard, missing: readonly string[]): void {
+    const kept = missing.length > 0 && this.#mayLose ? ledgersOf(shard) : '';
+    const lost = missing.filter((key) => !kept.includes(`\r\n${key}\r\n`));
     if (lost.length === 0) return;
     const text = `${lost.length} acknowledged writes are gone, ${lost[0]} the first`;
     this.#observer.report('I53', `${shard.name}: ${text}`);
   }
-}
-
-function isStrict({ priorities, shards, steps, syncReplicas }: Scenario): boolean {
-  const hangs = steps.flatMap((step) => (step.is === 'rush' ? step.hangs : []));
-  const [servers] = shards;
-  if (hangs.length === 0 || syncReplicas === servers - 1) return true;
-  // The furthest replica takes over if all are there, and none is preferred.
-  const replicasStay = hangs.every(({ member }) => member === undefined || member >= servers);
-  return syncReplicas > 0 && replicasStay && new Set(priorities).size === 1;
 }
 
 /** The lost writes that the servers of a shard have saved. */

@@ -35,6 +35,7 @@ const excused: Readonly<Record<string, string>> = {
   replicaof: 'takes the data of another server',
   slaveof: 'the same',
   replication: 'Redis does not have it',
+  'replication|fence': 'the same',
   'replication|help': 'the same',
   'replication|journal': 'the same',
   'replication|ledger': 'the same',
