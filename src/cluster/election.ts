@@ -115,11 +115,12 @@ export class Election {
 
   /**
    * Another one may follow. Where the majority has refused, nobody has to wait for its votes, nor
-   * for those of a failover that an operator had asked for before the primary failed.
+   * for those of a failover that an operator had asked for before the primary failed, unless
+   * they are on their way: who has given one refuses the next.
    */
   #isOver({ isManual, isOutdated, startMs, voters }: Campaign): boolean {
     const { health, manual, nowMs } = this.#cluster;
-    if (isManual && !manual.mayStart) return true;
+    if (isManual && !manual.mayStart) return nowMs - startMs > answerMs;
     const isRefused = isOutdated && voters.size < health.quorum;
     return nowMs - startMs > (isRefused ? answerMs : 2 * this.#timeoutMs);
   }

@@ -75,3 +75,7 @@ test('no semi-synchronous write is lost', () => {
 test('the only replica with the data of an empty shard stays when another one has just come', () => {
   assert.deepEqual(playCluster(drawCluster(3_000_063, 'losses')).violations, []);
 });
+
+test('votes that are on their way count, although the time of a manual failover is over', () => {
+  assert.deepEqual(playCluster(drawCluster(3_002_919, 'rushes')).violations, []);
+});
