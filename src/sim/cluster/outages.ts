@@ -83,7 +83,11 @@ export class SlotOutages {
     const splits = this.#observer.splitEpochs.size;
     const outage = this.#open.get(slot) ?? {
       sinceMs: nowMs,
-      hasVoted: this.#hasVoted(group, slot),
+      // All slots wait for the one whose owner has failed, see (3).
+      hasVoted: this.#slots.some((each) => {
+        const hasFailed = ownersOf(group, each).some((owner) => owner?.hasFailed === true);
+        return (each === slot || hasFailed) && this.#hasVoted(group, each);
+      }),
       splits,
     };
     this.#open.set(slot, outage);
