@@ -449,7 +449,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a replica leaves its primary to one that has none of its data',
     about: 'found by the simulator',
     file: 'cluster/replica-migration.js',
-    text: 'replica.offset > 0 || roles.offset === 0',
+    text: 'replica.offset > 0 || isEmpty',
     by: 'true',
     test: 'cluster/scenarios.test.js',
   },

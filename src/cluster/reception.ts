@@ -199,10 +199,12 @@ export class Reception {
   /**
    * It says that it follows somebody, and has taken over since, see (3). To believe it would leave
    * its slots without an owner, for good if it dies now. Whoever becomes a replica again follows a
-   * greater epoch, or has led for a while.
+   * greater epoch, or has led for a while. A packet from before its epoch is old, however late
+   * it comes.
    */
-  #isOldNews(sender: ClusterNode, { configEpoch, primary }: Header): boolean {
+  #isOldNews(sender: ClusterNode, { configEpoch, currentEpoch, primary }: Header): boolean {
     const { nowMs, settings } = this.#cluster;
+    if (sender.isVoter && primary !== '' && currentEpoch < sender.configEpoch) return true;
     const isNewPrimary = sender.isPrimary && nowMs - sender.promotedMs < settings.nodeTimeoutMs;
     return isNewPrimary && primary !== '' && configEpoch < sender.configEpoch;
   }

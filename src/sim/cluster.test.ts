@@ -79,3 +79,7 @@ test('the only replica with the data of an empty shard stays when another one ha
 test('votes that are on their way count, although the time of a manual failover is over', () => {
   assert.deepEqual(playCluster(drawCluster(3_002_919, 'rushes')).violations, []);
 });
+
+test('a packet that a cut has held back for long does not make a primary a replica again', () => {
+  assert.deepEqual(playCluster(drawCluster(3_021_379, 'losses')).violations, []);
+});

@@ -125,7 +125,8 @@ export class Aftermath {
     this.#renew(giver);
     for (const { machine } of others) world.wire.heal(taker.machine, machine);
     if (!this.#isWhole(members, 2 * handoverUsMax)) return false;
-    const isGiven = taker.cluster?.slots.owners[slot]?.id === to;
+    // A replica that was told to take over earlier may have done so meanwhile.
+    const isGiven = taker.cluster?.slots.owners[slot] === taker.cluster?.myself.head;
     if (!isGiven) observer.report('I30', `slot ${slot} went back to ${giver.name}`);
     return isGiven;
   }
