@@ -2,7 +2,7 @@
  * A failover without a handover where writes are semi-synchronous (`repl-sync-replicas`). With k of
  * n replicas confirming, any n - k + 1 of them have every confirmed write between them:
  *
- *   REPLICATION FENCE ──▶ they confirm no more ──▶ they tell how far they were ──▶ the furthest leads
+ *   REPLICATION FENCE ──▶ they confirm no more ──▶ they tell their offsets ──▶ the furthest leads
  *
  * (1) A primary that wakes up, or was only cut off from the Sentinels, gets no write confirmed
  *     behind the back of its successor.

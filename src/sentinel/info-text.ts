@@ -1,6 +1,4 @@
 /** Reads what a server says of itself in INFO, as far as a Sentinel needs it. */
-import { readAncestors } from '../replication/ancestors.ts';
-import type { Place } from '../replication/lost-writes.ts';
 
 export interface Report {
   readonly runId: string;
@@ -28,6 +26,11 @@ export interface Report {
   readonly isAnnounced: boolean | undefined;
 }
 
+interface Place {
+  readonly id: string;
+  readonly offset: number;
+}
+
 /** Which of the confirmed writes a server has. */
 export interface Standing {
   readonly syncReplicas: number;
@@ -41,6 +44,7 @@ export interface Standing {
 }
 
 const runIdLength = 40;
+const formerIdsMax = 16;
 const idle = 'no-failover';
 /** Of some two hundred lines a Sentinel needs a dozen. */
 const wantedLines =
@@ -85,7 +89,9 @@ function standingOf(fields: ReadonlyMap<string, string>): Standing | undefined {
   const parentOffset = (integer(fields.get('second_repl_offset')) ?? 0) - 1;
   const parentId = fields.get('master_replid2') ?? '';
   const parent = parentOffset < 0 ? undefined : { id: parentId, offset: parentOffset };
-  const formerIds = readAncestors(fields.get('former_replids') ?? '').map(([id]) => id);
+  const formerIds = (fields.get('former_replids') ?? '')
+    .split(',', formerIdsMax)
+    .flatMap((word) => /^(\w{40}):\d+$/.exec(word)?.[1] ?? []);
   return {
     syncReplicas,
     isFenced: fencedAt !== undefined,

@@ -10,6 +10,7 @@ import { latin1 } from '../../base/bytes.ts';
 import { Session } from '../../engine/session.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Connecting, Connection } from '../../platform/network.ts';
+import { Fence } from '../../replication/fence.ts';
 import {
   Handshake,
   type HandshakeOutcome,
@@ -18,7 +19,6 @@ import {
 import { explain, type Resync, reasonOf } from '../../replication/journal.ts';
 import type { Lineage } from '../../replication/lineage.ts';
 import { LinkCourse, type LinkEffect, type LinkState } from '../../replication/link-course.ts';
-import type { Place } from '../../replication/lost-writes.ts';
 import type { Setbacks } from '../../replication/setbacks.ts';
 import { PrimaryStream } from '../../replication/stream.ts';
 import { Transfer } from '../../replication/transfer.ts';
@@ -33,12 +33,9 @@ import { LinkCarrier } from './link-carrier.ts';
 import { FileReception, type Reception } from './reception.ts';
 
 const secondMs = 1000;
-const usPerMs = 1000;
 const newline = 10;
 const lineBytesMax = 16 * 1024;
 const keepAlive = Uint8Array.of(newline);
-/** Keeps the link alive and confirms nothing. */
-const stillHere = encodeRequest(['REPLCONF', 'ACK', 0]);
 const nothing = new Uint8Array(0);
 /** Of the stream so much is kept during a pause; the rest waits at the primary. */
 const heldBytesMax = 16 * 1024 * 1024;
@@ -80,8 +77,7 @@ export class PrimaryLink {
   #isHeld = false;
   /** The primary is to be told when the log is as far as this on the disk; -1: it need not be. */
   #owedOffset = -1;
-  /** Until then the primary is not told how far we are; `place`: where we were when it began. */
-  #fence: { readonly untilUs: number; readonly place: Place } | undefined;
+  readonly #fence = new Fence();
   #reception: Reception | undefined;
   /** What the data set that is coming is. */
   #coming: { readonly id: string; readonly offset: number } = { id: '', offset: -1 };
@@ -486,9 +482,7 @@ export class PrimaryLink {
   goOn(): void {
     const { keyspace, pause } = this.#server.engine;
     this.#do(this.#course.soon(keyspace.nowMs));
-    if (this.#fence !== undefined && this.#server.engine.monotonicUs() >= this.#fence.untilUs) {
-      this.fence(0);
-    }
+    if (this.#fence.isOver(this.#server.engine.monotonicUs())) this.fence(0);
     if (!this.#isHeld) return;
     this.#course.lastIoMs = keyspace.nowMs;
     if (pause.holds(keyspace.nowMs)) return;
@@ -500,40 +494,33 @@ export class PrimaryLink {
   /** We confirm no writes for so long, while a successor of the primary is chosen. 0 ends that. */
   fence(forMs: number): void {
     const { engine, replication } = this.#server;
-    const before = this.#fence;
+    const { history } = replication;
+    const wasUp = this.#fence.isUp;
     if (forMs > 0) {
-      const { id, offset } = replication.history;
-      const place = before?.place ?? { id, offset };
-      this.#fence = { untilUs: engine.monotonicUs() + forMs * usPerMs, place };
-      if (before !== undefined) return;
-      this.#log('notice', `Fenced at offset ${offset}: no writes of the master are confirmed.`);
-    } else if (before !== undefined) {
-      this.#fence = undefined;
+      this.#fence.raise(history, engine.monotonicUs() + forMs * 1000);
+      const line = `Fenced at offset ${history.offset}: no writes of the master are confirmed.`;
+      if (!wasUp) this.#log('notice', line);
+    } else if (wasUp) {
+      this.#fence.lift();
       this.#log('notice', 'The fence is over: writes of the master are confirmed again.');
       this.answer();
     }
   }
 
-  /** Nothing beyond it was confirmed; undefined without a fence. */
   get fencedOffset(): number | undefined {
-    if (this.#fence === undefined) return undefined;
-    const { place } = this.#fence;
-    const { id, offset } = this.#server.replication.history;
-    return place.id === id ? place.offset : offset;
+    return this.#fence.offsetIn(this.#server.replication.history);
   }
 
   /** Tells the primary how far we are, and our append-only log. */
   acknowledge(): void {
     if (this.state !== 'connected') return;
-    if (this.#fence !== undefined) {
-      this.#send(stillHere);
-      return;
-    }
     const { aof, replication } = this.#server;
     const { offset } = replication.history;
     const { syncedOffset } = aof.log;
     const synced = syncedOffset < 0 ? [] : ['FACK', syncedOffset];
-    this.#send(encodeRequest(['REPLCONF', 'ACK', offset, ...synced]));
+    // An offset of 0 keeps the link alive and confirms nothing.
+    const told = this.#fence.isUp ? [0] : [offset, ...synced];
+    this.#send(encodeRequest(['REPLCONF', 'ACK', ...told]));
   }
 
   /** The primary has asked: somebody there may wait for our disk. */
