@@ -93,8 +93,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'what has come is acknowledged, not what was applied',
     about: 'redis #9448',
     file: link,
-    text: "'ACK', offset,",
-    by: "'ACK', this.readOffset,",
+    text: '[0] : [offset,',
+    by: '[0] : [this.readOffset,',
   },
   {
     name: 'who misses nothing is given everything',
