@@ -1,33 +1,88 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Lab } from './testing.ts';
+import { Lab, type LabNode } from './testing.ts';
 
 const nodeTimeoutMs = 5000;
 const slotsEach = 5461;
 
-test('a replica that was given a vote in vain asks again once its voter may vote', () => {
+/** Primaries a, b and c, and these replicas of a. */
+function found(...replicas: string[]): { lab: Lab; nodes: LabNode[] } {
   const lab = new Lab();
-  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => lab.add(name, { nodeTimeoutMs }));
-  for (const [i, node] of [a, b, c].entries()) {
+  const nodes = ['a', 'b', 'c', ...replicas].map((name) => lab.add(name, { nodeTimeoutMs }));
+  const [a] = nodes;
+  for (const [i, node] of nodes.slice(0, 3).entries()) {
     const count = i === 2 ? slotsEach + 1 : slotsEach;
     const slots = Array.from({ length: count }, (_, k) => i * slotsEach + k);
     lab.input(node, () => node.cluster.operator.assign(slots, true));
   }
-  for (const { cluster } of [b, c, d]) {
+  for (const { cluster } of nodes.slice(1)) {
     const { busPort, port } = cluster.settings;
     lab.input(a, () => a.cluster.members.meet({ host: '127.0.0.1', port, tlsPort: 0, busPort }));
   }
   lab.run(10_000);
-  lab.input(d, () => d.cluster.operator.replicate(a.cluster.myself.id));
+  for (const node of nodes.slice(3)) {
+    lab.input(node, () => node.cluster.operator.replicate(a.cluster.myself.id));
+  }
   lab.run(10_000);
-  // Only b hears that it wants to take over.
+  return { lab, nodes };
+}
+
+/** Only b hears that d wants to take over, and then a dies. */
+function wasteVote(lab: Lab): void {
+  const d = lab.get('d');
   lab.cuts.add('da').add('dc');
   lab.input(d, () => d.cluster.operator.failOver('force'));
   lab.deliver();
   lab.cuts.clear();
-  lab.kill(a);
-  const votedMs = lab.nowMs;
-  while (d.cluster.myself.isReplica && lab.nowMs < votedMs + 10 * nodeTimeoutMs) lab.run(100);
-  const waitedMs = lab.nowMs - votedMs;
+  lab.kill(lab.get('a'));
+}
+
+/** How long it takes until one of them leads. */
+function awaitLeader(lab: Lab, replicas: readonly LabNode[]): number {
+  const sinceMs = lab.nowMs;
+  const leads = ({ cluster }: LabNode): boolean => cluster.myself.isPrimary;
+  while (!replicas.some(leads) && lab.nowMs < sinceMs + 10 * nodeTimeoutMs) lab.run(100);
+  return lab.nowMs - sinceMs;
+}
+
+test('a replica that was given a vote in vain asks again once its voter may vote', () => {
+  const { lab, nodes } = found('d');
+  wasteVote(lab);
+  const waitedMs = awaitLeader(lab, nodes.slice(3));
   assert.ok(waitedMs >= 2 * nodeTimeoutMs && waitedMs < 2.5 * nodeTimeoutMs, `${waitedMs} ms`);
+});
+
+test('a sibling that knows nothing of that vote gets its own when the pause is over', () => {
+  const { lab, nodes } = found('d', 'e');
+  wasteVote(lab);
+  lab.kill(lab.get('d'));
+  const waitedMs = awaitLeader(lab, nodes.slice(4));
+  assert.ok(lab.lines.some((line) => line.includes("denied to e: can't vote about this master")));
+  assert.ok(waitedMs >= 2 * nodeTimeoutMs && waitedMs < 2.1 * nodeTimeoutMs, `${waitedMs} ms`);
+});
+
+test('a sibling that is behind does not, and the one with more data takes over', () => {
+  const { lab, nodes } = found('d', 'e');
+  const [a, , , d, e] = nodes;
+  lab.cuts.add('ae');
+  a.offset = 100;
+  lab.run(100);
+  wasteVote(lab);
+  awaitLeader(lab, [d, e]);
+  assert.ok(lab.lines.some((line) => line.includes("denied to e: can't vote about this master")));
+  assert.deepEqual([d.cluster.myself.isPrimary, e.cluster.myself.isPrimary], [true, false]);
+});
+
+test('a request that came in the pause gets no vote once the first candidate is known to lead', () => {
+  const { lab, nodes } = found('d', 'e');
+  const [, , , d, e] = nodes;
+  wasteVote(lab);
+  const isRefused = (line: string): boolean => line.includes("denied to e: can't vote");
+  while (!lab.lines.some(isRefused) && lab.nowMs < e.heardMs + 2 * nodeTimeoutMs) lab.run(100);
+  assert.ok(lab.lines.some(isRefused));
+  lab.cuts.add('de');
+  lab.input(d, () => d.cluster.operator.failOver('takeover'));
+  lab.run(2 * nodeTimeoutMs);
+  assert.ok(!lab.lines.some((line) => line.includes('b: Failover auth granted to e')));
+  assert.deepEqual([d.cluster.myself.isPrimary, e.cluster.myself.isPrimary], [true, false]);
 });

@@ -8,6 +8,9 @@
  *
  * (1) A primary gives one vote an epoch. That is on its disk before the vote leaves.
  * (2) A replica whose data are too old, or have never been those of this primary, does not ask.
+ * (3) After a vote a primary gives none about the same primary for two node timeouts. A request
+ *     that comes in this pause is answered at its end. Else siblings that ask in turn would each
+ *     find some voters in the pause that the other has caused, and none would get a majority.
  */
 import { slotCount } from '../base/crc16.ts';
 import { type Header, marks } from './bus/packet.ts';
@@ -63,8 +66,18 @@ interface Campaign {
   isOutdated: boolean;
 }
 
+/** A request for our vote that has come too early, see (3). */
+interface EarlyRequest {
+  readonly candidate: ClusterNode;
+  readonly primary: ClusterNode;
+  readonly request: Header;
+  readonly atMs: number;
+}
+
 export class Election {
   readonly #cluster: Cluster;
+  /** The latest: it has the epoch that we can vote in. */
+  #early: EarlyRequest | undefined;
   #campaign: Campaign | undefined;
   #hindrance: Hindrance | undefined;
   #complainedMs = Number.NEGATIVE_INFINITY;
@@ -279,8 +292,45 @@ export class Election {
     if (refusal !== undefined) {
       cluster.log('warning', `Failover auth denied to ${candidate.shown}: ${refusal}`);
       cluster.note('vote-refused', candidate, refusal);
+      this.#keepIfEarly(candidate, request);
       return;
     }
+    this.#grant(candidate, request);
+  }
+
+  /** A failover that an operator has asked for is given up long before the pause is over. */
+  #keepIfEarly(candidate: ClusterNode, request: Header): void {
+    const { currentEpoch, nowMs } = this.#cluster;
+    const { primary } = candidate;
+    if (request.currentEpoch < currentEpoch || (request.marks & marks.forced) !== 0) return;
+    if (primary === undefined || this.#pauseLeftMs(primary) === 0) return;
+    // The slots are bytes of the packet, which the next one overwrites.
+    const kept = { ...request, slots: Uint8Array.from(request.slots) };
+    this.#early = { candidate, primary, request: kept, atMs: nowMs };
+  }
+
+  /** Judges a request that came too early as if it came now, unless its election is over. */
+  tick(): void {
+    if (this.#early === undefined || this.#pauseLeftMs(this.#early.primary) > 0) return;
+    const { atMs, candidate, primary, request } = this.#early;
+    const { myself, nowMs } = this.#cluster;
+    this.#early = undefined;
+    const isOpen = candidate.primary === primary && nowMs - atMs < this.#timeoutMs;
+    if (!isOpen || candidate.isInDoubt || !myself.isVoter) return;
+    // One that is further asks, too, and has writes that this one would lose.
+    const isAhead = (sibling: ClusterNode): boolean =>
+      sibling.offset > candidate.offset && !sibling.isInDoubt && !sibling.is(nodeFlags.noFailover);
+    if (primary.replicas.some(isAhead)) return;
+    if (this.#refusalOf(candidate, request) === undefined) this.#grant(candidate, request);
+  }
+
+  #pauseLeftMs({ votedMs }: ClusterNode): number {
+    const { nowMs, settings } = this.#cluster;
+    return votedMs === 0 ? 0 : Math.max(0, votedMs + settings.nodeTimeoutMs * voteTimeouts - nowMs);
+  }
+
+  #grant(candidate: ClusterNode, request: Header): void {
+    const cluster = this.#cluster;
     const { currentEpoch, nowMs } = cluster;
     cluster.lastVoteEpoch = currentEpoch;
     if (candidate.primary !== undefined) candidate.primary.votedMs = nowMs;
@@ -294,7 +344,7 @@ export class Election {
   }
 
   #refusalOf(candidate: ClusterNode, request: Header): string | undefined {
-    const { currentEpoch, lastVoteEpoch, nowMs, settings } = this.#cluster;
+    const { currentEpoch, lastVoteEpoch } = this.#cluster;
     const { primary } = candidate;
     if (request.currentEpoch < currentEpoch) {
       return `reqEpoch (${request.currentEpoch}) < curEpoch(${currentEpoch})`;
@@ -303,11 +353,8 @@ export class Election {
     if (candidate.isPrimary) return 'it is a master node';
     if (primary === undefined) return "I don't know its master";
     if (!primary.hasFailed && (request.marks & marks.forced) === 0) return 'its master is up';
-    const pauseMs = settings.nodeTimeoutMs * voteTimeouts;
-    if (primary.votedMs !== 0 && nowMs - primary.votedMs < pauseMs) {
-      const leftMs = pauseMs - (nowMs - primary.votedMs);
-      return `can't vote about this master before ${leftMs} milliseconds`;
-    }
+    const leftMs = this.#pauseLeftMs(primary);
+    if (leftMs > 0) return `can't vote about this master before ${leftMs} milliseconds`;
     return this.#staleClaim(candidate, request);
   }
 
