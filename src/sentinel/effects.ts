@@ -14,6 +14,7 @@ export type Question =
   | 'info'
   | 'hello'
   | 'down'
+  | 'vote'
   | 'handover'
   | 'fence'
   | 'promotion'

@@ -9,6 +9,7 @@
  *     failover of another primary, asks again in the new one.
  * (3) Sentinels that stand at the same moment may split the votes, so that nobody can win any more.
  *     Nothing was begun then that needs time, and each tries again after a short while by chance.
+ *     Nobody waits for the vote of one that has answered without any: its disk may be full.
  */
 import { askInfoNow } from './health.ts';
 import type { State } from './state.ts';
@@ -49,14 +50,15 @@ export function isSplit(state: State, primary: Primary): boolean {
   const { failoverEpoch: epoch, peers } = primary;
   const others = [...peers.values()];
   const needed = votesNeeded(primary);
-  const present = others.filter((peer) => !isDisconnected(peer)).length + 1;
+  const mayVote = (peer: Peer): boolean => !isDisconnected(peer) && peer.abstainedEpoch !== epoch;
+  const present = others.filter(mayVote).length + 1;
   if (state.candidacies.has(primary) || present < needed) return false;
   const votes = new Map<string, number>();
   let open = 0;
   for (const voter of [primary, ...others]) {
     const { leader, leaderEpoch } = voter;
     if (leaderEpoch === epoch && leader !== '') votes.set(leader, (votes.get(leader) ?? 0) + 1);
-    else if (voter === primary || !isDisconnected(voter)) open++;
+    else if (voter.kind !== 'sentinel' || mayVote(voter)) open++;
   }
   return Math.max(...votes.values()) + open < needed;
 }
@@ -96,7 +98,7 @@ function ask(state: State, primary: Primary, peer: Peer): void {
   const isCandidate = failover !== 'none';
   state.ask(
     peer,
-    'down',
+    isCandidate ? 'vote' : 'down',
     'SENTINEL',
     'is-master-down-by-addr',
     state.shown(address),
@@ -108,6 +110,7 @@ function ask(state: State, primary: Primary, peer: Peer): void {
 
 export interface DownAnswer {
   readonly isDown: boolean;
+  readonly isVoteWanted: boolean;
   /** `*`: it has voted for nobody. */
   readonly leader: string;
   readonly epoch: number;
@@ -116,7 +119,11 @@ export interface DownAnswer {
 export function takeDownAnswer(state: State, peer: Peer, answer: DownAnswer): void {
   peer.answeredMs = state.nowMs;
   peer.saysDown = answer.isDown;
-  if (answer.leader === '*') return;
+  if (answer.leader === '*') {
+    // One that does not say "down" may have voted, and watch the successor by now.
+    if (answer.isVoteWanted && answer.isDown) peer.abstainedEpoch = peer.primary.failoverEpoch;
+    return;
+  }
   if (peer.leaderEpoch !== answer.epoch) {
     state.log('notice', `${peer.name} voted for ${answer.leader} ${answer.epoch}`);
   }

@@ -133,7 +133,8 @@ export class Sentinel {
         if (reply.is !== 'error') about.helloSentMs = state.nowMs;
         return;
       case 'down':
-        if (about.kind === 'sentinel') this.#answered(about, reply);
+      case 'vote':
+        if (about.kind === 'sentinel') this.#answered(about, reply, question === 'vote');
         return;
       case 'fence':
         if (about.kind === 'replica') about.refusesFence = reply.is === 'error';
@@ -150,12 +151,13 @@ export class Sentinel {
     }
   }
 
-  #answered(peer: Peer, reply: Reply): void {
+  #answered(peer: Peer, reply: Reply, isVoteWanted: boolean): void {
     if (reply.is !== 'array' || reply.items.length !== 3) return;
     const [down, leader, epoch] = reply.items;
     if (down.is !== 'integer' || leader.is !== 'bulk' || epoch.is !== 'integer') return;
     takeDownAnswer(this.state, peer, {
       isDown: down.value === 1,
+      isVoteWanted,
       leader: latin1(leader.bytes, 0, leader.bytes.length),
       epoch: Number(epoch.value),
     });

@@ -234,6 +234,8 @@ export class Peer extends Watched {
   /** Whom it has voted for. */
   leader = '';
   leaderEpoch = 0;
+  /** In this epoch it was asked for its vote, and could give none. */
+  abstainedEpoch = 0;
 
   constructor(options: WatchedOptions, primary: Primary) {
     super(options);

@@ -96,6 +96,10 @@ test('a former primary without the confirmed writes is not promoted, whatever it
   }
 });
 
+test('two candidates do not wait for the vote of a Sentinel whose disk is full', () => {
+  assert.deepEqual(play(3_076_854, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
