@@ -35,6 +35,11 @@ export class Mover {
     this.#members = members;
   }
 
+  /** Whether orders about the slot are still to come, also where both ends have closed it. */
+  isMoving(slot: number): boolean {
+    return this.#slots.has(slot);
+  }
+
   #idOf(member: ClusterMember): string {
     return member.cluster?.myself.id ?? '';
   }

@@ -70,7 +70,7 @@ export class ClusterObserver {
   readonly #synced = new Map<ClusterMember, { readonly id: string; readonly server: Server }>();
   /** The fewest voters that each knew in the turn whose packets have not left yet. */
   readonly #voters: (number | undefined)[] = [];
-  /** Who has sent something since the last look. */
+  /** Who has sent a packet since the last look. */
   #speaker: Machine | undefined;
   readonly #members: readonly ClusterMember[];
 
@@ -84,10 +84,10 @@ export class ClusterObserver {
 
   /** What one node writes to another: packets of a turn leave together. */
   sent(from: Machine, to: string, bytes: Uint8Array, atUs: number): void {
-    this.#speaker = from;
     for (let at = 0; at + prefixBytes <= bytes.length; ) {
       const end = at + packetLength(bytes, at);
       if (end === at || end > bytes.length) return;
+      this.#speaker = from;
       this.#told(to, bytes.subarray(at, end), atUs);
       at = end;
     }

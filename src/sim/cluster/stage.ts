@@ -288,6 +288,7 @@ export class ClusterStage {
     const keys = this.#callers.flatMap(({ written }) => [...written.keys()]);
     // What is on its way belongs to whoever moves it.
     const isOpen = (slot: number): boolean =>
+      this.#mover.isMoving(slot) ||
       this.members.some((member) => {
         const { importingFrom, migratingTo } = member.cluster?.slots ?? {};
         return importingFrom?.has(slot) === true || migratingTo?.has(slot) === true;
