@@ -274,7 +274,7 @@ export class Cluster {
       configEpoch: head.configEpoch,
       offset: roles.offset,
       sender: myself.id,
-      slots: head.slots.bits,
+      slots: this.slotMigrations.exports.claimed(head.slots.bits),
       primary: myself.primary?.id ?? '',
       host: settings.announcedHost,
       dialect,

@@ -74,6 +74,8 @@ export class Reception {
       sender.configEpoch = header.configEpoch;
       // That of a replica is its primary's, which nodes.conf has.
       if (sender.isPrimary) cluster.changed();
+      // We tell others its slots with its epoch: a vote or a FAIL must not raise the one alone.
+      if (sender.isPrimary && header.primary === '') cluster.slots.disclaim(sender, header.slots);
     }
     sender.offset = header.offset;
     this.#learnDialect(sender, header);
@@ -107,10 +109,10 @@ export class Reception {
     if (sender === undefined) return;
     sender.set(nodeFlags.noFailover, (header.flags & nodeFlags.noFailover) !== 0);
     if (body.is === 'ping' && !sender.isInHandshake) this.#hasMoved(sender, link, header);
-    if (!this.#isOldNews(sender, header)) {
-      this.#learnRole(sender, header);
-      this.#learnSlots(sender, header);
-    }
+    // Nor do its doubts count: it had no vote when it told them.
+    if (this.#isOldNews(sender, header)) return;
+    this.#learnRole(sender, header);
+    this.#learnSlots(sender, header);
     gossip.hear(body.gossip, sender);
     if (body.extensions !== undefined) this.#learnNames(sender, body.extensions);
   }
@@ -217,11 +219,15 @@ export class Reception {
 
   #learnSlots(sender: ClusterNode, header: Header): void {
     const { myself, roles } = this.#cluster;
+    const { unclaimed } = this.#cluster.slots;
     const { configEpoch, slots } = header;
     if (!sender.isPrimary && sender.primary === undefined) return;
     if (!sender.head.slots.equals(slots)) {
       if (sender.isPrimary) roles.claimed(sender, configEpoch, slots);
       this.#correct(sender, configEpoch, slots);
+    } else if (sender.isPrimary && unclaimed.size > 0) {
+      // It may claim again what it had left out.
+      roles.claimed(sender, configEpoch, slots);
     }
     if (myself.isPrimary && sender.isPrimary && configEpoch === myself.configEpoch) {
       roles.collides(sender);

@@ -142,7 +142,7 @@ export class Roles {
         continue;
       }
       if (owner === claimer) {
-        slots.unclaimed.delete(slot);
+        if (epoch >= claimer.configEpoch) slots.unclaimed.delete(slot);
         continue;
       }
       // A slot on its way to us is the operator's, unless its owner is no primary any more or has

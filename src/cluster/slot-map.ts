@@ -7,7 +7,7 @@
  */
 import { slotCount } from '../base/crc16.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
-import { SlotSet } from './slot-set.ts';
+import { hasSlot, SlotSet } from './slot-set.ts';
 
 export class SlotMap {
   readonly owners: (ClusterNode | undefined)[] = new Array(slotCount).fill(undefined);
@@ -61,6 +61,16 @@ export class SlotMap {
   unassignAll(node: ClusterNode): void {
     if (node.slots.size === 0) return;
     for (let slot = 0; slot < slotCount; slot++) if (node.slots.has(slot)) this.unassign(slot);
+  }
+
+  /** The node claims no more than these, see (2). */
+  disclaim(node: ClusterNode, claimedBits: Uint8Array): void {
+    if (node.slots.equals(claimedBits)) return;
+    for (const [first, last] of node.slots.ranges()) {
+      for (let slot = first; slot <= last; slot++) {
+        if (!hasSlot(claimedBits, slot)) this.unclaimed.add(slot);
+      }
+    }
   }
 
   /** The node is gone. */

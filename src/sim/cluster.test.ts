@@ -83,3 +83,16 @@ test('votes that are on their way count, although the time of a manual failover 
 test('a packet that a cut has held back for long does not make a primary a replica again', () => {
   assert.deepEqual(playCluster(drawCluster(3_021_379, 'losses')).violations, []);
 });
+
+test('slots have an owner where the target of a migration crashes and the source takes an epoch', () => {
+  assert.deepEqual(playCluster(drawCluster(3_024_014, 'handovers')).violations, []);
+});
+
+test('siblings that ask for votes in turn do not keep each other from a majority', () => {
+  assert.deepEqual(playCluster(drawCluster(3_039_656, 'handovers')).violations, []);
+  assert.deepEqual(playCluster(drawCluster(3_033_166, 'failovers')).violations, []);
+});
+
+test('what a primary doubted while it was a replica does not count as its vote', () => {
+  assert.deepEqual(playCluster(drawCluster(3_043_321, 'losses')).violations, []);
+});

@@ -14,9 +14,12 @@
  *     in which this node itself did not run does not count: what the target said then is still
  *     to be read.
  * (3) The target refuses a grant that comes more than `grantMsMax` after it has asked.
+ * (4) Slots that are granted are not claimed under a later epoch than that of the grant. The target
+ *     would give way to that claim while we give way to its own, and nobody would have them.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';
+import { SlotSet } from '../slot-set.ts';
 import { type EndState, type ExportState, SlotJob } from './job.ts';
 import type { SlotRanges } from './slot-ranges.ts';
 import { syncSlots } from './step.ts';
@@ -58,6 +61,19 @@ export class Exports {
   /** Whether this node may take the slot from us, whatever its epoch is. */
   gives(slot: number, { id }: ClusterNode): boolean {
     return this.#held.get(slot)?.targetId === id && this.holds(slot) === 'all';
+  }
+
+  /** Those of our slots that we tell others of, see (4). */
+  claimed(bits: Uint8Array): Uint8Array {
+    if (!this.isHolding) return bits;
+    const { configEpoch } = this.#cluster.myself;
+    const outdated = this.running.filter(({ grantEpoch, state }) => {
+      return state === 'failover-granted' && grantEpoch < configEpoch;
+    });
+    if (outdated.length === 0) return bits;
+    const claimed = new SlotSet(Uint8Array.from(bits));
+    for (const slot of outdated.flatMap(({ slots }) => slots)) claimed.delete(slot);
+    return claimed.bits;
   }
 
   get running(): SlotJob[] {
@@ -155,6 +171,7 @@ export class Exports {
     // They may have come from the target a moment ago, and must not be held against it.
     for (const slot of job.slots) slots.taken.delete(slot);
     job.decidedMs = nowMs;
+    job.grantEpoch = cluster.myself.configEpoch;
     job.deadlineMs = nowMs + this.#silenceMsMax;
     this.#become(job, 'failover-granted');
     this.#say(job, 'FAILOVER-GRANTED');

@@ -51,6 +51,8 @@ export class SlotJob {
   deadlineMs = 0;
   /** When the handing over was asked for or granted. */
   decidedMs = 0;
+  /** The source's epoch when it granted. */
+  grantEpoch = 0;
   /** When the target was asked whether it has taken the slots after all; 0: it was not. */
   probedMs = 0;
   /** How long writers have waited, at the source. */

@@ -136,6 +136,40 @@ test('a source that slept after the grant hears first what has become of its slo
   assert.deepEqual([ownerOf(source), ownerOf(target)], ['b', 'b']);
 });
 
+test('a source that takes a new epoch after the grant does not claim the slots with it', () => {
+  const { lab, sent, source, target, tell } = pair();
+  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
+  tell(target, 'paused');
+  tell(source, 'request-failover');
+  lab.cuts.add('ba');
+  tell(target, 'failover-granted');
+  lab.run(500);
+  // It starts again, and no longer knows from whom it has them.
+  lab.kill(target);
+  lab.cuts.clear();
+  lab.input(source, () => source.cluster.takeNextEpoch());
+  lab.input(source, () => source.cluster.takeNextEpoch());
+  lab.start(target);
+  lab.run(3000);
+  assert.equal(sent.state, 'success');
+  assert.deepEqual([ownerOf(source), ownerOf(target)], ['b', 'b']);
+});
+
+test('slots that the source left out of its claim are its own again where the target takes none', () => {
+  const { lab, sent, source, target, tell } = pair();
+  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
+  tell(source, 'request-failover');
+  lab.input(source, () => {
+    source.cluster.takeNextEpoch();
+    source.cluster.gossip.announce();
+  });
+  lab.deliver();
+  assert.deepEqual(target.cluster.slots.unclaimed.ranges(), [[3, 5]]);
+  lab.run(4000);
+  assert.equal(sent.state, 'failed');
+  assert.deepEqual(target.cluster.slots.unclaimed.ranges(), []);
+});
+
 test('what fails before the grant changes nothing but the target, which deletes what it has', () => {
   const { lab, sent, source, taken, target } = pair();
   lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
