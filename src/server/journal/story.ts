@@ -138,6 +138,14 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
       '{node} DOES NOT HAND OVER: {detail}; a replica takes over with what it has',
     ),
   ],
+  [
+    'requests-joined',
+    says('failover', 'info', 'all {detail} requests for a failover of {node} end in this one move'),
+  ],
+  [
+    'still-silent',
+    says('reach', 'warning', '{node}, which did not hand over, still does not answer {seen}'),
+  ],
   ['silent-role', says('reach', 'warning', '{node} answers {seen}, but as a replica')],
   ['unseated', explains('failover', 'warning', '{node} IS A REPLICA, and has to be replaced')],
   ['chosen', says('failover', 'info', '{node} is to take over')],

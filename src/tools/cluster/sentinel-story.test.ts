@@ -92,3 +92,36 @@ test('a dead primary is not back, nor silent a second time, because it was repla
     '10.0.0.1:6379 does not answer one',
   ]);
 });
+
+test('two requests that end in one move say so; one that was given up does not count', () => {
+  const requests: Told = [
+    [a, '+failover-requested', 'master shop 10.0.0.1 6379 by 10.0.0.8:5000'],
+    [b, '+failover-requested', 'master shop 10.0.0.1 6379 by 10.0.0.9:5000'],
+  ];
+  const givenUp = [b, '-failover-abort-other-failover', 'master shop 10.0.0.1 6379'] as const;
+  const move = [a, '+switch-master', 'shop 10.0.0.1 6379 10.0.0.2 6379'] as const;
+  const moved = 'shop MOVES 10.0.0.1:6379 -> 10.0.0.2:6379';
+  assert.deepEqual(storyOf([...requests, move]).slice(-2), [
+    moved,
+    'all 2 requests for a failover of shop end in this one move',
+  ]);
+  assert.equal(storyOf([...requests, givenUp, move]).at(-1), moved);
+});
+
+test('a primary that hung in a planned failover is not a new fault when it is called down', () => {
+  const old = 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379';
+  const missed: Told = [
+    [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 no answer within 750 ms'],
+    [a, '+switch-master', 'shop 10.0.0.1 6379 10.0.0.2 6379'],
+  ];
+  assert.equal(
+    storyOf([...missed, [a, '+sdown', old], [b, '+sdown', old]]).at(-1),
+    '10.0.0.1:6379, which did not hand over, still does not answer one, two',
+  );
+  const anew = '10.0.0.1:6379 does not answer one';
+  assert.equal(
+    storyOf([...missed, [a, '+convert-to-slave', old], [a, '+sdown', old]]).at(-1),
+    anew,
+  );
+  assert.equal(storyOf([...missed, [a, '+sdown', old]], 60_000).at(-1), anew);
+});

@@ -5,6 +5,7 @@
  * (2) Where one node alone misses several others, it is the one that is cut off: one line says so.
  */
 import { type Moment, momentsOf, tell, type Witnessed } from '../../server/journal/story.ts';
+import { withOutcomes } from './planned-failovers.ts';
 
 const repeated: ReadonlySet<string> = new Set(['reported', 'vote-received']);
 const turned: ReadonlyMap<string, string> = new Map([
@@ -20,7 +21,7 @@ export function timeline(
   isComplete = false,
 ): string[] {
   const wanted = entries.filter(({ event }) => isComplete || !repeated.has(event));
-  return fromLoners(momentsOf(wanted)).map((moment) => {
+  return fromLoners(withOutcomes(momentsOf(wanted))).map((moment) => {
     const { reason, text } = tell(moment, places);
     const time = new Date(moment.atMs).toISOString().replace('T', ' ').slice(0, -1);
     return `${time}  ${text}${reason === '' ? '' : ` (${reason})`}`;

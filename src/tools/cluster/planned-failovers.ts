@@ -1,0 +1,52 @@
+/**
+ * What the journal of one Sentinel cannot say of a planned failover, and all of them together can.
+ * Pure.
+ *
+ * (1) Requests to several Sentinels end in one move. Each of them needs an end in the story.
+ * (2) A primary that hangs is replaced before `down-after-milliseconds` have passed. When it is
+ *     called down after that, it is the same fault.
+ */
+import type { Moment } from '../../server/journal/story.ts';
+
+const unanswered = 'no answer';
+/** Later than this, it may have answered without an event in between. */
+const sameFaultMs = 35_000;
+
+/** Moments are in order, the oldest first. */
+export function withOutcomes(moments: readonly Moment[]): Moment[] {
+  return withSilence(withRequests(moments));
+}
+
+/** (1) */
+function withRequests(moments: readonly Moment[]): Moment[] {
+  let open: Moment[] = [];
+  return moments.flatMap((moment) => {
+    const { detail, event, node, witnesses } = moment;
+    if (event === 'failover-asked') open.push(moment);
+    if (event === 'given-up') {
+      open = open.filter((each) => each.node !== node || !witnesses.includes(each.witness));
+    }
+    if (event !== 'switched') return [moment];
+    const [from] = detail.split(' ');
+    const ended = open.filter((each) => each.node === `${node} (${from})`);
+    open = open.filter((each) => !each.node.startsWith(`${node} (`));
+    if (ended.length < 2) return [moment];
+    return [moment, { ...moment, event: 'requests-joined', detail: String(ended.length) }];
+  });
+}
+
+/** (2) */
+function withSilence(moments: readonly Moment[]): Moment[] {
+  /** Since when, by address, until something else is told of them. */
+  const hanging = new Map<string, number>();
+  return moments.map((moment) => {
+    const { atMs, detail, event, node } = moment;
+    if (event === 'handover-missed' && detail.startsWith(unanswered)) {
+      hanging.set(node.slice(node.lastIndexOf('(') + 1, -1), atMs);
+    }
+    const sinceMs = hanging.get(node) ?? Number.NEGATIVE_INFINITY;
+    hanging.delete(node);
+    const isSame = event === 'suspected' && atMs - sinceMs <= sameFaultMs;
+    return isSame ? { ...moment, event: 'still-silent' } : moment;
+  });
+}
