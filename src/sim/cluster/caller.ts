@@ -1,6 +1,9 @@
 /**
  * A client of a simulated cluster: writes keys that nobody else writes, follows redirections, and
  * remembers what was acknowledged.
+ *
+ * (1) What a primary acknowledges while it is being replaced is most at risk, and for a moment
+ *     only. Who finds such a primary stays with it, and hardly rests.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
@@ -14,13 +17,12 @@ import { type Kind, kinds, text } from './written-values.ts';
 const keysEach = 30;
 const restMsMax = 100;
 const retryMs = 100;
+const hurriedMsMax = 5;
+const hurriedMax = 400;
 const redirectsMax = 5;
 
-/** The latest value that was acknowledged, and those that may have been written since. */
 export interface Written {
   readonly kind: Kind;
-  acknowledged: string;
-  unsure: string[];
   /** All that were sent, and those of them that have to be there where nothing is lost. */
   readonly sent: string[];
   readonly kept: string[];
@@ -28,6 +30,7 @@ export interface Written {
 
 interface Write {
   readonly key: string;
+  readonly number: number;
   readonly value: string;
   readonly words: Words;
 }
@@ -42,6 +45,7 @@ export class ClusterCaller {
   readonly #members: readonly ClusterMember[];
   readonly #hosts = new Map<number, string>();
   #count = 0;
+  #hurried = 0;
   /** By the number of a key. */
   readonly #kinds: readonly Kind[];
 
@@ -59,23 +63,19 @@ export class ClusterCaller {
   }
 
   /** Writes until it is told to stop. */
-  next(): void {
+  next(number = this.#random.below(keysEach)): void {
     if (this.isDone) return;
-    const number = this.#random.below(keysEach);
     const key = `${this.#name}:${number}`;
     const value = `${this.#name}.${++this.#count}`;
     const kind = this.#kinds[number % this.#kinds.length];
-    const entry = this.written.get(key) ?? {
-      ...{ kind, acknowledged: '', unsure: [], sent: [], kept: [] },
-    };
+    const entry = this.written.get(key) ?? { kind, sent: [], kept: [] };
     this.written.set(key, entry);
-    entry.unsure.push(value);
     entry.sent.push(value);
-    this.#write({ key, value, words: kind.write(key, value, this.#count) }, redirectsMax);
+    this.#write({ key, number, value, words: kind.write(key, value, this.#count) }, redirectsMax);
   }
 
-  #later(ms: number): void {
-    this.#asker.platform.clock.after(ms, () => this.next());
+  #later(ms: number, number?: number): void {
+    this.#asker.platform.clock.after(ms, () => this.next(number));
   }
 
   #write(write: Write, redirects: number): void {
@@ -109,15 +109,22 @@ export class ClusterCaller {
     }
   }
 
-  #acknowledged({ key, value }: Write): void {
+  #acknowledged({ key, number, value }: Write): void {
     this.acknowledged++;
     const entry = this.written.get(key);
-    if (entry !== undefined) {
-      entry.acknowledged = value;
-      entry.unsure = entry.unsure.slice(entry.unsure.indexOf(value) + 1);
-      if (entry.kind.isPassing?.(this.#count) !== true) entry.kept.push(value);
-    }
-    this.#later(1 + this.#random.below(restMsMax));
+    if (entry?.kind.isPassing?.(this.#count) !== true) entry?.kept.push(value);
+    if (this.#hurried < hurriedMax && this.#isBeingReplaced(slotOf(key))) {
+      this.#hurried++;
+      this.#later(1 + this.#random.below(hurriedMsMax), number);
+    } else this.#later(1 + this.#random.below(restMsMax));
+  }
+
+  /** See (1). */
+  #isBeingReplaced(slot: number): boolean {
+    return this.#members.some(({ cluster }) => {
+      const primary = cluster?.myself.primary;
+      return primary?.hasFailed === true && primary.slots.has(slot);
+    });
   }
 }
 

@@ -29,6 +29,17 @@ export type ClusterDeed =
       readonly isOneWay: boolean;
       readonly forMs: number;
     }
+  /**
+   * The primary of a node's shard is cut off from all other shards, and from the first `mates` of
+   * its replicas. The others still get its writes.
+   */
+  | {
+      readonly is: 'apart';
+      readonly node: number;
+      readonly mates: number;
+      readonly isOneWay: boolean;
+      readonly forMs: number;
+    }
   | { readonly is: 'snip'; readonly node: number; readonly to: number; readonly bytes: number }
   | { readonly is: 'pause' | 'kill' | 'crash'; readonly node: number; readonly forMs: number }
   | { readonly is: 'skew'; readonly node: number; readonly ms: number }
@@ -90,7 +101,7 @@ export interface ClusterScenario {
   readonly loses: 'nobody' | 'one' | 'unheard' | 'joined';
 }
 
-type DeedKind = ClusterDeed['is'];
+type DeedKind = Exclude<ClusterDeed['is'], 'apart'>;
 
 const second = 1000;
 const strikeKinds = [
@@ -184,7 +195,31 @@ export function clusterScenarioOf(
     givesSlot: late.chance(0.3),
     movesWhole: profile === 'handovers' || seed % 2 === 1,
   };
-  return isConfirmed && replicasEach > 1 && late.chance(0.6) ? withFewer(late, scenario) : scenario;
+  if (!isConfirmed || replicasEach === 1) return scenario;
+  if (late.chance(0.6)) return withFewer(late, scenario);
+  return late.chance(0.5) ? withApart(late, scenario) : scenario;
+}
+
+/**
+ * One replica confirms the writes of a primary that the other shards have lost. The node timeout is
+ * long, as it is by default: else the primary has stopped by itself before the votes are in.
+ */
+function withApart(random: Prng, scenario: ClusterScenario): ClusterScenario {
+  const nodeTimeoutMs = 15 * second;
+  const step: ClusterStep = {
+    atMs: random.below(nodeTimeoutMs / 2),
+    is: 'apart',
+    node: random.below(scenario.shards),
+    mates: random.below(2),
+    isOneWay: random.chance(0.5),
+    forMs: 1.5 * nodeTimeoutMs + random.below(4 * second),
+  };
+  return {
+    ...{ ...scenario, callers: 4, nodeTimeoutMs, syncReplicas: 1 },
+    ...{ steps: [step], troubleMs: step.atMs + step.forMs },
+    // The limits of the aftermath are made for short timeouts.
+    ...{ givesSlot: false, handover: 'none', loses: 'nobody' },
+  };
 }
 
 /** One replica confirms a write, and accidents come one after the other, most to primaries. */

@@ -15,7 +15,7 @@ import { Mover } from './mover.ts';
 import { ClusterObserver } from './observer.ts';
 import { SlotOutages } from './outages.ts';
 import type { ClusterScenario, ClusterStep } from './scenario.ts';
-import { text } from './written-values.ts';
+import { textKey } from './written-values.ts';
 
 const usPerMs = 1000;
 const foundUsMax = 60_000_000;
@@ -180,6 +180,9 @@ export class ClusterStage {
       case 'split':
         this.#split(step.nodes, step.isOneWay, step.forMs);
         return;
+      case 'apart':
+        this.#cutApart(step);
+        return;
       case 'snip':
         world.wire.snip(members[step.node].machine, members[step.to].machine, step.bytes);
         return;
@@ -218,6 +221,24 @@ export class ClusterStage {
         if (!isOneWay) this.#cut(there.machine, here.machine, forMs);
       }
     }
+  }
+
+  #cutApart({ forMs, isOneWay, mates, node }: Extract<ClusterStep, { is: 'apart' }>): void {
+    const { heirs, primary } = this.#shardOf(this.members[node]);
+    if (primary === undefined) return;
+    for (const other of this.members) {
+      if (other === primary || heirs.includes(other, mates)) continue;
+      this.#cut(primary.machine, other.machine, forMs);
+      if (!isOneWay) this.#cut(other.machine, primary.machine, forMs);
+    }
+  }
+
+  #shardOf(member: ClusterMember): { primary: ClusterMember | undefined; heirs: ClusterMember[] } {
+    const id = member.cluster?.myself.head.id;
+    return {
+      primary: this.members.find(({ cluster }) => cluster?.myself.id === id),
+      heirs: this.members.filter(({ cluster }) => cluster?.myself.primary?.id === id),
+    };
   }
 
   #stop(member: ClusterMember, how: 'pause' | 'kill' | 'crash', forMs: number): void {
@@ -378,9 +399,7 @@ export class ClusterStage {
 
   #rush({ afterUs, forMs, hangAfterUs, node }: Extract<ClusterStep, { is: 'rush' }>): void {
     const { members, world } = this;
-    const head = members[node].cluster?.myself.head;
-    const primary = members.find(({ cluster }) => cluster?.myself.id === head?.id);
-    const heirs = members.filter(({ cluster }) => cluster?.myself.primary?.id === head?.id);
+    const { heirs, primary } = this.#shardOf(members[node]);
     for (const [i, heir] of heirs.entries()) {
       world.after(afterUs[i % afterUs.length], () => {
         if (!this.#isHealed) heir.order(({ operator }) => operator.failOver('plain'));
@@ -418,42 +437,36 @@ export class ClusterStage {
       for (const [key, entry] of written) {
         const owner = this.members[0].cluster?.slots.owners[slotOf(key)];
         const member = this.members.find(({ cluster }) => cluster?.myself.id === owner?.id);
-        if (member === undefined || entry.acknowledged === '') continue;
+        if (member === undefined || entry.kept.length === 0) continue;
         waiting++;
         const { kind, sent } = entry;
         asker.ask(member.machine.address, kind.read(key, sent), (reply) => {
           waiting--;
-          const values = kind.values(reply, sent);
-          if (kind === text) this.#checkWrite(key, entry, values[0]);
-          else this.#checkElements(key, entry, values);
+          this.#checkValues(key, entry, kind.values(reply, sent));
         });
       }
     }
     this.#run(() => waiting === 0, calmUsMax);
   }
 
-  #checkWrite(key: string, { acknowledged, unsure }: Written, value: string): void {
-    if (value === acknowledged || unsure.includes(value)) return;
-    const hangs = this.#scenario.steps.some((step) => step.is === 'rush' && step.forMs > 0);
-    const mayBeKept = (hangs || this.#keepsMemory) && this.#scenario.syncReplicas === 0;
-    if (mayBeKept && this.#isInLedger(acknowledged)) return;
-    this.observer.report('W', `${key} was ${acknowledged}, and is '${value}'`);
-  }
-
-  #checkElements(key: string, { kept, sent }: Written, values: readonly string[]): void {
+  #checkValues(key: string, { kept, sent }: Written, values: readonly string[]): void {
     const isThere = new Set(values);
-    const lost = kept.filter((value) => !isThere.has(value));
+    const lost = kept.filter((value) => !isThere.has(value) && !this.#isInLedger(key, value));
     const known = new Set(sent);
     const foreign = values.filter((value) => !known.delete(value));
     if (lost.length + foreign.length === 0) return;
     this.observer.report('W', `${key} lacks [${lost.join()}], and has [${foreign.join()}] besides`);
   }
 
-  /** What an ordinary failover has cost. */
-  #isInLedger(value: string): boolean {
+  /** What an ordinary failover has cost, where one may cost something. */
+  #isInLedger(key: string, value: string): boolean {
+    const { steps, syncReplicas } = this.#scenario;
+    const hangs = steps.some((step) => step.is === 'rush' && step.forMs > 0);
+    if (syncReplicas > 0 || !(hangs || this.#keepsMemory)) return false;
+    const word = `\r\n${textKey(key, value)}\r\n`;
     return this.members.some(({ server }) => {
       const { ledger } = server?.replication ?? {};
-      return ledger?.files().some(({ name }) => ledger.read(name)?.includes(`\r\n${value}\r\n`));
+      return ledger?.files().some(({ name }) => ledger.read(name)?.includes(word));
     });
   }
 }

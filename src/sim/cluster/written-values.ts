@@ -1,8 +1,9 @@
 /**
- * What a client of a simulated cluster writes: a text that takes the place of the one before, or
- * one more element of a hash, a list, a sorted set or a stream.
+ * What a client of a simulated cluster writes: one more text in a slot, or one more element of a
+ * hash, a list, a sorted set or a stream.
  *
- * (1) Each value is written once, so every element that was acknowledged is there once.
+ * (1) Each value is written once, so every one that was acknowledged is there once. None takes the
+ *     place of another: that would hide the loss of the earlier one.
  */
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
@@ -21,10 +22,15 @@ export interface Kind {
 const expiryMs = 4_000_000_000_000;
 const passingMs = 100;
 
+/** A key of its own in the slot of `key`. */
+export function textKey(key: string, value: string): string {
+  return `{${key}}${value}`;
+}
+
 export const text: Kind = {
-  write: (key, value) => ['SET', key, value],
-  read: (key) => ['GET', key],
-  values: (reply) => [textOf(reply)],
+  write: (key, value) => ['SET', textKey(key, value), value],
+  read: (key, sent) => ['MGET', ...sent.map((value) => textKey(key, value))],
+  values: (reply) => itemsOf(reply).flatMap((item) => (item.is === 'bulk' ? [textOf(item)] : [])),
 };
 
 /** Fields named as the values, each with a time of its own. */
