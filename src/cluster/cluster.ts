@@ -18,6 +18,7 @@ import { type Body, dialect, type Header, marks, type PacketType } from './bus/p
 import type { Effect, Holdings, LogLevel, Settings } from './effect.ts';
 import { Election } from './election.ts';
 import { Failures } from './failures.ts';
+import { keepFence } from './fence.ts';
 import { Gossip } from './gossip.ts';
 import { Health } from './health.ts';
 import { Journal, type JournalEvent, lineOf } from './journal.ts';
@@ -123,6 +124,7 @@ export class Cluster {
   #settle(): void {
     for (let round = 0; this.#mayFailOver && round < settleRoundsMax; round++) {
       this.#mayFailOver = false;
+      keepFence(this);
       this.manual.look();
       this.election.look();
     }

@@ -18,6 +18,8 @@ export type Effect =
   | { readonly do: 'send'; readonly link: Link; readonly bytes: Uint8Array }
   | { readonly do: 'lead' }
   | { readonly do: 'follow'; readonly host: string; readonly port: number }
+  /** No writes of the primary are confirmed, for so long or until we follow another one. */
+  | { readonly do: 'fence'; readonly forMs: number }
   /** Clients that write wait, until then at the latest. */
   | { readonly do: 'pause'; readonly forMs: number }
   | { readonly do: 'unpause' }
@@ -51,6 +53,8 @@ export interface Settings {
   readonly allowsReplicaMigration: boolean;
   readonly requiresFullCoverage: boolean;
   readonly neverFailsOver: boolean;
+  /** Writes are answered when replicas have them. */
+  readonly isSemiSync: boolean;
   /** How often a primary shows its replicas that it lives. */
   readonly replicationPingMs: number;
   /** The ends of a migration may be silent for this long. */

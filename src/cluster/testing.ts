@@ -49,6 +49,7 @@ export const settingsAtFirst: Omit<LabSettings, 'port' | 'busPort'> = {
   allowsReplicaMigration: true,
   requiresFullCoverage: true,
   neverFailsOver: false,
+  isSemiSync: false,
   replicationPingMs: 10_000,
   replicationTimeoutMs: 60_000,
   hasTls: false,

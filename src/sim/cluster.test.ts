@@ -96,3 +96,9 @@ test('siblings that ask for votes in turn do not keep each other from a majority
 test('what a primary doubted while it was a replica does not count as its vote', () => {
   assert.deepEqual(playCluster(drawCluster(3_043_321, 'losses')).violations, []);
 });
+
+test('a primary that only its replicas reach gets no write confirmed that its successor lacks', () => {
+  for (const seed of [164, 1170]) {
+    assert.deepEqual(playCluster(drawCluster(seed, 'confirmed')).violations, [], `seed ${seed}`);
+  }
+});

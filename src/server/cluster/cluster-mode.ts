@@ -246,6 +246,9 @@ export class ClusterMode implements ClusterService {
         this.holdings.followsAnew();
         replication.follow(effect.host, effect.port);
         return;
+      case 'fence':
+        replication.link?.fence(effect.forMs);
+        return;
       case 'pause':
         engine.beginPause('failover', 'write', engine.keyspace.nowMs + effect.forMs);
         return;

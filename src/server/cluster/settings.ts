@@ -51,6 +51,10 @@ export class ClusterSettings implements Settings {
     return this.#config.bool('cluster-replica-no-failover');
   }
 
+  get isSemiSync(): boolean {
+    return this.#config.integer('repl-sync-replicas') > 0;
+  }
+
   get replicationPingMs(): number {
     return this.#config.integer('repl-ping-replica-period') * secondMs;
   }
