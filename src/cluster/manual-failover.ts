@@ -9,6 +9,8 @@
  *
  * (1) It ends after `manualFailoverMs` on both sides, and writers go on.
  * (2) An offset of 0 is one like any other.
+ * (3) The first marked packet may be the last of an earlier pause, after which the primary has
+ *     written again. So the greatest offset counts, also when votes have been asked for.
  */
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode, Link } from './node.ts';
@@ -22,6 +24,7 @@ export class ManualFailover {
   readonly #cluster: Cluster;
   #untilMs = 0;
   #mayStart = false;
+  #isForced = false;
   /** Of a primary: who takes over. */
   #successor: ClusterNode | undefined;
   /** Of a replica: where the primary has stopped. */
@@ -54,6 +57,7 @@ export class ManualFailover {
     if (this.#successor !== undefined) this.#cluster.effect({ do: 'unpause' });
     this.#untilMs = 0;
     this.#mayStart = false;
+    this.#isForced = false;
     this.#successor = undefined;
     this.#primaryOffset = undefined;
   }
@@ -72,6 +76,7 @@ export class ManualFailover {
       cluster.roles.replacePrimary();
     } else if (form === 'force') {
       cluster.log('notice', 'Forced failover user request accepted.');
+      this.#isForced = true;
       this.#start();
     } else {
       cluster.log('notice', 'Manual failover user request accepted.');
@@ -98,8 +103,9 @@ export class ManualFailover {
 
   /** Our primary's clients wait, and it stands at this offset. */
   primaryPaused(offset: number): void {
-    if (!this.isRunning || this.#primaryOffset !== undefined) return;
+    if (!this.isRunning || this.#isForced || offset <= (this.#primaryOffset ?? -1)) return;
     this.#primaryOffset = offset;
+    this.#mayStart = false;
     const cluster = this.#cluster;
     const words = 'Received replication offset for paused master manual failover';
     cluster.log('notice', `${words}: ${offset}`);

@@ -102,3 +102,7 @@ test('a primary that only its replicas reach gets no write confirmed that its su
     assert.deepEqual(playCluster(drawCluster(seed, 'confirmed')).violations, [], `seed ${seed}`);
   }
 });
+
+test('the offset of an earlier pause does not hold up a failover that is asked for', () => {
+  assert.deepEqual(playCluster(drawCluster(4_004_140, 'failovers')).violations, []);
+});
