@@ -156,9 +156,11 @@ export class Mover {
       }
       const place = [owner.machine.address, serverPort, key, 0, moveTimeoutMs];
       this.#asker.ask(from.machine.address, ['MIGRATE', ...place], (answer) => {
+        const next = (): void => this.#bringHome(slot, from, owner);
+        if (textOf(answer) === 'OK') next();
         if (!textOf(answer).includes('BUSYKEY')) return;
         this.#asker.ask(from.machine.address, ['ASKING'], () => {});
-        this.#asker.ask(from.machine.address, ['DEL', key], () => {});
+        this.#order(from, ['DEL', key], next);
       });
     });
   }
