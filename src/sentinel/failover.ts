@@ -8,7 +8,8 @@
  *
  * (1) The promotion counts once the replica itself says that it is a primary. From then on the
  *     failover is not called off: the new address is told to everybody.
- * (2) No server is told to follow itself.
+ * (2) No server is told to follow itself, nor to follow one that is down, nor told twice. Another
+ *     leader may be replacing the promoted one already, and our order would undo its own.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
@@ -355,7 +356,7 @@ function reconfigure(state: State, primary: Primary): void {
   for (const replica of replicas) giveUpIfSilent(state, replica);
   let underWay = replicas.filter(isUnderWay).length;
   for (const replica of replicas) {
-    if (underWay >= parallelSyncs) break;
+    if (underWay >= parallelSyncs || promoted.isDown) break;
     if (replica.reconfiguration !== 'none' || isDisconnected(replica)) continue;
     if (!sendReplicaOf(state, replica, promoted.address)) continue;
     replica.reconfiguration = 'sent';
@@ -391,10 +392,9 @@ function endIfDone(
   if (isLate) state.event('warning', '+failover-end-for-timeout', primary);
   state.event('warning', '+failover-end', primary);
   enter(state, primary, 'update_config');
-  if (!isLate) return;
+  if (!isLate || promoted.isDown) return;
   for (const replica of replicas) {
-    const isTold = replica.reconfiguration === 'done' || replica.reconfiguration === 'sent';
-    if (isTold || isDisconnected(replica)) continue;
+    if (replica.reconfiguration !== 'none' || isDisconnected(replica)) continue;
     if (!sendReplicaOf(state, replica, promoted.address)) continue;
     replica.reconfiguration = 'sent';
     state.event('notice', '+slave-reconf-sent-be', replica);

@@ -100,6 +100,10 @@ test('two candidates do not wait for the vote of a Sentinel whose disk is full',
   assert.deepEqual(play(3_076_854, undefined, 'accidents').violations, []);
 });
 
+test('a leader whose successor hangs does not send a replica back to it after the next failover', () => {
+  assert.deepEqual(play(4_041_331, undefined, 'rushes').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
