@@ -146,11 +146,11 @@ export class Roles {
         continue;
       }
       // A slot on its way to us is the operator's, unless its owner is no primary any more or has
-      // given it up to a later epoch, or the one that gives it to us has taken it over.
+      // given it up, or the one that gives it to us has taken it over.
       const giver = slots.importingFrom.get(slot);
       const isGiven = giver !== undefined && giver !== claimer;
-      const isLate = owner !== undefined && slots.unclaimed.has(slot) && owner.configEpoch < epoch;
-      const isKept = isGiven && owner !== undefined && myself.isPrimary && !isLate;
+      const isGivenUp = slots.unclaimed.has(slot);
+      const isKept = isGiven && owner !== undefined && myself.isPrimary && !isGivenUp;
       const isHandedOver = slotMigrations.exports.gives(slot, claimer);
       const mayHave = slots.yields(slot, epoch) || isHandedOver;
       if (isKept || !mayHave) continue;

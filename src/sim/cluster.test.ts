@@ -106,3 +106,7 @@ test('a primary that only its replicas reach gets no write confirmed that its su
 test('the offset of an earlier pause does not hold up a failover that is asked for', () => {
   assert.deepEqual(playCluster(drawCluster(4_004_140, 'failovers')).violations, []);
 });
+
+test('a node that imports a slot learns who has it now, though the former owner has a later epoch', () => {
+  assert.deepEqual(playCluster(drawCluster(4_024_726, 'losses')).violations, []);
+});
