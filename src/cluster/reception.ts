@@ -109,7 +109,7 @@ export class Reception {
     if (sender === undefined) return;
     sender.set(nodeFlags.noFailover, (header.flags & nodeFlags.noFailover) !== 0);
     if (body.is === 'ping' && !sender.isInHandshake) this.#hasMoved(sender, link, header);
-    // Nor do its doubts count: it had no vote when it told them.
+    // The gossip of an old packet goes with it: a replica's doubts would count as a voter's.
     if (this.#isOldNews(sender, header)) return;
     this.#learnRole(sender, header);
     this.#learnSlots(sender, header);

@@ -8,8 +8,8 @@
  *
  * (1) The promotion counts once the replica itself says that it is a primary. From then on the
  *     failover is not called off: the new address is told to everybody.
- * (2) No server is told to follow itself, nor to follow one that is down, nor told twice. Another
- *     leader may be replacing the promoted one already, and our order would undo its own.
+ * (2) No server is told to follow itself. The other replicas are told once, and not while the
+ *     promoted one is down: another leader may be replacing it, and our order would undo its own.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';

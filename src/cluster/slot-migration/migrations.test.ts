@@ -62,6 +62,16 @@ function begin(lab: Lab, source: LabNode, target: LabNode): Pair {
   return { lab, source, target, sent, taken, tell };
 }
 
+/** The source has granted the slots, and the target has not heard it yet. */
+function granted(): Pair {
+  const ends = pair();
+  const { lab, sent, source, target, tell } = ends;
+  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
+  tell(target, 'paused');
+  tell(source, 'request-failover');
+  return ends;
+}
+
 function ownerOf({ cluster }: LabNode): string {
   const owners = new Set(slots.map((slot) => cluster.slots.owners[slot]?.id[0]));
   return [...owners].join();
@@ -109,10 +119,7 @@ test('slots that have just come can go back at once', () => {
 });
 
 test('a grant that comes too late is refused, and the source has its slots again', () => {
-  const { lab, sent, source, taken, target, tell } = pair();
-  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
-  tell(target, 'paused');
-  tell(source, 'request-failover');
+  const { lab, sent, source, taken, target, tell } = granted();
   lab.run(1100);
   assert.equal(holdsOf(source), 'all', 'it may still have happened');
   tell(target, 'failover-granted');
@@ -125,10 +132,7 @@ test('a grant that comes too late is refused, and the source has its slots again
 });
 
 test('a source that slept after the grant hears first what has become of its slots', () => {
-  const { lab, sent, source, target, tell } = pair();
-  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
-  tell(target, 'paused');
-  tell(source, 'request-failover');
+  const { lab, sent, source, target, tell } = granted();
   tell(target, 'failover-granted');
   lab.pause(source, 8000);
   lab.run(1000);
@@ -137,10 +141,7 @@ test('a source that slept after the grant hears first what has become of its slo
 });
 
 test('a source that takes a new epoch after the grant does not claim the slots with it', () => {
-  const { lab, sent, source, target, tell } = pair();
-  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
-  tell(target, 'paused');
-  tell(source, 'request-failover');
+  const { lab, sent, source, target, tell } = granted();
   lab.cuts.add('ba');
   tell(target, 'failover-granted');
   lab.run(500);
@@ -156,9 +157,7 @@ test('a source that takes a new epoch after the grant does not claim the slots w
 });
 
 test('slots that the source left out of its claim are its own again where the target takes none', () => {
-  const { lab, sent, source, target, tell } = pair();
-  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
-  tell(source, 'request-failover');
+  const { lab, sent, source, target } = granted();
   lab.input(source, () => {
     source.cluster.takeNextEpoch();
     source.cluster.gossip.announce();
