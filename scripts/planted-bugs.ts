@@ -440,7 +440,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a candidate is not told why its epoch is refused',
     about: 'valkey #2178',
-    file: 'cluster/election.js',
+    file: 'cluster/voter.js',
     text: 'reception.update(candidate, owner);',
     by: '',
     world: '--cluster',

@@ -35,6 +35,7 @@ import { SlotMap } from './slot-map.ts';
 import { SlotMigrations } from './slot-migration/migrations.ts';
 import type { MigrationStep } from './slot-migration/step.ts';
 import { Ticks } from './ticks.ts';
+import { Voter } from './voter.ts';
 
 export interface ClusterOptions {
   readonly settings: Settings;
@@ -71,6 +72,7 @@ export class Cluster {
   readonly gossip: Gossip;
   readonly roles: Roles;
   readonly election: Election;
+  readonly voter: Voter;
   readonly manual: ManualFailover;
   readonly reception: Reception;
   readonly migration: ReplicaMigration;
@@ -100,6 +102,7 @@ export class Cluster {
     this.gossip = new Gossip(this);
     this.roles = new Roles(this);
     this.election = new Election(this);
+    this.voter = new Voter(this);
     this.manual = new ManualFailover(this);
     this.reception = new Reception(this);
     this.migration = new ReplicaMigration(this);

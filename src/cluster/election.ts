@@ -1,30 +1,23 @@
 /**
- * The election of a failed primary's successor, from both sides: the replica that asks for votes,
- * and the primary that gives one.
+ * The election of a failed primary's successor, as the replica that asks for votes sees it.
+ * The other side is in voter.ts.
  *
  *   primary has failed ──▶ planned: 500 ms, up to 500 more by chance, a second for each sibling
  *                          that is further ──▶ votes wanted, in a new epoch ──▶ majority: promoted
  *                                                                     └──▶ too late: planned anew
  *
- * (1) A primary gives one vote an epoch. That is on its disk before the vote leaves.
- * (2) A replica whose data are too old, or have never been those of this primary, does not ask.
- * (3) After a vote a primary gives none about the same primary for two node timeouts. A request
- *     that comes in this pause is answered at its end. Else siblings that ask in turn would each
- *     find some voters in the pause that the other has caused, and none would get a majority.
+ * A replica whose data are too old, or have never been those of this primary, does not ask.
  */
-import { slotCount } from '../base/crc16.ts';
-import { type Header, marks } from './bus/packet.ts';
+import { marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
-import { hasSlot } from './slot-set.ts';
+import { electionMs, votePauseMs } from './voter.ts';
 
 const delayMs = 500;
 const delayByChanceMs = 500;
 const rankMs = 1000;
-const timeoutMsMin = 2000;
 /** Those who vote at all have done so by then. */
 const answerMs = 500;
-const voteTimeouts = 2;
 /** How often the log says the same of an election that does not come about. */
 const complaintMs = 10_000;
 const quietMs = 5000;
@@ -66,18 +59,8 @@ interface Campaign {
   isOutdated: boolean;
 }
 
-/** A request for our vote that has come too early, see (3). */
-interface EarlyRequest {
-  readonly candidate: ClusterNode;
-  readonly primary: ClusterNode;
-  readonly request: Header;
-  readonly atMs: number;
-}
-
 export class Election {
   readonly #cluster: Cluster;
-  /** The latest: it has the epoch that we can vote in. */
-  #early: EarlyRequest | undefined;
   #campaign: Campaign | undefined;
   #hindrance: Hindrance | undefined;
   #complainedMs = Number.NEGATIVE_INFINITY;
@@ -91,10 +74,8 @@ export class Election {
   }
 
   get #timeoutMs(): number {
-    return Math.max(2 * this.#cluster.settings.nodeTimeoutMs, timeoutMsMin);
+    return electionMs(this.#cluster);
   }
-
-  // The replica.
 
   /** Takes the next step that is due. */
   look(): void {
@@ -204,13 +185,13 @@ export class Election {
    * wait for them where the others are too few.
    */
   #pauseMs(): number {
-    const { health, members, nowMs, settings } = this.#cluster;
+    const { health, members, nowMs } = this.#cluster;
     const campaign = this.#campaign;
     if (campaign === undefined || campaign.spent.size === 0) return 0;
     const isFree = (node: ClusterNode): boolean =>
       node.isVoter && !node.isInDoubt && !campaign.spent.has(node);
     if (members.all.filter(isFree).length >= health.quorum) return 0;
-    return Math.max(0, campaign.votedMs + settings.nodeTimeoutMs * voteTimeouts - nowMs);
+    return Math.max(0, campaign.votedMs + votePauseMs(this.#cluster) - nowMs);
   }
 
   /** Siblings have told since that they are further. */
@@ -280,94 +261,5 @@ export class Election {
     const votes = this.#campaign?.voters.size ?? 0;
     const words = `Needed quorum: ${health.quorum}. Number of votes received so far: ${votes}`;
     cluster.log('notice', words);
-  }
-
-  // The primary.
-
-  /** A replica wants our vote. */
-  asked(candidate: ClusterNode, request: Header): void {
-    const cluster = this.#cluster;
-    if (!cluster.myself.isVoter) return;
-    const refusal = this.#refusalOf(candidate, request);
-    if (refusal !== undefined) {
-      cluster.log('warning', `Failover auth denied to ${candidate.shown}: ${refusal}`);
-      cluster.note('vote-refused', candidate, refusal);
-      this.#keepIfEarly(candidate, request);
-      return;
-    }
-    this.#grant(candidate, request);
-  }
-
-  /** A failover that an operator has asked for is given up long before the pause is over. */
-  #keepIfEarly(candidate: ClusterNode, request: Header): void {
-    const { currentEpoch, nowMs } = this.#cluster;
-    const { primary } = candidate;
-    if (request.currentEpoch < currentEpoch || (request.marks & marks.forced) !== 0) return;
-    if (primary === undefined || this.#pauseLeftMs(primary) === 0) return;
-    // The slots are bytes of the packet, which the next one overwrites.
-    const kept = { ...request, slots: Uint8Array.from(request.slots) };
-    this.#early = { candidate, primary, request: kept, atMs: nowMs };
-  }
-
-  /** Judges a request that came too early as if it came now, unless its election is over. */
-  tick(): void {
-    if (this.#early === undefined || this.#pauseLeftMs(this.#early.primary) > 0) return;
-    const { atMs, candidate, primary, request } = this.#early;
-    const { myself, nowMs } = this.#cluster;
-    this.#early = undefined;
-    const isOpen = candidate.primary === primary && nowMs - atMs < this.#timeoutMs;
-    if (!isOpen || candidate.isInDoubt || !myself.isVoter) return;
-    // One that is further asks, too, and has writes that this one would lose.
-    const isAhead = (sibling: ClusterNode): boolean =>
-      sibling.offset > candidate.offset && !sibling.isInDoubt && !sibling.is(nodeFlags.noFailover);
-    if (primary.replicas.some(isAhead)) return;
-    if (this.#refusalOf(candidate, request) === undefined) this.#grant(candidate, request);
-  }
-
-  #pauseLeftMs({ votedMs }: ClusterNode): number {
-    const { nowMs, settings } = this.#cluster;
-    return votedMs === 0 ? 0 : Math.max(0, votedMs + settings.nodeTimeoutMs * voteTimeouts - nowMs);
-  }
-
-  #grant(candidate: ClusterNode, request: Header): void {
-    const cluster = this.#cluster;
-    const { currentEpoch, nowMs } = cluster;
-    cluster.lastVoteEpoch = currentEpoch;
-    if (candidate.primary !== undefined) candidate.primary.votedMs = nowMs;
-    cluster.vowed();
-    cluster.log('notice', `Failover auth granted to ${candidate.shown} for epoch ${currentEpoch}`);
-    cluster.note('vote-granted', candidate, `offset=${request.offset}`);
-    // The request came over the inbound connection, so that one works. Our own may be from before a
-    // crash of the candidate, and a vote that is lost costs a whole election.
-    const { inboundLink, link } = candidate;
-    cluster.send(inboundLink?.isOpen === true ? inboundLink : link, { is: 'auth-ack' });
-  }
-
-  #refusalOf(candidate: ClusterNode, request: Header): string | undefined {
-    const { currentEpoch, lastVoteEpoch } = this.#cluster;
-    const { primary } = candidate;
-    if (request.currentEpoch < currentEpoch) {
-      return `reqEpoch (${request.currentEpoch}) < curEpoch(${currentEpoch})`;
-    }
-    if (lastVoteEpoch === currentEpoch) return `already voted for epoch ${currentEpoch}`;
-    if (candidate.isPrimary) return 'it is a master node';
-    if (primary === undefined) return "I don't know its master";
-    if (!primary.hasFailed && (request.marks & marks.forced) === 0) return 'its master is up';
-    const leftMs = this.#pauseLeftMs(primary);
-    if (leftMs > 0) return `can't vote about this master before ${leftMs} milliseconds`;
-    return this.#staleClaim(candidate, request);
-  }
-
-  /** A slot that somebody has taken since: the candidate is told, so that it can catch up. */
-  #staleClaim(candidate: ClusterNode, request: Header): string | undefined {
-    const { reception, slots } = this.#cluster;
-    for (let slot = 0; slot < slotCount; slot++) {
-      if (!hasSlot(request.slots, slot) || slots.yields(slot, request.configEpoch + 1)) continue;
-      const owner = slots.owners[slot];
-      if (owner === undefined) continue;
-      reception.update(candidate, owner);
-      return `slot ${slot} epoch (${owner.configEpoch}) > reqEpoch (${request.configEpoch})`;
-    }
-    return undefined;
   }
 }

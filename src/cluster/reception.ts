@@ -311,7 +311,7 @@ export class Reception {
         return;
       }
       case 'auth-req':
-        cluster.election.asked(sender, header);
+        cluster.voter.asked(sender, header);
         return;
       case 'auth-ack':
         cluster.election.voted(sender, header.currentEpoch);

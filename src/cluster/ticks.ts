@@ -64,7 +64,7 @@ export class Ticks {
     }
     if (hasSlept) health.resumed();
     cluster.wantsFailover();
-    cluster.election.tick();
+    cluster.voter.tick();
     if (myself.isReplica) migration.look();
     this.#unchain();
     if (myself.isReplica && !cluster.holdings.isFollowing) cluster.roles.connect();
