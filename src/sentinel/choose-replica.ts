@@ -2,6 +2,9 @@
  * Which replica takes over: one that is there, has said lately how it is, and did not lose its
  * primary long before everybody else. Of those the lowest priority wins, then the most data, then
  * the smallest run id. Behind a fence (fence.ts) the data come before the priority.
+ *
+ * (1) A replica without its primary's data tells the priority 0. An operator who makes it a primary
+ *     all the same has decided to go on with what it has. It is taken where there is no other.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { furthest } from './fence.ts';
@@ -23,17 +26,28 @@ export function chooseReplica(
   const fit = [...primary.replicas.values()].filter((replica) => {
     return isFit(state, primary, replica) && suits(state, replica);
   });
-  const best = primary.fence === undefined ? fit : [...furthest(primary, fit)];
+  const usual = fit.filter((replica) => !isLastResort(replica));
+  const left = usual.length > 0 ? usual : fit;
+  const best = primary.fence === undefined ? left : [...furthest(primary, left)];
   return best.sort(compare)[0];
 }
 
 /** Whether a replica is there and may be promoted at all. */
 export function isCandidate({ nowMs, periods }: State, replica: Replica): boolean {
-  const { contact, isDown, primary, priority, role } = replica;
+  const { contact, isDown, priority } = replica;
   const isHere = nowMs - contact.availableMs <= periods.pingMs * pingPeriods;
-  // Somebody has let them change places. A priority is what a server says as a replica.
-  const leads = role === 'master' && primary.role === 'slave';
-  return !isDown && !isDisconnected(replica) && isHere && (priority !== 0 || leads);
+  const mayLead = priority !== 0 || hasChangedPlaces(replica) || isLastResort(replica);
+  return !isDown && !isDisconnected(replica) && isHere && mayLead;
+}
+
+/** With its primary, by somebody's order. A priority is what a server says as a replica. */
+function hasChangedPlaces({ primary, role }: Replica): boolean {
+  return role === 'master' && primary.role === 'slave';
+}
+
+/** (1) */
+function isLastResort(replica: Replica): boolean {
+  return replica.isHeldBack && replica.role === 'master' && !hasChangedPlaces(replica);
 }
 
 function isFit(state: State, primary: Primary, replica: Replica): boolean {

@@ -22,6 +22,8 @@ export interface Report {
   readonly primaryPort: number | undefined;
   readonly isLinkUp: boolean | undefined;
   readonly priority: number | undefined;
+  /** Its priority is 0 only for want of its primary's data. */
+  readonly isHeldBack: boolean;
   readonly offset: number | undefined;
   readonly isAnnounced: boolean | undefined;
 }
@@ -76,6 +78,7 @@ export function readInfo(text: string): Report {
     primaryPort: integer(fields.get('master_port')),
     isLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
     priority: integer(fields.get('slave_priority')),
+    isHeldBack: (integer(fields.get('slave_priority_configured')) ?? 0) > 0,
     offset: integer(fields.get('slave_repl_offset')),
     isAnnounced: announced === undefined ? undefined : announced !== 0,
   };

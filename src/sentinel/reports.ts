@@ -27,6 +27,7 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
   about.linkDownMs = report.linkDownMs;
   about.priority = report.priority ?? about.priority;
   noteRunId(state, about, report.runId);
+  if (report.priority !== undefined) about.isHeldBack = report.isHeldBack;
   noteLosses(state, about, report);
   if (about.kind === 'primary') notePrimary(state, about, report);
   else noteReplica(state, about, report);
@@ -71,6 +72,7 @@ function noteRunId(state: State, about: Primary | Replica, runId: string): void 
   if (runId.length < 40 || runId === about.runId) return;
   if (about.runId !== '') {
     state.event('notice', '+reboot', about);
+    about.isHeldBack = false;
     if (about.kind === 'primary' && about.rebootDownAfterMs !== 0) {
       about.isRebooting = true;
       about.rebootedMs = state.nowMs;

@@ -90,6 +90,8 @@ abstract class DataServer extends Watched {
   linkDownMs = 0;
   /** 0: it is not to be promoted. */
   priority = 100;
+  /** That was 0 only for want of data, when this process last was a replica. */
+  isHeldBack = false;
   /** The replies of this server name a version of Starling. */
   isStarling = false;
   isScriptKilled = false;

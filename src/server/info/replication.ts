@@ -63,9 +63,11 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
       ['master_link_retry_seconds', link.setbacks.isFinal ? -1 : Math.ceil(waitMs / secondMs)],
     );
   }
+  const priority = config.integer('replica-priority');
+  // Sentinels promote nobody whose priority is 0.
+  if (replication.isPromotable) fields.push(['slave_priority', priority]);
+  else fields.push(['slave_priority', 0], ['slave_priority_configured', priority]);
   fields.push(
-    // Sentinels promote nobody whose priority is 0.
-    ['slave_priority', replication.isPromotable ? config.integer('replica-priority') : 0],
     ['slave_read_only', config.bool('replica-read-only') ? 1 : 0],
     ['replica_announced', config.bool('replica-announced') ? 1 : 0],
   );

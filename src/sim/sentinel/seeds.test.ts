@@ -104,6 +104,10 @@ test('a leader whose successor hangs does not send a replica back to it after th
   assert.deepEqual(play(4_041_331, undefined, 'rushes').violations, []);
 });
 
+test('an empty replica that an operator has made a primary is taken when there is no other', () => {
+  assert.deepEqual(play(4_056_978, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
