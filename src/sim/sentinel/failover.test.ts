@@ -51,6 +51,44 @@ test('servers that an operator lets change places stay so, whatever their priori
   assert.equal(heir.isPrimary, true);
 });
 
+for (const priority of [100, 0]) {
+  const end = priority === 0 ? 'not even' : 'only';
+  test(`an empty replica of priority ${priority} is named ${end} after REPLICAOF NO ONE`, () => {
+    const serverLines = (): string[] => [`replica-priority ${priority}`];
+    const group = new Group(11, { shards: [2], serverLines });
+    group.settle();
+    const [old, empty] = group.servers;
+    const isNamed = (): boolean =>
+      group.sentinels.every((sentinel) => sentinel.told() === empty.machine.address);
+    old.machine.stop();
+    empty.machine.stop();
+    empty.boot();
+    group.advance(30_000);
+    assert.deepEqual([empty.isPrimary, isNamed()], [false, false]);
+    group.order(empty.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
+    group.advance(30_000);
+    assert.deepEqual([empty.isPrimary, isNamed()], [true, priority !== 0]);
+  });
+}
+
+test('a replica with the data comes before an empty one that was made a primary', () => {
+  const serverLines = (i: number): string[] => [`replica-priority ${i === 1 ? 1 : 100}`];
+  const group = new Group(12, { serverLines });
+  group.settle();
+  const [old, empty, full] = group.servers;
+  group.order(old.machine, serverPort, ['SET', 'k', 'v']);
+  group.advance(100);
+  group.world.wire.cut(old.machine, empty.machine);
+  empty.machine.stop();
+  empty.boot();
+  group.advance(15_000);
+  old.machine.stop();
+  group.order(empty.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
+  group.until(() => empty.isPrimary);
+  group.until(() => group.isAgreed());
+  assert.equal(group.primary, full);
+});
+
 test('a primary that hangs is replaced, and follows when it goes on', () => {
   const group = new Group(2);
   group.settle();
