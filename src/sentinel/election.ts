@@ -131,8 +131,9 @@ export function takeDownAnswer(state: State, peer: Peer, answer: DownAnswer): vo
   peer.leaderEpoch = answer.epoch;
 }
 
-/** The replicas tell how far they are while the votes come in. */
+/** The replicas tell how far they are while the votes come in; so does a primary that was one. */
 export function askReplicas(state: State, primary: Primary): void {
+  if (primary.role === 'slave' && !isDisconnected(primary)) askInfoNow(state, primary);
   for (const replica of primary.replicas.values()) {
     if (!isDisconnected(replica)) askInfoNow(state, replica);
   }

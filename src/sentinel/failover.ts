@@ -10,6 +10,8 @@
  *     failover is not called off: the new address is told to everybody.
  * (2) No server is told to follow itself. The other replicas are told once, and not while the
  *     promoted one is down: another leader may be replacing it, and our order would undo its own.
+ * (3) A primary that is down for being a replica is asked again before it is replaced. Another
+ *     leader may have promoted it since, which changes no address here.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
@@ -85,6 +87,7 @@ function leavesItToOthers(state: State, primary: Primary): boolean {
 export function startFailover(state: State, primary: Primary, isForced: boolean): void {
   primary.isForced = isForced;
   primary.unfitReplicas = undefined;
+  primary.attemptSinceMs = state.nowMs;
   enter(state, primary, 'wait_start');
   state.currentEpoch++;
   state.isChanged = true;
@@ -141,11 +144,18 @@ export function goOn(state: State, primary: Primary): void {
  */
 function callOffIfOverruled(state: State, primary: Primary): boolean {
   const { configEpoch, failover, failoverEpoch } = primary;
-  if (!beforePromotion.has(failover) || configEpoch <= failoverEpoch) return false;
+  const isOverruled = beforePromotion.has(failover) && configEpoch > failoverEpoch;
+  if (!isOverruled && !leadsAgain(primary)) return false;
   state.event('warning', '-failover-abort-overruled', primary);
   callOff(state, primary);
   primary.failoverStartMs = 0;
   return true;
+}
+
+/** (3) */
+function leadsAgain({ attemptSinceMs, failover, isForced, role, roleSinceMs }: Primary): boolean {
+  const isPromoted = role === 'master' && roleSinceMs >= attemptSinceMs;
+  return isPromoted && failover === 'select_slave' && !isForced;
 }
 
 /** The replicas may have confirmed writes since one of them was chosen. */
@@ -193,8 +203,10 @@ function selectReplica(state: State, primary: Primary): void {
   }
   if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
+  // Behind a fence the data decide, unless the primary has just said whom it follows.
+  const isTrusted = primary.fence === undefined || primary.infoMs >= primary.attemptSinceMs;
   const replica =
-    leaderInstead(state, primary) ??
+    (isTrusted ? leaderInstead(state, primary) : undefined) ??
     // One that has not answered may hang, and would be waited for.
     chooseReplica(state, primary, (_, { infoAskedMs, infoMs }) => infoMs >= infoAskedMs) ??
     chooseReplica(state, primary);
@@ -230,8 +242,10 @@ function nobodyLeads(state: State, primary: Primary): boolean {
 
 /** Whether a replica that could be chosen has not told yet how far it is now. */
 function waitsForReports(state: State, primary: Primary): boolean {
+  const isLate = state.nowMs - primary.failoverStateMs > freshInfoMsMax;
+  if (!isLate && primary.role === 'slave' && primary.infoMs < primary.infoAskedMs) return true;
   if (primary.fence !== undefined) return waitsBehindFence(state, primary);
-  if (state.nowMs - primary.failoverStateMs > freshInfoMsMax) return false;
+  if (isLate) return false;
   return [...primary.replicas.values()].some(
     (replica) => isCandidate(state, replica) && replica.infoMs < replica.infoAskedMs,
   );

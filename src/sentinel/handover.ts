@@ -58,7 +58,6 @@ export function beginHandover(state: State, primary: Primary): void {
   const mayBeAble = primary.isStarling || primary.infoMs === 0;
   const isAble = primary.isForced && mayBeAble && !primary.isDown;
   primary.handover = isAble ? 'wanted' : 'none';
-  primary.handoverSinceMs = state.nowMs;
   primary.refusal = '';
   if (!isAble) return;
   if (primary.contact.openedMs.commands !== 0) askInfoNow(state, primary);
@@ -75,7 +74,7 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   if (refusal !== '' && !refusedForNow.test(refusal)) return { do: 'goWithout', reason: refusal };
   if (!hasAnswered(primary)) return wait;
   if (!primary.isStarling) return { do: 'goWithout', reason: '' };
-  const sinceMs = state.nowMs - primary.handoverSinceMs;
+  const sinceMs = state.nowMs - primary.attemptSinceMs;
   const isLate = sinceMs > patienceMs(state, primary);
   const report = readInfo(primary.info ?? '');
   if (report.isFailingOver) return isLate ? { do: 'callOff', reason: 'other-failover' } : wait;
@@ -164,12 +163,12 @@ export function handoverRequest(
 function silentLeader(state: State, primary: Primary): Replica | undefined {
   const leader = followedBy(state, primary);
   if (leader === undefined || leader.infoMs >= leader.infoAskedMs) return undefined;
-  const heardMs = Math.max(leader.infoMs, primary.handoverSinceMs, primary.promisedMs);
+  const heardMs = Math.max(leader.infoMs, primary.attemptSinceMs, primary.promisedMs);
   return state.nowMs - heardMs > silenceMsMax ? leader : undefined;
 }
 
 function silenceOf({ nowMs }: State, primary: Primary): HandoverStep | undefined {
-  const heardMs = Math.max(primary.handoverSinceMs, primary.promisedMs, primary.infoMs);
+  const heardMs = Math.max(primary.attemptSinceMs, primary.promisedMs, primary.infoMs);
   if (nowMs - heardMs <= silenceMsMax && !primary.isDown) return undefined;
   return { do: 'goWithout', reason: `no answer within ${silenceMsMax} ms` };
 }
@@ -179,8 +178,8 @@ function isFresh(primary: Primary): boolean {
   return primary.infoAskedMs > primary.promisedMs && hasAnswered(primary);
 }
 
-function hasAnswered({ handoverSinceMs, infoAskedMs, infoMs }: Primary): boolean {
-  return infoMs >= infoAskedMs && infoMs >= handoverSinceMs;
+function hasAnswered({ attemptSinceMs, infoAskedMs, infoMs }: Primary): boolean {
+  return infoMs >= infoAskedMs && infoMs >= attemptSinceMs;
 }
 
 /** The primary and its replicas tell how they are, until it is clear what comes next. */
@@ -188,7 +187,7 @@ function askAgain(state: State, primary: Primary): void {
   for (const server of [primary, ...primary.replicas.values()]) {
     const { contact, infoAskedMs, infoMs } = server;
     const isDue = state.nowMs - infoAskedMs >= askMs && infoMs >= infoAskedMs;
-    const isNew = infoAskedMs < primary.handoverSinceMs;
+    const isNew = infoAskedMs < primary.attemptSinceMs;
     if ((isDue || isNew) && contact.openedMs.commands !== 0) askInfoNow(state, server);
   }
 }

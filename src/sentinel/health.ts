@@ -91,11 +91,12 @@ function holdsWrites(about: AnyWatched): boolean {
 function askInfo(state: State, about: Primary | Replica): void {
   const { nowMs, periods } = state;
   const { infoAskedMs, infoMs, primary } = about;
-  // Replicas that nobody has met when their primary dies cannot replace it.
+  // Replicas that nobody has met when their primary dies cannot replace it. A primary that has
+  // become a replica may be promoted again before it is called down for that.
   const isWatchedClosely =
     about.kind === 'replica'
       ? primary.isObjectivelyDown || primary.isFailingOver || about.linkDownMs !== 0
-      : about.replicas.size === 0;
+      : about.replicas.size === 0 || about.role === 'slave';
   const periodMs = isWatchedClosely ? Math.min(closeInfoMs, periods.infoMs) : periods.infoMs;
   if (infoMs !== 0 && nowMs - infoMs <= periodMs) return;
   // One that does not answer is not asked in every tick.

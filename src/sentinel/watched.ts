@@ -152,7 +152,8 @@ export class Primary extends DataServer {
   promoted: Replica | undefined;
   /** How far the primary is with handing over by itself; `none`: it is not asked to. */
   handover: 'none' | 'wanted' | 'asked' | 'promised' = 'none';
-  handoverSinceMs = 0;
+  /** When the latest failover of this Sentinel began. */
+  attemptSinceMs = 0;
   promisedMs = 0;
   /** Why it did not hand over the last time it was asked. */
   refusal = '';

@@ -51,6 +51,24 @@ test('servers that an operator lets change places stay so, whatever their priori
   assert.equal(heir.isPrimary, true);
 });
 
+test('a primary that leads again just before it is called down for its role stays', () => {
+  const group = new Group(13, { shards: [2], sentinels: 1, quorum: 1 });
+  group.settle();
+  const [old, heir] = group.servers;
+  const [sentinel] = group.sentinels;
+  const state = sentinel.node?.sentinel.state;
+  const watched = state?.primaries.get(primaryName);
+  assert.ok(state !== undefined && watched !== undefined);
+  group.order(old.machine, serverPort, ['FAILOVER']);
+  group.until(() => watched.role === 'slave');
+  const dueMs = watched.roleSinceMs + watched.downAfterMs + state.periods.publishMs;
+  group.until(() => state.nowMs > dueMs - 150);
+  group.order(old.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
+  group.until(() => old.isPrimary && !heir.isPrimary);
+  assert.equal(sentinel.told(), old.machine.address);
+  assert.ok(sentinel.machine.lines.some((line) => line.includes('-failover-abort-overruled')));
+});
+
 for (const priority of [100, 0]) {
   const end = priority === 0 ? 'not even' : 'only';
   test(`an empty replica of priority ${priority} is named ${end} after REPLICAOF NO ONE`, () => {

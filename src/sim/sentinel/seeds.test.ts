@@ -108,6 +108,10 @@ test('an empty replica that an operator has made a primary is taken when there i
   assert.deepEqual(play(4_056_978, undefined, 'accidents').violations, []);
 });
 
+test('a primary that has handed over and is promoted again is not replaced for its old role', () => {
+  assert.deepEqual(play(5_002_249, undefined, 'rushes').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
