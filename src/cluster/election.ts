@@ -6,7 +6,9 @@
  *                          that is further ──▶ votes wanted, in a new epoch ──▶ majority: promoted
  *                                                                     └──▶ too late: planned anew
  *
- * A replica whose data are too old, or have never been those of this primary, does not ask.
+ * (1) A replica whose data are too old, or have never been those of this primary, does not ask.
+ * (2) One that was refused for an old epoch of its primary asks again without the first delay, and
+ *     siblings behind it leave it time for that. Else they could ask at once and share the votes.
  */
 import { marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -125,6 +127,15 @@ export class Election {
       this.#campaign.isOutdated = true;
   }
 
+  /** Somebody asks for votes. See (2). */
+  heard(candidate: ClusterNode, offset: number): void {
+    const { holdings, myself, nowMs } = this.#cluster;
+    const campaign = this.#campaign;
+    if (campaign === undefined || campaign.epoch !== 0 || campaign.isManual) return;
+    if (candidate.primary !== myself.primary || offset < holdings.offset) return;
+    campaign.startMs = Math.max(campaign.startMs, nowMs + rankMs);
+  }
+
   /** Why our data are not good enough. */
   #unfitness(): Unfitness | undefined {
     const { holdings, settings } = this.#cluster;
@@ -156,8 +167,8 @@ export class Election {
     const { holdings, manual, myself, nowMs, random } = cluster;
     const isManual = manual.mayStart;
     const rank = isManual ? 0 : this.#rank();
-    const usualMs = isManual ? 0 : delayMs + random.below(delayByChanceMs) + rank * rankMs;
-    const waitMs = isManual ? 0 : Math.max(usualMs, this.#pauseMs());
+    const firstMs = isManual || this.#wasJustRefused() ? 0 : delayMs + random.below(delayByChanceMs);
+    const waitMs = isManual ? 0 : Math.max(firstMs + rank * rankMs, this.#pauseMs());
     this.#campaign = {
       startMs: nowMs + waitMs,
       rank,
@@ -178,6 +189,13 @@ export class Election {
     // The siblings learn how far we are, and step back if that is further.
     cluster.gossip.announceTo(myself.primary?.replicas ?? []);
     if (isManual) cluster.wantsFailover();
+  }
+
+  /** See (2). The delay has passed then in which the failure and the offsets get known. */
+  #wasJustRefused(): boolean {
+    const campaign = this.#campaign;
+    if (campaign === undefined || campaign.isManual) return false;
+    return campaign.isOutdated && this.#cluster.nowMs - campaign.startMs <= rankMs;
   }
 
   /**

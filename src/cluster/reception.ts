@@ -311,6 +311,7 @@ export class Reception {
         return;
       }
       case 'auth-req':
+        cluster.election.heard(sender, header.offset);
         cluster.voter.asked(sender, header);
         return;
       case 'auth-ack':
