@@ -86,3 +86,21 @@ test('a request that came in the pause gets no vote once the first candidate is 
   assert.ok(!lab.lines.some((line) => line.includes('b: Failover auth granted to e')));
   assert.deepEqual([d.cluster.myself.isPrimary, e.cluster.myself.isPrimary], [true, false]);
 });
+
+test('a replica that is refused for an old epoch asks again before its sibling begins', () => {
+  const { lab, nodes } = found('d', 'e');
+  const [a, , , d, e] = nodes;
+  lab.cuts.add('ad').add('ae');
+  lab.input(a, () => {
+    a.cluster.takeNextEpoch();
+    a.cluster.gossip.announce();
+  });
+  lab.deliver();
+  lab.kill(a);
+  const count = (text: string): number => lab.lines.filter((line) => line.includes(text)).length;
+  while (count('> reqEpoch') === 0 && lab.nowMs < e.heardMs + 3 * nodeTimeoutMs) lab.run(100);
+  assert.equal(count('> reqEpoch'), 2);
+  const waitedMs = awaitLeader(lab, [d, e]);
+  assert.ok(waitedMs < 1000, `${waitedMs} ms`);
+  assert.equal(count('Starting a failover election'), 2);
+});
