@@ -196,6 +196,9 @@ export class Observer {
     if (before !== undefined && before !== leader) {
       this.report('I45', `${id} voted in ${leaderEpoch} for ${before} and for ${leader}`);
     }
+    // A machine that has lost its file votes again under a new id, and may make a second majority.
+    const hasForgotten = before === undefined && this.#votes.has(`${host} ${name} ${leaderEpoch}`);
+    if (hasForgotten) this.#leaders.delete(`${name} ${leaderEpoch}`);
     this.#votes.set(`${id} ${name} ${leaderEpoch}`, leader);
     this.#votes.set(`${host} ${name} ${leaderEpoch}`, leader);
   }

@@ -112,6 +112,10 @@ test('a primary that has handed over and is promoted again is not replaced for i
   assert.deepEqual(play(5_002_249, undefined, 'rushes').violations, []);
 });
 
+test('Sentinels that have lost their files use an epoch again, and still agree in the end', () => {
+  assert.deepEqual(play(5_031_726, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
