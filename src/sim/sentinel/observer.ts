@@ -2,7 +2,8 @@
  * What must always hold in a group, looked at after every event, for each primary by itself.
  *
  *   I45  a Sentinel votes once for a primary in an epoch, over all its lives
- *   I46  an epoch has one leader at most, elected by the quorum and the majority of those it knows
+ *   I46  an epoch has one leader at most, elected by the quorum and the majority of those it knows;
+ *        a second one needs a voter that has lost its file
  *   I47  the config epoch of a Sentinel never falls; the address changes only as it rises, or from
  *        a primary that is down to one that another Sentinel has with the same epoch
  *   I49  a failover begins where enough say that the primary is down, or somebody asked for it; the
