@@ -167,7 +167,8 @@ export class Election {
     const { holdings, manual, myself, nowMs, random } = cluster;
     const isManual = manual.mayStart;
     const rank = isManual ? 0 : this.#rank();
-    const firstMs = isManual || this.#wasJustRefused() ? 0 : delayMs + random.below(delayByChanceMs);
+    const firstMs =
+      isManual || this.#wasJustRefused() ? 0 : delayMs + random.below(delayByChanceMs);
     const waitMs = isManual ? 0 : Math.max(firstMs + rank * rankMs, this.#pauseMs());
     this.#campaign = {
       startMs: nowMs + waitMs,
