@@ -54,7 +54,9 @@ export function startIfNeeded(state: State, primary: Primary): void {
   const { failoverStartMs, failoverTimeoutMs } = primary;
   const nextMs = failoverStartMs + attemptPeriods * failoverTimeoutMs;
   if (failoverStartMs === 0 || state.nowMs >= nextMs || hasReplicaAgain(state, primary)) {
-    if (!leavesItToOthers(state, primary)) startFailover(state, primary, false);
+    if (leavesItToOthers(state, primary)) return;
+    if (wouldWasteVotes(state, primary)) giveUpAtOnce(state, primary);
+    else startFailover(state, primary, false);
     return;
   }
   if (primary.delayToldMs === failoverStartMs) return;
@@ -82,6 +84,23 @@ function leavesItToOthers(state: State, primary: Primary): boolean {
   if (state.isChanged) return true;
   if (state.nowMs - primary.objectivelyDownSinceMs > patienceMs) return false;
   return countCandidates(state, primary) === 0;
+}
+
+/**
+ * Whoever votes for us begins no failover for long, though it may know a replica that we do not.
+ * A primary that has become a replica can be told to lead again without any.
+ */
+function wouldWasteVotes(state: State, primary: Primary): boolean {
+  const { peers, role } = primary;
+  const hasVoters = [...peers.values()].some(({ isDown }) => !isDown);
+  return hasVoters && role !== 'slave' && countCandidates(state, primary) === 0;
+}
+
+function giveUpAtOnce(state: State, primary: Primary): void {
+  state.event('warning', '-failover-abort-no-good-slave', primary);
+  primary.failoverStartMs = state.nowMs;
+  primary.unfitReplicas = 0;
+  enter(state, primary, 'none');
 }
 
 export function startFailover(state: State, primary: Primary, isForced: boolean): void {

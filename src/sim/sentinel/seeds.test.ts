@@ -116,6 +116,10 @@ test('Sentinels that have lost their files use an epoch again, and still agree i
   assert.deepEqual(play(5_031_726, undefined, 'accidents').violations, []);
 });
 
+test('a new Sentinel that has met no replica takes no votes from one that has', () => {
+  assert.deepEqual(play(6_005_499, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
