@@ -43,7 +43,7 @@ interface Seen {
 /** Since when a Sentinel can notice that the server at an address is silent. */
 interface Watching {
   readonly life: object;
-  readonly address: string;
+  readonly contact: Primary['contact'];
   readonly sinceMs: number;
 }
 
@@ -256,11 +256,12 @@ export class Observer {
     if (state.isTilted && sentinel.isPrimaryDown(address.ip, serverPort, 0, '*').isDown) {
       this.report('I50', `${key}: says in TILT that the primary is down`);
     }
-    // Another life or another address is a new beginning, and so is the end of a pause or of TILT.
+    // A new life or a switch is a new beginning, and so is the end of a pause or of TILT. Two
+    // switches in one event may lead back to the same address, but not to the same contact.
     const since = this.#watching.get(key);
-    const isSame = since?.life === sentinel && since.address === address.ip;
+    const isSame = since?.life === sentinel && since.contact === primary.contact;
     if (!isSame || state.isTilted || machine.isPaused) {
-      this.#watching.set(key, { life: sentinel, address: address.ip, sinceMs: nowMs });
+      this.#watching.set(key, { life: sentinel, contact: primary.contact, sinceMs: nowMs });
       return;
     }
     const silentSinceMs = this.silentSinceMs.get(address.ip);

@@ -120,6 +120,10 @@ test('a new Sentinel that has met no replica takes no votes from one that has', 
   assert.deepEqual(play(6_005_499, undefined, 'accidents').violations, []);
 });
 
+test('a Sentinel that hears of two failovers at once watches the same primary anew', () => {
+  assert.deepEqual(play(5_060_217, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
