@@ -131,7 +131,7 @@ export function takeDownAnswer(state: State, peer: Peer, answer: DownAnswer): vo
   peer.leaderEpoch = answer.epoch;
 }
 
-/** The replicas tell how far they are while the votes come in; so does a primary that was one. */
+/** While the votes come in the replicas tell how far they are, and a demoted primary its role. */
 export function askReplicas(state: State, primary: Primary): void {
   if (primary.role === 'slave' && !isDisconnected(primary)) askInfoNow(state, primary);
   for (const replica of primary.replicas.values()) {
