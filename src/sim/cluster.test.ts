@@ -110,3 +110,7 @@ test('the offset of an earlier pause does not hold up a failover that is asked f
 test('a node that imports a slot learns who has it now, though the former owner has a later epoch', () => {
   assert.deepEqual(playCluster(drawCluster(4_024_726, 'losses')).violations, []);
 });
+
+test('three replicas that are refused for an old epoch do not share the votes', () => {
+  assert.deepEqual(playCluster(drawCluster(5_013_628, 'losses')).violations, []);
+});
