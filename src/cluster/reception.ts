@@ -70,17 +70,24 @@ export class Reception {
       cluster.currentEpoch = header.currentEpoch;
       cluster.vowed();
     }
-    if (header.configEpoch > sender.configEpoch) {
-      sender.configEpoch = header.configEpoch;
-      // That of a replica is its primary's, which nodes.conf has.
-      if (sender.isPrimary) cluster.changed();
-      // We tell others its slots with its epoch: a vote or a FAIL must not raise the one alone.
-      if (sender.isPrimary && header.primary === '') cluster.slots.disclaim(sender, header.slots);
-    }
+    this.#learnEpoch(sender, header);
     sender.offset = header.offset;
     this.#learnDialect(sender, header);
     const isPaused = (header.marks & marks.paused) !== 0;
     if (isPaused && cluster.myself.primary === sender) cluster.manual.primaryPaused(header.offset);
+  }
+
+  /**
+   * A replica tells its primary's epoch. If a former primary got it while we still see slots with
+   * it, the claim of its successor would not beat it.
+   */
+  #learnEpoch(sender: ClusterNode, { configEpoch, primary, slots }: Header): void {
+    if (primary !== '' || configEpoch <= sender.configEpoch) return;
+    sender.configEpoch = configEpoch;
+    if (!sender.isPrimary) return;
+    this.#cluster.changed();
+    // We tell others its slots with its epoch: a vote or a FAIL must not raise the one alone.
+    this.#cluster.slots.disclaim(sender, slots);
   }
 
   #learnDialect(sender: ClusterNode, header: Header): void {

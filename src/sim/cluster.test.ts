@@ -114,3 +114,7 @@ test('a node that imports a slot learns who has it now, though the former owner 
 test('three replicas that are refused for an old epoch do not share the votes', () => {
   assert.deepEqual(playCluster(drawCluster(5_013_628, 'losses')).violations, []);
 });
+
+test('a replica that hears of a failover late follows the winner, and does not replace it', () => {
+  assert.deepEqual(playCluster(drawCluster(7_003_079, 'confirmed')).violations, []);
+});
