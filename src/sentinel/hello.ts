@@ -8,6 +8,8 @@
  * (1) Of two addresses of a primary the one with the higher config epoch holds; of equal ones that
  *     of a server that leads. Where both lead, the smaller address gets a new epoch.
  * (2) A message is taken as a whole or not at all: every field must be good.
+ * (3) A Sentinel that has lost its file is told of all primaries that its former self watched. Of
+ *     one that has died it knows no replica, and would never hear who leads now.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { parseSafeInteger } from '../base/number.ts';
@@ -34,7 +36,7 @@ interface Hello {
   readonly configEpoch: number;
 }
 
-export function helloText(state: State, { contact, primary }: AnyWatched): string | undefined {
+function helloText(state: State, { contact }: AnyWatched, primary: Primary): string | undefined {
   const host = state.announceIp || contact.localHost;
   if (host === '') return undefined;
   const address = primary.currentAddress;
@@ -51,8 +53,16 @@ export function helloText(state: State, { contact, primary }: AnyWatched): strin
 }
 
 export function sendHello(state: State, about: AnyWatched): void {
-  const text = helloText(state, about);
-  if (text !== undefined) state.ask(about, 'hello', 'PUBLISH', helloChannel, text);
+  for (const primary of [about.primary, ...unmetPrimaries(about)]) {
+    const text = helloText(state, about, primary);
+    if (text !== undefined) state.ask(about, 'hello', 'PUBLISH', helloChannel, text);
+  }
+}
+
+/** (3) */
+function unmetPrimaries(about: AnyWatched): Primary[] {
+  if (about.kind !== 'sentinel') return [];
+  return about.formerPrimaries.filter((each) => !each.isForgotten && !each.peers.has(about.runId));
 }
 
 /** Everybody around a primary is to be told at once. */
@@ -127,25 +137,30 @@ function isOurPlace(state: State, primary: Primary, { host, port }: Hello): bool
 function meet(state: State, primary: Primary, hello: Hello, address: Address): Peer | undefined {
   const { host, port, runId } = hello;
   const hasMoved = removePeer(state, primary, runId);
+  let formerPrimaries: Primary[] = [];
   if (hasMoved) {
     const text = ` ip ${host} port ${port} for ${runId}`;
     state.event('notice', '+sentinel-address-switch', primary, text);
   } else {
-    replaceAt(state, primary, host, port);
+    formerPrimaries = replaceAt(state, primary, host, port);
   }
   const peer = addPeer(state, primary, runId, address);
   if (peer === undefined) return undefined;
+  peer.formerPrimaries = formerPrimaries;
   if (hasMoved) moveEverywhere(state, peer);
   else state.event('notice', '+sentinel', peer);
   return peer;
 }
 
-/** Another one had this address: it is gone, and must not count as a voter any more. */
-function replaceAt(state: State, primary: Primary, host: string, port: number): void {
+/** Who had this address is gone, and must not count as a voter any more. Gives what it watched. */
+function replaceAt(state: State, primary: Primary, host: string, port: number): Primary[] {
   const other = [...primary.peers.values()].find(({ address }) => state.isAt(address, host, port));
-  if (other === undefined) return;
+  if (other === undefined) return [];
   state.event('notice', '+sentinel-invalid-addr', other);
-  for (const each of state.primaries.values()) removePeer(state, each, other.runId);
+  const selves = samePeers(state, other.runId);
+  const watched = new Set(selves.flatMap((each) => [each.primary, ...unmetPrimaries(each)]));
+  for (const each of selves) removePeer(state, each.primary, other.runId);
+  return [...watched];
 }
 
 function moveEverywhere(state: State, peer: Peer): void {

@@ -124,6 +124,10 @@ test('a Sentinel that hears of two failovers at once watches the same primary an
   assert.deepEqual(play(5_060_217, undefined, 'accidents').violations, []);
 });
 
+test('a Sentinel that has lost its file hears who has replaced the second of its primaries', () => {
+  assert.deepEqual(play(7_005_579, undefined, 'accidents').violations, []);
+});
+
 test('the same seed gives the same end', () => {
   assert.equal(play(first).hash, play(first).hash);
 });
