@@ -128,7 +128,7 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
   ['failover-asked', says('failover', 'info', '{detail} asks {seen} for a failover of {node}')],
   [
     'handover-asked',
-    says('failover', 'info', 'the primary is asked to hand all its writes over to {node}'),
+    says('failover', 'info', '{seen} asks the primary to hand all its writes over to {node}'),
   ],
   [
     'handover-missed',
@@ -148,7 +148,7 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
   ],
   ['silent-role', says('reach', 'warning', '{node} answers {seen}, but as a replica')],
   ['unseated', explains('failover', 'warning', '{node} IS A REPLICA, and has to be replaced')],
-  ['chosen', says('failover', 'info', '{node} is to take over')],
+  ['chosen', says('failover', 'info', '{seen} chooses {node} to take over')],
   ['switched', says('failover', 'warning', '{node} MOVES {detail}')],
   ['given-up', explains('failover', 'warning', '{seen} gives up the failover of {node}')],
   [
@@ -223,9 +223,11 @@ function sameMs(event: string): number {
 }
 
 /** Entries with the same text tell the same. */
-function whatOf({ detail, event, node }: Witnessed): string {
+function whatOf({ detail, event, node, witness }: Witnessed): string {
   // Each node notes only its own state.
   if (event.startsWith('state-')) return event;
+  // Another Sentinel that decides the same is in a failover of its own.
+  if (event === 'chosen' || event === 'handover-asked') return `${event} ${node} ${witness}`;
   const isOwn = event === 'vote-refused' || event === 'failover-asked';
   return isOwn ? `${event} ${node} ${detail}` : `${event} ${node}`;
 }

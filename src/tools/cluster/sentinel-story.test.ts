@@ -39,7 +39,7 @@ test('the events of Sentinels become the story of a failover', () => {
     'shop (10.0.0.1:6379) IS TAKEN FOR DEAD (2 agree, the quorum is 2)',
     'one asks for votes',
     'one gets the votes of one, two',
-    '10.0.0.2:6379 is to take over',
+    'one chooses 10.0.0.2:6379 to take over',
     'shop MOVES 10.0.0.1:6379 -> 10.0.0.2:6379',
     'two gives up the failover of shop (10.0.0.1:6379) (no good slave)',
   ]);
@@ -106,6 +106,24 @@ test('two requests that end in one move say so; one that was given up does not c
     'all 2 requests for a failover of shop end in this one move',
   ]);
   assert.equal(storyOf([...requests, givenUp, move]).at(-1), moved);
+});
+
+test('a handover that follows another one closely is told, though it has the same heir', () => {
+  const heir = (from: string): string => `slave 10.0.0.3:6379 10.0.0.3 6379 @ shop ${from} 6379`;
+  const events: Told = [
+    [a, '+selected-slave', heir('10.0.0.1')],
+    [a, '+failover-state-send-failover', heir('10.0.0.1')],
+    [a, '+switch-master', 'shop 10.0.0.1 6379 10.0.0.2 6379'],
+    [b, '+selected-slave', heir('10.0.0.2')],
+    [b, '+failover-state-send-failover', heir('10.0.0.2')],
+  ];
+  assert.deepEqual(storyOf(events, 500), [
+    'one chooses 10.0.0.3:6379 to take over',
+    'one asks the primary to hand all its writes over to 10.0.0.3:6379',
+    'shop MOVES 10.0.0.1:6379 -> 10.0.0.2:6379',
+    'two chooses 10.0.0.3:6379 to take over',
+    'two asks the primary to hand all its writes over to 10.0.0.3:6379',
+  ]);
 });
 
 test('a primary that hung in a planned failover is not a new fault when it is called down', () => {
