@@ -55,8 +55,12 @@ export function startIfNeeded(state: State, primary: Primary): void {
   const nextMs = failoverStartMs + attemptPeriods * failoverTimeoutMs;
   if (failoverStartMs === 0 || state.nowMs >= nextMs || hasReplicaAgain(state, primary)) {
     if (leavesItToOthers(state, primary)) return;
-    if (wouldWasteVotes(state, primary)) giveUpAtOnce(state, primary);
-    else startFailover(state, primary, false);
+    if (wouldWasteVotes(state, primary)) {
+      primary.failoverStartMs = state.nowMs;
+      callOffWithoutReplica(state, primary);
+    } else {
+      startFailover(state, primary, false);
+    }
     return;
   }
   if (primary.delayToldMs === failoverStartMs) return;
@@ -94,13 +98,6 @@ function wouldWasteVotes(state: State, primary: Primary): boolean {
   const { peers, role } = primary;
   const hasVoters = [...peers.values()].some(({ isDown }) => !isDown);
   return hasVoters && role !== 'slave' && countCandidates(state, primary) === 0;
-}
-
-function giveUpAtOnce(state: State, primary: Primary): void {
-  state.event('warning', '-failover-abort-no-good-slave', primary);
-  primary.failoverStartMs = state.nowMs;
-  primary.unfitReplicas = 0;
-  enter(state, primary, 'none');
 }
 
 export function startFailover(state: State, primary: Primary, isForced: boolean): void {
@@ -230,19 +227,23 @@ function selectReplica(state: State, primary: Primary): void {
     chooseReplica(state, primary, (_, { infoAskedMs, infoMs }) => infoMs >= infoAskedMs) ??
     chooseReplica(state, primary);
   if (replica === undefined) {
-    state.event('warning', '-failover-abort-no-good-slave', primary);
-    if (nobodyLeads(state, primary)) {
-      state.event('warning', '+fix-master-role', primary);
-      sendTransaction(state, primary, ['NO', 'ONE'], 'none');
-    }
-    primary.unfitReplicas = countCandidates(state, primary);
-    callOff(state, primary);
+    callOffWithoutReplica(state, primary);
     return;
   }
   state.event('warning', '+selected-slave', replica);
   primary.promoted = replica;
   enter(state, primary, 'send_slaveof_noone');
   state.event('notice', '+failover-state-send-slaveof-noone', replica);
+}
+
+function callOffWithoutReplica(state: State, primary: Primary): void {
+  state.event('warning', '-failover-abort-no-good-slave', primary);
+  if (nobodyLeads(state, primary)) {
+    state.event('warning', '+fix-master-role', primary);
+    sendTransaction(state, primary, ['NO', 'ONE'], 'none');
+  }
+  primary.unfitReplicas = countCandidates(state, primary);
+  callOff(state, primary);
 }
 
 /**

@@ -239,7 +239,7 @@ export class Peer extends Watched {
   leaderEpoch = 0;
   /** In this epoch it was asked for its vote, and could give none. */
   abstainedEpoch = 0;
-  /** What the Sentinel watched that had this address before. */
+  /** The primaries that its predecessor at this address watched. */
   formerPrimaries: readonly Primary[] = [];
 
   constructor(options: WatchedOptions, primary: Primary) {
