@@ -86,9 +86,9 @@ export class GeoIndex implements FieldIndex<Locations> {
   within(circle: Circle, spend: Spend): number[] {
     const ids: number[] = [];
     const point = new GeoPoint();
-    const visit = (slot: number, points: Float64Array, at: number): void => {
-      point.longitude = points[at];
-      point.latitude = points[at + 1];
+    const visit = (slot: number, coordinates: Float64Array): void => {
+      point.longitude = coordinates[0];
+      point.latitude = coordinates[1];
       // Rounding can make the distance of antipodes NaN, which must count as half the equator.
       const metres = distance(circle, point);
       const isInside =

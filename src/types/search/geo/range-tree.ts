@@ -9,6 +9,7 @@
  * (1) A node's count is the number of entries below it. A leaf has a doubly linked list of entries.
  * (2) The entries of one slot form a second list. Entry 0 and node 0 mean "none".
  */
+import { DoubleColumn, IntColumn } from '../index/columns.ts';
 
 /** Receives units of work, each about one comparison, and may throw to stop a query. */
 export type Spend = (units: number) => void;
@@ -32,23 +33,12 @@ function keyOf(coordinate: number): number {
   return (bits < 0 ? ~bits : bits | 0x8000_0000) >>> 0;
 }
 
-/** Returns the array itself if it has this length, or else a larger copy. */
-export function withRoom<Items extends Int32Array | Float64Array>(
-  items: Items,
-  length: number,
-): Items {
-  if (length <= items.length) return items;
-  const larger = new (items.constructor as new (length: number) => Items)(Math.ceil(1.5 * length));
-  larger.set(items);
-  return larger;
-}
-
 export class RangeTree {
   readonly #dimensions: number;
-  #points = new Float64Array(0);
-  #entries = new Int32Array(0);
-  #nodes = new Int32Array(2 * nodeWords);
-  #firstOfSlot = new Int32Array(0);
+  readonly #points = new DoubleColumn();
+  readonly #entries = new IntColumn();
+  readonly #nodes = new IntColumn();
+  readonly #firstOfSlot = new IntColumn();
   #entriesEnd = 1;
   #nodesEnd = 2;
   #freeEntry = 0;
@@ -59,24 +49,20 @@ export class RangeTree {
   }
 
   get bytes(): number {
-    const words = this.#entries.length + this.#nodes.length + this.#firstOfSlot.length;
-    return 4 * words + this.#points.byteLength;
+    return this.#entries.bytes + this.#nodes.bytes + this.#firstOfSlot.bytes + this.#points.bytes;
   }
 
   /** Adds a point to those of the slot. */
   add(slot: number, point: readonly number[]): void {
     const entry = this.#freeEntry || this.#entriesEnd++;
-    this.#entries = withRoom(this.#entries, (entry + 1) * entryWords);
-    this.#points = withRoom(this.#points, (entry + 1) * this.#dimensions);
-    this.#firstOfSlot = withRoom(this.#firstOfSlot, slot + 1);
-    if (entry === this.#freeEntry) this.#freeEntry = this.#entries[entry * entryWords + eNext];
-    this.#points.set(point, entry * this.#dimensions);
-    this.#entries[entry * entryWords + eSlot] = slot;
-    this.#entries[entry * entryWords + eSibling] = this.#firstOfSlot[slot];
-    this.#firstOfSlot[slot] = entry;
+    if (entry === this.#freeEntry) this.#freeEntry = this.#entries.get(entry * entryWords + eNext);
+    for (const [axis, value] of point.entries()) this.#points.set(entry * this.#dimensions + axis, value);
+    this.#entries.set(entry * entryWords + eSlot, slot);
+    this.#entries.set(entry * entryWords + eSibling, this.#firstOfSlot.get(slot));
+    this.#firstOfSlot.set(slot, entry);
     let node = rootNode;
     for (let level = 0; ; level++) {
-      const isFull = this.#nodes[node * nodeWords + nCount]++ >= leafEntriesMax;
+      const isFull = this.#count(node, 1) > leafEntriesMax;
       if (this.#children(node) === 0) {
         if (!isFull || level === keyBits * this.#dimensions) break;
         this.#split(node, level);
@@ -88,32 +74,32 @@ export class RangeTree {
 
   /** Removes all points of the slot. */
   remove(slot: number): void {
-    if (slot >= this.#firstOfSlot.length) return;
-    for (let entry = this.#firstOfSlot[slot]; entry !== 0; ) {
+    for (let entry = this.#firstOfSlot.get(slot); entry !== 0; ) {
       let node = rootNode;
       for (let level = 0; ; level++) {
-        if (this.#nodes[node * nodeWords + nCount]-- <= mergeEntriesMax) this.#merge(node);
+        if (this.#count(node, -1) < mergeEntriesMax) this.#merge(node);
         if (this.#children(node) === 0) break;
         node = this.#children(node) + this.#side(entry, level);
       }
       this.#unlink(node, entry);
-      this.#entries[entry * entryWords + eNext] = this.#freeEntry;
+      this.#entries.set(entry * entryWords + eNext, this.#freeEntry);
       this.#freeEntry = entry;
-      entry = this.#entries[entry * entryWords + eSibling];
+      entry = this.#entries.get(entry * entryWords + eSibling);
     }
-    this.#firstOfSlot[slot] = 0;
+    this.#firstOfSlot.set(slot, 0);
   }
 
-  /** Visits the points in a closed range. The coordinates start at `points[at]`. */
+  /** Visits the points in a closed range. `point` is valid during the call. */
   search(
     range: { readonly low: readonly number[]; readonly high: readonly number[] },
     spend: Spend,
-    visit: (slot: number, points: Float64Array, at: number) => void,
+    visit: (slot: number, point: Float64Array) => void,
   ): void {
     const { high, low } = range;
     const dimensions = this.#dimensions;
     const [lowKeys, highKeys] = [low.map(keyOf), high.map(keyOf)];
     const corner = low.map(() => 0);
+    const point = new Float64Array(dimensions);
     const descend = (node: number, level: number): void => {
       const children = this.#children(node);
       if (children !== 0) {
@@ -126,70 +112,71 @@ export class RangeTree {
         corner[axis] = start;
         return;
       }
-      const points = this.#points;
       for (let entry = this.#first(node); entry !== 0; entry = this.#next(entry)) {
         spend(1);
-        const at = entry * dimensions;
         let axis = 0;
-        while (
-          axis < dimensions &&
-          points[at + axis] >= low[axis] &&
-          points[at + axis] <= high[axis]
-        ) {
-          axis++;
+        for (; axis < dimensions; axis++) {
+          point[axis] = this.#points.get(entry * dimensions + axis);
+          if (!(point[axis] >= low[axis] && point[axis] <= high[axis])) break;
         }
-        if (axis === dimensions) visit(this.#entries[entry * entryWords + eSlot], points, at);
+        if (axis === dimensions) visit(this.#entries.get(entry * entryWords + eSlot), point);
       }
     };
     descend(rootNode, 0);
   }
 
+  /** Adds to the node's count, and returns the new one. */
+  #count(node: number, change: number): number {
+    const count = this.#nodes.get(node * nodeWords + nCount) + change;
+    this.#nodes.set(node * nodeWords + nCount, count);
+    return count;
+  }
+
   #children(node: number): number {
-    return this.#nodes[node * nodeWords + nChildren];
+    return this.#nodes.get(node * nodeWords + nChildren);
   }
 
   #first(node: number): number {
-    return this.#nodes[node * nodeWords + nFirst];
+    return this.#nodes.get(node * nodeWords + nFirst);
   }
 
   #next(entry: number): number {
-    return this.#entries[entry * entryWords + eNext];
+    return this.#entries.get(entry * entryWords + eNext);
   }
 
   #side(entry: number, level: number): number {
     const dimensions = this.#dimensions;
-    const key = keyOf(this.#points[entry * dimensions + (level % dimensions)]);
+    const key = keyOf(this.#points.get(entry * dimensions + (level % dimensions)));
     return (key >>> (keyBits - 1 - Math.floor(level / dimensions))) & 1;
   }
 
   #link(node: number, entry: number): void {
     const next = this.#first(node);
-    this.#entries[entry * entryWords + eNext] = next;
-    this.#entries[entry * entryWords + ePrevious] = 0;
-    if (next !== 0) this.#entries[next * entryWords + ePrevious] = entry;
-    this.#nodes[node * nodeWords + nFirst] = entry;
+    this.#entries.set(entry * entryWords + eNext, next);
+    this.#entries.set(entry * entryWords + ePrevious, 0);
+    if (next !== 0) this.#entries.set(next * entryWords + ePrevious, entry);
+    this.#nodes.set(node * nodeWords + nFirst, entry);
   }
 
   #unlink(node: number, entry: number): void {
     const next = this.#next(entry);
-    const previous = this.#entries[entry * entryWords + ePrevious];
-    if (next !== 0) this.#entries[next * entryWords + ePrevious] = previous;
-    if (previous !== 0) this.#entries[previous * entryWords + eNext] = next;
-    else this.#nodes[node * nodeWords + nFirst] = next;
+    const previous = this.#entries.get(entry * entryWords + ePrevious);
+    if (next !== 0) this.#entries.set(next * entryWords + ePrevious, previous);
+    if (previous !== 0) this.#entries.set(previous * entryWords + eNext, next);
+    else this.#nodes.set(node * nodeWords + nFirst, next);
   }
 
   #split(node: number, level: number): void {
     const pair = this.#freePair || this.#nodesEnd;
     if (pair === this.#freePair) this.#freePair = this.#first(pair);
     else this.#nodesEnd += 2;
-    this.#nodes = withRoom(this.#nodes, this.#nodesEnd * nodeWords);
-    this.#nodes.fill(0, pair * nodeWords, (pair + 2) * nodeWords);
-    this.#nodes[node * nodeWords + nChildren] = pair;
+    for (let i = 0; i < 2 * nodeWords; i++) this.#nodes.set(pair * nodeWords + i, 0);
+    this.#nodes.set(node * nodeWords + nChildren, pair);
     for (let entry = this.#first(node); entry !== 0; entry = this.#first(node)) {
       const child = pair + this.#side(entry, level);
       this.#unlink(node, entry);
       this.#link(child, entry);
-      this.#nodes[child * nodeWords + nCount]++;
+      this.#count(child, 1);
     }
   }
 
@@ -204,8 +191,8 @@ export class RangeTree {
         this.#link(node, entry);
       }
     }
-    this.#nodes[node * nodeWords + nChildren] = 0;
-    this.#nodes[pair * nodeWords + nFirst] = this.#freePair;
+    this.#nodes.set(node * nodeWords + nChildren, 0);
+    this.#nodes.set(pair * nodeWords + nFirst, this.#freePair);
     this.#freePair = pair;
   }
 }

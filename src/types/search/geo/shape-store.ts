@@ -1,20 +1,20 @@
 /**
- * Stores the rings of each slot's shape in one array of doubles. Block sizes are powers of two, and
+ * Stores the rings of each slot's shape in one column of doubles. Block sizes are powers of two, and
  * freed blocks are kept in a list per size, linked through their first element.
  *
  *   block   size class | number of rings | for each ring: number of positions, then x and y of each
  */
-import { withRoom } from './range-tree.ts';
+import { DoubleColumn, IntColumn } from '../index/columns.ts';
 import type { Position, Rings } from './wkt.ts';
 
 export class ShapeStore {
-  #numbers = new Float64Array(0);
-  #blockOfSlot = new Int32Array(0);
+  readonly #numbers = new DoubleColumn();
+  readonly #blockOfSlot = new IntColumn();
   readonly #freeBlocks = new Int32Array(32);
   #end = 1;
 
   get bytes(): number {
-    return this.#numbers.byteLength + this.#blockOfSlot.byteLength;
+    return this.#numbers.bytes + this.#blockOfSlot.bytes;
   }
 
   set(slot: number, rings: Rings): void {
@@ -25,38 +25,36 @@ export class ShapeStore {
     if (at === 0) {
       at = this.#end;
       this.#end += 2 ** sizeClass;
-      this.#numbers = withRoom(this.#numbers, this.#end);
     } else {
-      this.#freeBlocks[sizeClass] = this.#numbers[at];
+      this.#freeBlocks[sizeClass] = this.#numbers.get(at);
     }
-    this.#blockOfSlot = withRoom(this.#blockOfSlot, slot + 1);
-    this.#blockOfSlot[slot] = at;
+    this.#blockOfSlot.set(slot, at);
     const numbers = this.#numbers;
-    numbers[at++] = sizeClass;
-    numbers[at++] = rings.length;
+    numbers.set(at++, sizeClass);
+    numbers.set(at++, rings.length);
     for (const ring of rings) {
-      numbers[at++] = ring.length;
+      numbers.set(at++, ring.length);
       for (const [x, y] of ring) {
-        numbers[at++] = x;
-        numbers[at++] = y;
+        numbers.set(at++, x);
+        numbers.set(at++, y);
       }
     }
   }
 
   get(slot: number): Rings {
     const numbers = this.#numbers;
-    let at = this.#blockOfSlot[slot] + 1;
-    return Array.from({ length: numbers[at++] }, () =>
-      Array.from({ length: numbers[at++] }, (): Position => [numbers[at++], numbers[at++]]),
+    let at = this.#blockOfSlot.get(slot) + 1;
+    return Array.from({ length: numbers.get(at++) }, () =>
+      Array.from({ length: numbers.get(at++) }, (): Position => [numbers.get(at++), numbers.get(at++)]),
     );
   }
 
   delete(slot: number): void {
-    const at = this.#blockOfSlot[slot] ?? 0;
+    const at = this.#blockOfSlot.get(slot);
     if (at === 0) return;
-    const sizeClass = this.#numbers[at];
-    this.#numbers[at] = this.#freeBlocks[sizeClass];
+    const sizeClass = this.#numbers.get(at);
+    this.#numbers.set(at, this.#freeBlocks[sizeClass]);
     this.#freeBlocks[sizeClass] = at;
-    this.#blockOfSlot[slot] = 0;
+    this.#blockOfSlot.set(slot, 0);
   }
 }

@@ -1,15 +1,76 @@
-/** Growth of the typed arrays that hold one value for each slot or term. */
+/**
+ * Arrays of numbers that hold a value for each slot or term. They are divided into pages, because
+ * growing one array for a million documents would copy it in a single step of 10 ms or more.
+ *
+ * (1) The first page grows gradually, so that a small index stays small. The others are allocated
+ *     whole when they are first written.
+ * (2) There is a class for each element type, so that V8 sees only one in each method.
+ */
 
-type Column = Int32Array | Float32Array | Float64Array | Uint8Array;
-
+const pageShift = 14;
+const pageLength = 16_384;
+const pageMask = 16_383;
 const lengthMin = 16;
 
-/** Returns `column`, or a copy with at least `length` elements whose new ones are `blank`. */
-export function withRoom<C extends Column>(column: C, length: number, blank = 0): C {
-  if (length <= column.length) return column;
-  const create = column.constructor as new (length: number) => C;
-  const larger = new create(Math.max(lengthMin, length, Math.ceil(column.length * 1.5)));
-  larger.set(column);
-  if (blank !== 0) larger.fill(blank, column.length);
+const noInts = new Int32Array(0);
+const noDoubles = new Float64Array(0);
+
+/** 32-bit integers. An element that was never set is 0. */
+export class IntColumn {
+  bytes = 0;
+  readonly #pages = [noInts];
+
+  get(index: number): number {
+    if (index >>> pageShift >= this.#pages.length) return 0;
+    const page = this.#pages[index >>> pageShift];
+    return (index & pageMask) < page.length ? page[index & pageMask] : 0;
+  }
+
+  set(index: number, value: number): void {
+    const pages = this.#pages;
+    const number = index >>> pageShift;
+    while (number >= pages.length) pages.push(noInts);
+    if ((index & pageMask) >= pages[number].length) {
+      this.bytes -= pages[number].byteLength;
+      pages[number] = extended(pages[number], lengthFor(index));
+      this.bytes += pages[number].byteLength;
+    }
+    pages[number][index & pageMask] = value;
+  }
+}
+
+/** Doubles. An element that was never set is NaN. */
+export class DoubleColumn {
+  bytes = 0;
+  readonly #pages = [noDoubles];
+
+  get(index: number): number {
+    if (index >>> pageShift >= this.#pages.length) return Number.NaN;
+    const page = this.#pages[index >>> pageShift];
+    return (index & pageMask) < page.length ? page[index & pageMask] : Number.NaN;
+  }
+
+  set(index: number, value: number): void {
+    const pages = this.#pages;
+    const number = index >>> pageShift;
+    while (number >= pages.length) pages.push(noDoubles);
+    const { length } = pages[number];
+    if ((index & pageMask) >= length) {
+      pages[number] = extended(pages[number], lengthFor(index)).fill(Number.NaN, length);
+      this.bytes += 8 * (pages[number].length - length);
+    }
+    pages[number][index & pageMask] = value;
+  }
+}
+
+/** The new length of the page that must hold `index`. */
+function lengthFor(index: number): number {
+  return Math.min(pageLength, Math.max(lengthMin, Math.ceil(1.5 * (index + 1))));
+}
+
+/** Returns a longer copy of a page. */
+export function extended<Page extends Int32Array | Float64Array>(page: Page, length: number): Page {
+  const larger = new (page.constructor as new (length: number) => Page)(length);
+  larger.set(page);
   return larger;
 }

@@ -1,7 +1,7 @@
 /** The documents of an index: their keys, IDs and the statistics that scorers use. */
 import type { Hasher } from '../../../structures/hasher.ts';
 import type { BytePool } from './byte-pool.ts';
-import { withRoom } from './columns.ts';
+import { DoubleColumn, IntColumn } from './columns.ts';
 import { IdMap, LiveIds } from './id-map.ts';
 import type { Documents, IdCursor } from './reader.ts';
 import { StringTable } from './string-table.ts';
@@ -16,10 +16,10 @@ export class DocumentTable implements Documents {
   totalLength = 0;
   readonly #keys: StringTable;
   readonly #map = new IdMap();
-  #ids = new Int32Array(0);
-  #scores = new Float32Array(0);
-  #lengths = new Int32Array(0);
-  #frequencies = new Int32Array(0);
+  readonly #ids = new IntColumn();
+  readonly #scores = new DoubleColumn();
+  readonly #lengths = new IntColumn();
+  readonly #frequencies = new IntColumn();
 
   constructor(pool: BytePool, hasher: Hasher) {
     this.#keys = new StringTable(pool, hasher);
@@ -39,21 +39,17 @@ export class DocumentTable implements Documents {
 
   /** Without the keys, which the pool counts. */
   get bytes(): number {
-    return this.#keys.bytes + this.#map.bytes + 16 * this.count;
+    return this.#keys.bytes + this.#map.bytes + 20 * this.count;
   }
 
   /** Adds or updates a document, gives it a new ID and returns its slot. */
   put(key: string, { frequencyMax, length, score }: DocumentStatistics): number {
     const slot = this.#keys.intern(key);
-    this.#ids = withRoom(this.#ids, slot + 1);
-    this.#scores = withRoom(this.#scores, slot + 1);
-    this.#lengths = withRoom(this.#lengths, slot + 1);
-    this.#frequencies = withRoom(this.#frequencies, slot + 1);
-    if (this.#ids[slot] !== 0) this.#retire(slot);
-    this.#ids[slot] = this.#map.add(slot);
-    this.#scores[slot] = score;
-    this.#lengths[slot] = length;
-    this.#frequencies[slot] = frequencyMax;
+    if (this.#ids.get(slot) !== 0) this.#retire(slot);
+    this.#ids.set(slot, this.#map.add(slot));
+    this.#scores.set(slot, Math.fround(score));
+    this.#lengths.set(slot, length);
+    this.#frequencies.set(slot, frequencyMax);
     this.totalLength += length;
     return slot;
   }
@@ -68,7 +64,7 @@ export class DocumentTable implements Documents {
   }
 
   idOf(slot: number): number {
-    return this.#ids[slot];
+    return this.#ids.get(slot);
   }
 
   find(key: string): number {
@@ -80,15 +76,15 @@ export class DocumentTable implements Documents {
   }
 
   score(slot: number): number {
-    return this.#scores[slot];
+    return this.#scores.get(slot);
   }
 
   length(slot: number): number {
-    return this.#lengths[slot];
+    return this.#lengths.get(slot);
   }
 
   frequencyMax(slot: number): number {
-    return this.#frequencies[slot];
+    return this.#frequencies.get(slot);
   }
 
   all(): IdCursor {
@@ -101,8 +97,8 @@ export class DocumentTable implements Documents {
   }
 
   #retire(slot: number): void {
-    this.#map.remove(this.#ids[slot]);
-    this.#ids[slot] = 0;
-    this.totalLength -= this.#lengths[slot];
+    this.#map.remove(this.#ids.get(slot));
+    this.#ids.set(slot, 0);
+    this.totalLength -= this.#lengths.get(slot);
   }
 }

@@ -5,7 +5,7 @@
  * or deleted. A dense page has the slot of each of its IDs. A sparse page lists pairs of ID and
  * slot. A slot of -1 marks a deleted document.
  */
-import { withRoom } from './columns.ts';
+import { IntColumn } from './columns.ts';
 import { endId, type IdCursor } from './reader.ts';
 
 const pageShift = 10;
@@ -17,7 +17,7 @@ export class IdMap {
   lastId = 0;
   bytes = 0;
   readonly #pages: Int32Array[] = [];
-  #liveCounts = new Int32Array(0);
+  readonly #liveCounts = new IntColumn();
 
   /** Returns a new ID. */
   add(slot: number): number {
@@ -26,11 +26,10 @@ export class IdMap {
     if (page === this.#pages.length) {
       this.#pages.push(emptyPage);
       this.#setPage(page, new Int32Array(pageIds).fill(-1));
-      this.#liveCounts = withRoom(this.#liveCounts, page + 1);
       if (page > 0) this.#shrink(page - 1);
     }
     this.#pages[page][id & (pageIds - 1)] = slot;
-    this.#liveCounts[page]++;
+    this.#liveCounts.set(page, this.#liveCounts.get(page) + 1);
     return id;
   }
 
@@ -38,7 +37,7 @@ export class IdMap {
     const page = id >>> pageShift;
     const slots = this.#pages[page];
     slots[slots.length === pageIds ? id & (pageIds - 1) : pairAt(slots, id) + 1] = -1;
-    this.#liveCounts[page]--;
+    this.#liveCounts.set(page, this.#liveCounts.get(page) - 1);
     if (page + 1 < this.#pages.length) this.#shrink(page);
   }
 
@@ -68,7 +67,7 @@ export class IdMap {
   }
 
   #shrink(page: number): void {
-    const live = this.#liveCounts[page];
+    const live = this.#liveCounts.get(page);
     const slots = this.#pages[page];
     if (live === 0) {
       this.#setPage(page, emptyPage);

@@ -5,7 +5,7 @@
  * in ID order instead, so that an intersection pays only for the IDs that it asks about.
  */
 import type { BytePool } from './byte-pool.ts';
-import { withRoom } from './columns.ts';
+import { DoubleColumn, IntColumn } from './columns.ts';
 import type { DocumentTable } from './document-table.ts';
 import { afterEqualKeys, beforeEqualKeys, OrderedItems } from './ordered-items.ts';
 import type { IdCursor, NumericRange } from './reader.ts';
@@ -24,9 +24,9 @@ export class NumericIndex {
   /** Undefined with NOINDEX. */
   readonly #order: OrderedItems | undefined;
   /** The first value of each slot, or NaN. */
-  #firsts = new Float64Array(0);
+  readonly #firsts = new DoubleColumn();
   /** For a slot with more values, the address of a block with their count and the values. */
-  #others = new Int32Array(0);
+  readonly #others = new IntColumn();
 
   constructor(pool: BytePool, documents: DocumentTable, isIndexed: boolean) {
     this.#pool = pool;
@@ -35,11 +35,11 @@ export class NumericIndex {
   }
 
   get bytes(): number {
-    return this.#firsts.byteLength + this.#others.byteLength + (this.#order?.bytes ?? 0);
+    return this.#firsts.bytes + this.#others.bytes + (this.#order?.bytes ?? 0);
   }
 
   first(slot: number): number | undefined {
-    const value = slot < this.#firsts.length ? this.#firsts[slot] : Number.NaN;
+    const value = this.#firsts.get(slot);
     return Number.isNaN(value) ? undefined : value;
   }
 
@@ -52,11 +52,10 @@ export class NumericIndex {
     const tieBreak = (other: number): number => other - slot;
     for (const value of old) order?.remove(order.seek(value, tieBreak));
     for (const value of values) order?.insert(order.seek(value, tieBreak), value, slot);
-    this.#firsts = withRoom(this.#firsts, slot + 1, Number.NaN);
-    this.#firsts[slot] = values[0] ?? Number.NaN;
+    this.#firsts.set(slot, values[0] ?? Number.NaN);
     if (old.length > 1) {
-      this.#pool.free(this.#others[slot], 8 * old.length);
-      this.#others[slot] = 0;
+      this.#pool.free(this.#others.get(slot), 8 * old.length);
+      this.#others.set(slot, 0);
     }
     if (values.length > 1) this.#setOthers(slot, values);
   }
@@ -73,7 +72,7 @@ export class NumericIndex {
         (excludesMin ? value > min : value >= min) && (excludesMax ? value < max : value <= max);
       const firsts = this.#firsts;
       const accepts = (slot: number): boolean =>
-        (slot < firsts.length && isIn(firsts[slot])) ||
+        isIn(firsts.get(slot)) ||
         (this.#hasOthers(slot) && this.#values(slot).some(isIn));
       return documents.where(accepts, Math.min(count, documents.count));
     }
@@ -85,7 +84,7 @@ export class NumericIndex {
   }
 
   #hasOthers(slot: number): boolean {
-    return slot < this.#others.length && this.#others[slot] !== 0;
+    return this.#others.get(slot) !== 0;
   }
 
   #values(slot: number): number[] {
@@ -93,8 +92,8 @@ export class NumericIndex {
     if (first === undefined) return [];
     const values = [first];
     if (!this.#hasOthers(slot)) return values;
-    const words = this.#pool.words(this.#others[slot]);
-    const base = this.#pool.base(this.#others[slot]) >>> 2;
+    const words = this.#pool.words(this.#others.get(slot));
+    const base = this.#pool.base(this.#others.get(slot)) >>> 2;
     for (let i = 1; i < words[base]; i++) {
       halves[0] = words[base + 2 * i];
       halves[1] = words[base + 2 * i + 1];
@@ -112,7 +111,6 @@ export class NumericIndex {
       double[0] = values[i];
       words.set(halves, base + 2 * i);
     }
-    this.#others = withRoom(this.#others, slot + 1);
-    this.#others[slot] = address;
+    this.#others.set(slot, address);
   }
 }

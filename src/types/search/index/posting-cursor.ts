@@ -12,7 +12,7 @@ import {
   countWord,
   directoryWord,
   lengthWord,
-  listWords,
+  listAt,
   type PostingLists,
   sealedWord,
 } from './posting-lists.ts';
@@ -41,8 +41,10 @@ export class ListCursor implements PostingCursor {
   #at = 0;
   #end = 0;
 
-  constructor({ lists, pool }: PostingLists, list: number, mask: Uint8Array | undefined) {
-    const at = list * listWords;
+  constructor(all: PostingLists, list: number, mask: Uint8Array | undefined) {
+    const { pool } = all;
+    const lists = all.pageOf(list);
+    const at = listAt(list);
     this.#pool = pool;
     this.#mask = mask;
     this.estimate = lists[at + countWord];

@@ -11,7 +11,7 @@
  * (2) No sealed block is empty. A list without a tail has address and length 0 in its place.
  */
 import type { BytePool } from './byte-pool.ts';
-import { withRoom } from './columns.ts';
+import { extended } from './columns.ts';
 import type { Documents } from './reader.ts';
 import { afterVarint, readVarint, varintLength, writeVarint } from './varints.ts';
 
@@ -24,6 +24,15 @@ export const directoryWord = 3;
 export const sealedWord = 4;
 export const countWord = 5;
 export const listWords = 6;
+
+/** The lists are kept in pages, so that adding one never copies them all. */
+const pageLists = 4096;
+const pageListsMin = 4;
+
+/** The position of a list's words in its page. */
+export function listAt(list: number): number {
+  return (list % pageLists) * listWords;
+}
 
 /** A block is sealed at this length, which is about 30 entries. */
 const blockBytesMax = 192;
@@ -39,25 +48,28 @@ export interface Payload {
 export class PostingLists {
   /** The number of entries in all lists. */
   entries = 0;
-  lists = new Int32Array(0);
   readonly pool: BytePool;
+  readonly #pages: Int32Array[] = [];
 
   constructor(pool: BytePool) {
     this.pool = pool;
   }
 
+  pageOf(list: number): Int32Array {
+    return this.#pages[Math.floor(list / pageLists)];
+  }
+
   count(list: number): number {
-    return this.lists[list * listWords + countWord];
+    return this.pageOf(list)[listAt(list) + countWord];
   }
 
   /** Creates the list if it is new. An ID that the list already ends with is ignored. */
   append(list: number, id: number, payload: Payload): void {
-    const at = list * listWords;
-    this.lists = withRoom(this.lists, at + listWords);
-    const { lists } = this;
+    const at = listAt(list);
+    const lists = this.#pageWithRoom(list);
     if (lists[at + lastIdWord] === id) return;
     if (isFull(lists[at + lengthWord], payload)) {
-      this.#spliceDirectory(at, lists[at + sealedWord], 0, lists.subarray(at, at + blockWords));
+      this.#spliceDirectory(list, lists[at + sealedWord], 0, lists.subarray(at, at + blockWords));
       lists.fill(0, at, at + blockWords);
     }
     this.#write(lists, at, id, payload);
@@ -70,8 +82,9 @@ export class PostingLists {
    * the block at which to continue, or -1 at the end of the list.
    */
   reclaim(list: number, first: number, documents: Documents): number {
-    const at = list * listWords;
-    const { lists, pool } = this;
+    const { pool } = this;
+    const at = listAt(list);
+    const lists = this.pageOf(list);
     const sealed = lists[at + sealedWord];
     const count = Math.min(reclaimedBlocksMax, sealed - first);
     const isLast = first + count === sealed;
@@ -91,8 +104,20 @@ export class PostingLists {
 
     const kept = this.#rewrite(old, documents);
     if (isLast) lists.set(kept.length === 0 ? [0, 0, 0] : kept.splice(-blockWords), at);
-    this.#spliceDirectory(at, first, count, kept);
+    this.#spliceDirectory(list, first, count, kept);
     return isLast ? -1 : first + kept.length / blockWords;
+  }
+
+  /** New lists have consecutive numbers, so a page grows only at its end. */
+  #pageWithRoom(list: number): Int32Array {
+    const pages = this.#pages;
+    const number = Math.floor(list / pageLists);
+    if (number === pages.length) {
+      pages.push(new Int32Array((number === 0 ? pageListsMin : pageLists) * listWords));
+    } else if (listAt(list) === pages[number].length) {
+      pages[number] = extended(pages[number], 2 * pages[number].length);
+    }
+    return pages[number];
   }
 
   /** Copies the live entries into new blocks, frees the old ones and describes the new ones. */
@@ -142,8 +167,10 @@ export class PostingLists {
   }
 
   /** Replaces `count` blocks of a list's directory, starting at `first`. */
-  #spliceDirectory(at: number, first: number, count: number, blocks: ArrayLike<number>): void {
-    const { lists, pool } = this;
+  #spliceDirectory(list: number, first: number, count: number, blocks: ArrayLike<number>): void {
+    const { pool } = this;
+    const at = listAt(list);
+    const lists = this.pageOf(list);
     const length = lists[at + sealedWord] * blockWords;
     const newLength = length - count * blockWords + blocks.length;
     if (length === 0 && newLength === 0) return;

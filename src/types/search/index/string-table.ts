@@ -6,7 +6,7 @@
 import { writeLatin1 } from '../../../base/bytes.ts';
 import type { Hasher } from '../../../structures/hasher.ts';
 import type { BytePool } from './byte-pool.ts';
-import { withRoom } from './columns.ts';
+import { IntColumn } from './columns.ts';
 
 /** The words of an entry. `next` links a bucket or the free list, as a number plus 1. */
 const addressWord = 0;
@@ -23,8 +23,8 @@ export class StringTable {
   end = 0;
   readonly #pool: BytePool;
   readonly #hasher: Hasher;
-  #entries = new Int32Array(0);
-  #buckets = new Int32Array(1);
+  readonly #entries = new IntColumn();
+  readonly #buckets = new IntColumn();
   #bucketCount = 1;
   /** One less than the lowest power of two that is at least `#bucketCount`. */
   #mask = 0;
@@ -53,12 +53,11 @@ export class StringTable {
     if (++this.count > this.#bucketCount) this.#split();
     const number = this.#firstFree === 0 ? this.end++ : this.#firstFree - 1;
     const at = number * entryWords;
-    const entries = withRoom(this.#entries, at + entryWords);
-    this.#entries = entries;
-    this.#firstFree = entries[at + nextWord];
-    entries[at + addressWord] = this.#pool.putText(text);
-    entries[at + lengthWord] = text.length;
-    entries[at + hashWord] = hash;
+    const entries = this.#entries;
+    this.#firstFree = entries.get(at + nextWord);
+    entries.set(at + addressWord, this.#pool.putText(text));
+    entries.set(at + lengthWord, text.length);
+    entries.set(at + hashWord, hash);
     this.#link(number);
     return number;
   }
@@ -66,28 +65,28 @@ export class StringTable {
   remove(number: number): void {
     const entries = this.#entries;
     const at = number * entryWords;
-    const bucket = this.#bucketOf(entries[at + hashWord]);
+    const bucket = this.#bucketOf(entries.get(at + hashWord));
     let links = this.#buckets;
     let linkAt = bucket;
-    while (links[linkAt] !== number + 1) {
-      linkAt = (links[linkAt] - 1) * entryWords + nextWord;
+    while (links.get(linkAt) !== number + 1) {
+      linkAt = (links.get(linkAt) - 1) * entryWords + nextWord;
       links = entries;
     }
-    links[linkAt] = entries[at + nextWord];
-    this.#pool.free(entries[at + addressWord], entries[at + lengthWord]);
-    entries[at + addressWord] = 0;
-    entries[at + nextWord] = this.#firstFree;
+    links.set(linkAt, entries.get(at + nextWord));
+    this.#pool.free(entries.get(at + addressWord), entries.get(at + lengthWord));
+    entries.set(at + addressWord, 0);
+    entries.set(at + nextWord, this.#firstFree);
     this.#firstFree = number + 1;
     this.count--;
   }
 
   /** The string's block in the pool, or 0 if the number is free. */
   address(number: number): number {
-    return this.#entries[number * entryWords + addressWord];
+    return this.#entries.get(number * entryWords + addressWord);
   }
 
   length(number: number): number {
-    return this.#entries[number * entryWords + lengthWord];
+    return this.#entries.get(number * entryWords + lengthWord);
   }
 
   text(number: number): string {
@@ -115,11 +114,11 @@ export class StringTable {
 
   #find(text: string, hash: number): number {
     const entries = this.#entries;
-    let number = this.#buckets[this.#bucketOf(hash)] - 1;
+    let number = this.#buckets.get(this.#bucketOf(hash)) - 1;
     while (number >= 0) {
       const at = number * entryWords;
-      if (entries[at + hashWord] === hash && this.compare(number, text) === 0) break;
-      number = entries[at + nextWord] - 1;
+      if (entries.get(at + hashWord) === hash && this.compare(number, text) === 0) break;
+      number = entries.get(at + nextWord) - 1;
     }
     return number;
   }
@@ -131,21 +130,20 @@ export class StringTable {
 
   #link(number: number): void {
     const at = number * entryWords;
-    const bucket = this.#bucketOf(this.#entries[at + hashWord]);
-    this.#entries[at + nextWord] = this.#buckets[bucket];
-    this.#buckets[bucket] = number + 1;
+    const bucket = this.#bucketOf(this.#entries.get(at + hashWord));
+    this.#entries.set(at + nextWord, this.#buckets.get(bucket));
+    this.#buckets.set(bucket, number + 1);
   }
 
   #split(): void {
     const added = this.#bucketCount++;
     if (added > this.#mask) this.#mask = 2 * this.#mask + 1;
-    this.#buckets = withRoom(this.#buckets, this.#bucketCount);
     const source = added & (this.#mask >>> 1);
-    let link = this.#buckets[source];
-    this.#buckets[source] = 0;
+    let link = this.#buckets.get(source);
+    this.#buckets.set(source, 0);
     while (link !== 0) {
       const number = link - 1;
-      link = this.#entries[number * entryWords + nextWord];
+      link = this.#entries.get(number * entryWords + nextWord);
       this.#link(number);
     }
   }

@@ -13,6 +13,7 @@ import { grown } from '../../../memory/word-arrays.ts';
 import { graphRootBytes, graphWords, nodeWords } from '../../../structures/vectors/layout.ts';
 import { NodeImage } from '../../../structures/vectors/node-image.ts';
 import { topLayerFor } from '../../../structures/vectors/nodes.ts';
+import { IntColumn } from '../index/columns.ts';
 import { type FieldIndex, type FieldInput, IndexingFailure } from '../index/field-index.ts';
 import type { VectorField } from '../schema/definition.ts';
 import { VectorEncoding } from './encoding.ts';
@@ -45,7 +46,8 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   /** The word of a node from which `ownWords` are counted. */
   readonly #ownAt: number;
   #query: NodeImage | undefined;
-  #firstNodes = new Int32Array(0);
+  readonly #firstNodes = new IntColumn();
+  #slotsEnd = 0;
   #documentCount = 0;
   #nodeBytes = 0;
   #layerSequence = 0;
@@ -70,7 +72,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   }
 
   get bytes(): number {
-    return this.#nodeBytes + this.#firstNodes.byteLength + (this.#restoration?.bytes ?? 0);
+    return this.#nodeBytes + this.#firstNodes.bytes + (this.#restoration?.bytes ?? 0);
   }
 
   /** The number of vectors. */
@@ -126,7 +128,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
       search,
       nodeCount: this.count,
       documentCount: this.#documentCount,
-      slotsEnd: this.#firstNodes.length,
+      slotsEnd: this.#slotsEnd,
       hasGraph: this.#degree > 0 && this.#restoration === undefined,
       efRuntime: this.#field.efRuntime,
       nodesOf: (slots) => this.#nodesOf(slots),
@@ -138,7 +140,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     let nodes = new Int32Array(slots.length);
     let count = 0;
     for (let i = 0; i < slots.length; i++) {
-      for (let node = this.#first(slots[i]); node !== 0; node = isMulti ? this.#next(node) : 0) {
+      for (let node = this.#firstNodes.get(slots[i]); node !== 0; node = isMulti ? this.#next(node) : 0) {
         if (count === nodes.length) nodes = grown(nodes, 2 * count);
         nodes[count++] = node;
       }
@@ -156,8 +158,8 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   add(slot: number, images: readonly NodeImage[]): void {
     const { arena } = this.#memory;
     const bytesBefore = arena.usedBytes;
-    if (slot >= this.#firstNodes.length) this.#firstNodes = grown(this.#firstNodes, 2 * slot + 16);
-    let old = this.#first(slot);
+    this.#slotsEnd = Math.max(this.#slotsEnd, slot + 1);
+    let old = this.#firstNodes.get(slot);
     if (old === 0) this.#documentCount++;
     let previous = 0;
     for (const image of images) {
@@ -178,9 +180,9 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   remove(slot: number): void {
     const { arena } = this.#memory;
     const bytesBefore = arena.usedBytes;
-    const first = this.#first(slot);
+    const first = this.#firstNodes.get(slot);
     if (first === 0) return;
-    this.#firstNodes[slot] = 0;
+    this.#firstNodes.set(slot, 0);
     this.#documentCount--;
     this.#removeFrom(first);
     this.#nodeBytes += arena.usedBytes - bytesBefore;
@@ -233,17 +235,13 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     this.#memory.nodes.free(this.root, node);
   }
 
-  #first(slot: number): number {
-    return slot < this.#firstNodes.length ? this.#firstNodes[slot] : 0;
-  }
-
   #next(node: number): number {
     return this.#memory.arena.i32(node, this.#ownAt + ownWords.next);
   }
 
   /** Makes `node` follow `previous`, or come first if that is 0. */
   #setNext(slot: number, previous: number, node: number): void {
-    if (previous === 0) this.#firstNodes[slot] = node;
+    if (previous === 0) this.#firstNodes.set(slot, node);
     else this.#memory.arena.setI32(previous, this.#ownAt + ownWords.next, node);
   }
 
@@ -256,7 +254,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   moved(old: number, node: number): void {
     const slot = this.#memory.arena.i32(node, nodeWords.owner);
     let previous = 0;
-    for (let it = this.#first(slot); it !== old; it = this.#next(it)) previous = it;
+    for (let it = this.#firstNodes.get(slot); it !== old; it = this.#next(it)) previous = it;
     this.#setNext(slot, previous, node);
   }
 
