@@ -179,11 +179,12 @@ function measureRestoring(own: VectorIndex, buildMs: number): void {
   const restoreMs = timeMs(() => {
     const index = newIndex();
     index.restore(items);
+    while (index.prepare());
     addAll(index, 0, size);
     index.built();
     while (index.maintain());
   });
-  const storedBytes = Buffer.concat(items as Uint8Array[]).length;
+  const storedBytes = Buffer.concat(items).length;
   console.log(
     `\nSaving the graph: ${saveMs.toFixed(0)} ms, ${(storedBytes / size).toFixed(0)} bytes per ` +
       `vector. Restoring it: ${restoreMs.toFixed(0)} ms, ${(buildMs / restoreMs).toFixed(1)} ` +

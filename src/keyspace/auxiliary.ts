@@ -3,6 +3,7 @@
  * Each kind is stored in RDB files as the auxiliary data of a Redis module, is copied by `fork()`
  * and `reset()`, counts towards `maxmemory`, and is cleared by FLUSHALL and before a full sync.
  */
+import type { ThreadData } from '../platform/threads.ts';
 import type { Keyspace } from './keyspace.ts';
 
 /** An item of module data: an unsigned 64-bit integer, a double or a string. */
@@ -17,12 +18,27 @@ export interface AuxiliaryState {
   readonly heapBytes: number;
   /** The items to save; none if there is no state. */
   save(): readonly ModuleItem[];
+  /** Items that follow those of `save`, and take too long to encode when a snapshot starts. */
+  bulk?(): Iterable<Uint8Array>;
+  /** Keeps the current bulk items readable for a snapshot's thread, which encodes them. */
+  freeze?(): FrozenBulk;
   /** Replaces the state with saved items. Returns the reason if they are invalid. */
   load(items: readonly ModuleItem[], version: number): string | undefined;
   /** Commands that recreate the state, for an AOF without RDB preamble. */
   commands(): readonly (readonly string[])[];
   clear(): void;
 }
+
+export interface FrozenBulk {
+  /** The argument of the kind's `encodeFrozen`. */
+  readonly data: ThreadData;
+  /** The snapshot has ended. */
+  end(): void;
+}
+
+/** The name of a kind with its frozen data, and with one of its bulk items. */
+export type FrozenAuxiliary = readonly [name: string, data: ThreadData];
+export type BulkItem = readonly [name: string, item: Uint8Array];
 
 export interface AuxiliaryKind<State extends AuxiliaryState = AuxiliaryState> {
   /** The nine characters of the module ID. */
@@ -37,6 +53,8 @@ export interface AuxiliaryKind<State extends AuxiliaryState = AuxiliaryState> {
    */
   readonly isPrivate?: true;
   create(keyspace: Keyspace): State;
+  /** Returns the bulk items of a frozen state. Only a private kind can have them. */
+  encodeFrozen?(data: ThreadData): Iterable<Uint8Array>;
 }
 
 export interface SavedAuxiliary {
@@ -55,10 +73,17 @@ export function auxiliaryKind(name: string): AuxiliaryKind | undefined {
   return kinds.find((kind) => kind.name === name);
 }
 
+export function* frozenBulk(frozen: readonly FrozenAuxiliary[] = []): Generator<BulkItem> {
+  for (const [name, data] of frozen) {
+    for (const item of auxiliaryKind(name)!.encodeFrozen!(data)) yield [name, item];
+  }
+}
+
 /** The auxiliary state of one keyspace. Each kind is created on first use. */
 export class AuxiliaryStates {
   readonly #keyspace: Keyspace;
   readonly #states: { readonly kind: AuxiliaryKind; readonly state: AuxiliaryState }[] = [];
+  readonly #frozen: FrozenBulk[] = [];
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
@@ -86,6 +111,34 @@ export class AuxiliaryStates {
     return this.#states
       .map(({ kind: { name, version }, state }) => ({ name, version, items: state.save() }))
       .filter(({ items }) => items.length > 0);
+  }
+
+  *bulk(): Generator<BulkItem> {
+    for (const { kind, state } of this.#states) {
+      for (const item of state.bulk?.() ?? []) yield [kind.name, item];
+    }
+  }
+
+  /** Returns the argument of `frozenBulk`, which stays valid until `thaw`. */
+  freeze(): FrozenAuxiliary[] {
+    return this.#states.flatMap(({ kind, state }): FrozenAuxiliary[] => {
+      const frozen = state.freeze?.();
+      if (frozen === undefined) return [];
+      this.#frozen.push(frozen);
+      return [[kind.name, frozen.data]];
+    });
+  }
+
+  thaw(): void {
+    for (const frozen of this.#frozen.splice(0)) frozen.end();
+  }
+
+  /** Adds a copy of the states of another keyspace. */
+  copy(other: AuxiliaryStates): void {
+    for (const saved of other.save()) this.load(saved);
+    for (const [name, item] of other.bulk()) {
+      this.load({ name, version: auxiliaryKind(name)!.version, items: [item] });
+    }
   }
 
   /** Loads the state of a known kind. Returns the reason if that fails. */

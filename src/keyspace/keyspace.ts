@@ -357,7 +357,7 @@ export class Keyspace {
     for (const db of this.databases) db.become(other.databases[db.index]);
     this.reclaimer.become(other.reclaimer);
     this.#ownKeys.clear();
-    for (const saved of other.auxiliary.save()) this.auxiliary.load(saved);
+    this.auxiliary.copy(other.auxiliary);
     this.observers.loaded();
     this.defragmenter.stop();
   }

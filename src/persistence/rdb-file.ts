@@ -8,6 +8,7 @@
  * (2) The temporary file is removed after a write error.
  */
 
+import type { BulkItem } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { View } from '../memory/view.ts';
 import { Failure, failure } from '../platform/failure.ts';
@@ -69,7 +70,7 @@ export class RdbFile {
   readonly #sink: FileSink | undefined;
   readonly #writer: RdbWriter | BaseCommands | undefined;
 
-  constructor(view: View, disk: JobDisk, plan: RdbFilePlan) {
+  constructor(view: View, disk: JobDisk, plan: RdbFilePlan & { bulk?: Iterator<BulkItem> }) {
     this.#disk = disk;
     this.#plan = plan;
     const file = disk.openNow(temporaryPath(plan), 'write');
@@ -86,7 +87,7 @@ export class RdbFile {
       'version' in format
         ? new RdbWriter(view, this.#sink, format)
         : new BaseCommands(view, this.#sink, format);
-    this.#writer.begin(plan.databases);
+    this.#writer.begin(plan.databases, plan.bulk);
   }
 
   /** Keys written. */

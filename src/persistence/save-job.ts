@@ -3,6 +3,7 @@
  * message. The owner renames the file, because it may have cancelled the save in the meantime.
  */
 
+import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { SnapshotMemory } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
 import type { Job, JobKind, ThreadData } from '../platform/threads.ts';
@@ -19,6 +20,7 @@ type ThreadPlan = Plain<Omit<RdbFilePlan, 'databases' | 'format'>> & {
 
 export interface SaveJobData {
   readonly memory: SnapshotMemory;
+  readonly auxiliary?: readonly FrozenAuxiliary[];
   readonly plan: ThreadPlan;
   /** One int32 in which the job publishes the number of keys written. */
   readonly progress: SharedArrayBuffer;
@@ -30,8 +32,9 @@ export interface SaveJobData {
 export const saveJob: JobKind<SaveJobData> = {
   module: 'persistence/save-job',
   name: 'saveJob',
-  begin({ keyDelay, memory, plan, progress }, { disk, pause, report }): Job {
-    const file = new RdbFile(new SnapshotView(memory), disk, plan);
+  begin({ auxiliary, keyDelay, memory, plan, progress }, { disk, pause, report }): Job {
+    const bulk = frozenBulk(auxiliary);
+    const file = new RdbFile(new SnapshotView(memory), disk, { ...plan, bulk });
     const told = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;

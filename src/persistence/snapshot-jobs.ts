@@ -11,6 +11,7 @@
  * (3) Anything that a job reads after cancellation is invalid, and its owner discards the output.
  */
 import { assert } from '../base/assert.ts';
+import type { FrozenAuxiliary } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { PageCopies, type SnapshotMemory } from '../memory/pages.ts';
@@ -29,6 +30,8 @@ export interface SnapshotHost {
 export interface Snapshot {
   readonly memory: SnapshotMemory;
   readonly databases: readonly DatabaseRoots[];
+  /** Adds the bulk items of auxiliary state to the snapshot. Only an RDB file has them. */
+  readonly freezeAuxiliary: () => readonly FrozenAuxiliary[];
   /** One int32 in which the job publishes the number of keys processed. */
   readonly progress: SharedArrayBuffer;
   /** `rdb-key-save-delay`, for tests: see key-pace.ts. */
@@ -121,6 +124,7 @@ export class SnapshotJobs {
     const snapshot: Snapshot = {
       memory: this.#begin(),
       databases: rootsOf(keyspace),
+      freezeAuxiliary: () => keyspace.auxiliary.freeze(),
       progress,
       keyDelay: this.#keyDelay,
     };
@@ -179,6 +183,7 @@ export class SnapshotJobs {
 
   #end(): void {
     this.#copies.end();
+    this.#world.keyspace.auxiliary.thaw();
     this.#world.keyspace.isKept = false;
   }
 }

@@ -10,6 +10,7 @@
  * (2) A slot is reused only after its chunk was acknowledged.
  */
 
+import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { SnapshotMemory } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
@@ -44,6 +45,7 @@ export function pieceOf(report: ThreadData, memory: SharedArrayBuffer): Uint8Arr
 
 export interface StreamJobData {
   readonly memory: SnapshotMemory;
+  readonly auxiliary?: readonly FrozenAuxiliary[];
   readonly pieces: SharedArrayBuffer;
   readonly databases: readonly Plain<DatabaseRoots>[];
   readonly format: Plain<RdbWriterOptions> | Plain<BaseCommandsOptions>;
@@ -104,7 +106,8 @@ export const streamJob: JobKind<StreamJobData> = {
   module: 'persistence/stream-job',
   name: 'streamJob',
   isAwaited: true,
-  begin({ databases, format, keyDelay, memory, pieces: slotMemory, progress }, world): Job {
+  begin(data, world): Job {
+    const { auxiliary, databases, format, keyDelay, memory, pieces: slotMemory, progress } = data;
     const pieces = new Pieces(world, slotMemory);
     const view = new SnapshotView(memory);
     const writer =
@@ -114,7 +117,7 @@ export const streamJob: JobKind<StreamJobData> = {
     const told = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, (us) => world.pause(us));
     let isWritten = false;
-    writer.begin(databases);
+    writer.begin(databases, frozenBulk(auxiliary));
     return {
       step(units) {
         if (pieces.isFarAhead) {

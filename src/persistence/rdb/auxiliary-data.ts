@@ -27,12 +27,9 @@ export function encodeAuxiliary(states: readonly SavedAuxiliary[]): string {
   };
   const output = new RdbOutput(sink, { compresses: true, sums: false });
   const items = new ModuleOutput(output);
-  // Private state can be large, and this runs on the main thread.
-  const plain = new RdbOutput(sink, { compresses: false, sums: false });
   for (const saved of states) {
     if (auxiliaryKind(saved.name)?.isPrivate === true) {
-      output.flush();
-      for (const item of saved.items) writePrivate(plain, saved.name, item as Uint8Array);
+      for (const item of saved.items) writePrivate(output, saved.name, item as Uint8Array);
       continue;
     }
     output.byte(opcodes.moduleAux);
@@ -45,12 +42,12 @@ export function encodeAuxiliary(states: readonly SavedAuxiliary[]): string {
   return encoded;
 }
 
-function writePrivate(output: RdbOutput, name: string, item: Uint8Array): void {
+/** Writes an item of a private kind. It is not compressed, because it can be large. */
+export function writePrivate(output: RdbOutput, name: string, item: Uint8Array): void {
   const field = latin1Bytes(privatePrefix + name);
   output.byte(opcodes.aux);
-  output.string(field, 0, field.length);
-  output.string(item, 0, item.length);
-  output.flush();
+  output.plainString(field, 0, field.length);
+  output.plainString(item, 0, item.length);
 }
 
 /** The state in an aux field, or undefined if the field is not that of a private kind. */

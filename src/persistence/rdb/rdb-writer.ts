@@ -23,6 +23,8 @@ import {
   typeOf,
   types,
 } from '../../values/value.ts';
+import type { BulkItem } from '../../keyspace/auxiliary.ts';
+import { writePrivate } from './auxiliary-data.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { type OutputOptions, RdbOutput } from './rdb-output.ts';
 import {
@@ -65,6 +67,7 @@ export class RdbWriter {
   readonly #values: ValueWriter;
   readonly #walk: KeyWalk;
   readonly #key = new Element();
+  #bulk: Iterator<BulkItem> | undefined;
   #databases: readonly DatabaseRoots[] = [];
   /** The next database. */
   #next = 0;
@@ -88,8 +91,9 @@ export class RdbWriter {
     return this.#output.written;
   }
 
-  /** Writes everything that precedes the databases. Empty databases will be skipped. */
-  begin(databases: readonly DatabaseRoots[]): void {
+  /** Writes the header. The `bulk` items will follow it, and then the databases that have keys. */
+  begin(databases: readonly DatabaseRoots[], bulk?: Iterator<BulkItem>): void {
+    this.#bulk = bulk;
     this.#databases = databases;
     const output = this.#output;
     const { version } = this.#options;
@@ -108,6 +112,11 @@ export class RdbWriter {
 
   /** Writes up to `units` units. Returns true once the file is complete and flushed. */
   step(units: number): boolean {
+    const bulk = this.#bulk?.next();
+    if (bulk?.done === false) {
+      writePrivate(this.#output, ...bulk.value);
+      return false;
+    }
     for (let left = units; left > 0; left--) {
       if (this.#isInValue) this.#value();
       else if (this.#produced !== undefined) this.#producer(this.#produced);

@@ -28,7 +28,10 @@ export class SnapshotBases implements BaseWriter {
     const plan = threadPlan(this.#plan(path, form));
     return this.#server.snapshots.run('aof', {
       kind: saveJob,
-      data: ({ keyDelay, memory, progress }) => ({ keyDelay, memory, progress, plan }),
+      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => {
+        const auxiliary = form === 'rdb' ? freezeAuxiliary() : [];
+        return { auxiliary, keyDelay, memory, progress, plan };
+      },
       done: (outcome) => this.#ended(outcome, done),
     });
   }

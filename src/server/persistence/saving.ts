@@ -134,7 +134,8 @@ export class Saving {
     const { engine, platform } = this.#server;
     const { disk, host } = platform;
     const plan = this.#plan(`temp-${host.fileMark}.rdb`);
-    const file = new RdbFile(engine.keyspace.arena, disk, plan);
+    const { arena, auxiliary } = engine.keyspace;
+    const file = new RdbFile(arena, disk, { ...plan, bulk: auxiliary.bulk() });
     const delayUs = this.#keyDelayUs;
     for (let isDone = false; !isDone; ) {
       const { keys } = file;
@@ -266,7 +267,8 @@ export class Saving {
     this.#running = running;
     const failed = snapshots.run('rdb', {
       kind: saveJob,
-      data: ({ keyDelay, memory, progress }) => ({
+      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => ({
+        auxiliary: freezeAuxiliary(),
         keyDelay,
         memory,
         progress,

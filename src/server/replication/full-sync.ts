@@ -167,7 +167,8 @@ export class SocketSync implements FullSync {
     const pieces = pieceMemory(engine.keyspace.arena.usedBytes);
     const failed = snapshots.run('replicas', {
       kind: streamJob,
-      data: ({ keyDelay, memory, progress }) => ({
+      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => ({
+        auxiliary: freezeAuxiliary(),
         memory,
         pieces,
         progress,

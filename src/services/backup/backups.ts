@@ -386,7 +386,8 @@ export class Backups implements BackupActivity {
     const plan = this.#plan(staging, temporary, running.startedMs);
     const failed = snapshots.run('backup', {
       kind: saveJob,
-      data: ({ keyDelay, memory, progress }) => ({
+      data: ({ freezeAuxiliary, keyDelay, memory, progress }) => ({
+        auxiliary: freezeAuxiliary(),
         keyDelay,
         memory,
         progress,

@@ -7,6 +7,7 @@ import * as deferredDocs from './docs.ts';
 import * as deferred from './implementation.ts';
 import { searchModule } from './module.ts';
 import { searchRows } from './rows.ts';
+import * as deferredGraphs from './storage/graph-records.ts';
 import { suggestionTag } from './suggest/tag.ts';
 
 export const searchType: TypeDescriptor = {
@@ -33,7 +34,13 @@ export const searchType: TypeDescriptor = {
       versionMax: 27,
       create: (keys) => deferred.states.catalog(keys),
     },
-    { name: 'search', version: 0, isPrivate: true, create: (keys) => deferred.states.own(keys) },
+    {
+      name: 'search',
+      version: 0,
+      isPrivate: true,
+      create: (keys) => deferred.states.own(keys),
+      encodeFrozen: (data) => deferredGraphs.frozenRecords(data),
+    },
     { name: 'scdtype00', version: 1, create: () => deferred.states.dictionaries() },
   ],
   implementation: () => deferred.implementation,

@@ -60,7 +60,7 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     for (const { aliases, content, definition, saved, synonyms } of this.entries) {
       bytes += indexBytes + fieldBytes * (definition.fields.length + aliases.size);
       bytes += synonyms.bytes + (content?.bytes ?? 0);
-      if (saved.size > 0) for (const piece of [...saved.values()].flat()) bytes += piece.length;
+      for (const pieces of saved.values()) for (const piece of pieces) bytes += piece.length;
     }
     return bytes;
   }

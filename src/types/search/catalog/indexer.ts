@@ -212,6 +212,9 @@ class Indexer implements KeyObserver {
     const content = this.start(entry);
     const { scan } = entry;
     if (scan !== undefined) {
+      for (const { index } of content.stores) {
+        while (index?.prepare?.() === true) if (isOver()) return;
+      }
       const startUs = engine.monotonicUs();
       do {
         const key = scan.step(engine.keyspace, entry);

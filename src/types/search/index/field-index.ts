@@ -6,7 +6,7 @@
  *
  * (1) A field index keeps its data in typed arrays, not in the arena, which `fork()` copies.
  */
-import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
+import type { FrozenGraph } from '../vector/stored-graph.ts';
 
 /** A JSON value. Strings are byte strings, and the members of objects are not available. */
 export type JsonMatch = string | number | boolean | null | readonly JsonMatch[] | typeof jsonObject;
@@ -45,12 +45,17 @@ export interface FieldIndex<Value = unknown> {
   /** Does about 0.1 ms of deferred work, at least once per tick. Returns true if there is more. */
   maintain?(): boolean;
   /** State that is expensive to rebuild, as strings, for RDB files and `fork()`. */
-  save?(): ModuleItem[];
+  save?(): readonly Uint8Array[];
+  /** Keeps that state readable for another thread until `thaw`, without encoding it. */
+  freeze?(): FrozenGraph;
+  thaw?(): void;
   /**
    * Offers saved state to a new, empty index. Every document is then added as usual, with a slot
    * that may differ, and `built` is called. State that is invalid or outdated must be ignored.
    */
-  restore?(items: readonly ModuleItem[]): void;
+  restore?(pieces: readonly Uint8Array[]): void;
+  /** Does a small part of the work that precedes the documents. Returns true if there is more. */
+  prepare?(): boolean;
   /** All existing keys have been added. */
   built?(): void;
   /** The index was dropped or replaced. Releases what the garbage collector cannot. */

@@ -5,22 +5,24 @@
  *
  *   record = header as a JSON array, line feed, bytes
  */
-import {
-  indexOfByte,
-  joinBytes,
-  latin1,
-  latin1Bytes,
-  stringBytesMax,
-} from '../../../base/bytes.ts';
-import type { AuxiliaryState, ModuleItem } from '../../../keyspace/auxiliary.ts';
+import { indexOfByte, latin1, latin1Bytes, stringBytesMax } from '../../../base/bytes.ts';
+import type { AuxiliaryState, FrozenBulk, ModuleItem } from '../../../keyspace/auxiliary.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
-import { type Catalog, catalogOf, type IndexEntry } from '../catalog/catalog.ts';
+import { type Catalog, catalogOf } from '../catalog/catalog.ts';
+import type { FieldIndex } from '../index/field-index.ts';
 import { hnswDefaults } from '../schema/definition.ts';
 import { versions } from './format.ts';
+import { type FieldAddress, type FrozenField, graphRecords, recordOf } from './graph-records.ts';
 import { writeIndexes } from './index-writer.ts';
 
-/** Auxiliary data reaches the saving thread as one string. Further graphs are rebuilt at load. */
-const savedBytesMax = 384 * 1024 * 1024;
+interface VectorState {
+  readonly address: FieldAddress;
+  readonly epsilon: number;
+  /** Until a build has finished, the graph that it started from is the better one. */
+  readonly saved: readonly Uint8Array[] | undefined;
+  readonly index: FieldIndex | undefined;
+}
+
 const invalid = 'a record is invalid';
 
 export class OwnState implements AuxiliaryState {
@@ -42,21 +44,42 @@ export class OwnState implements AuxiliaryState {
       records.push(recordOf(['indexes', database, versions.indexAll, items]));
     }
     if (catalog.version > 0) records.push(recordOf(['version', 0, catalog.version]));
-    let room = savedBytesMax;
-    for (const entry of catalog.entries) {
-      for (const field of entry.definition.fields) {
-        if (field.type !== 'VECTOR') continue;
-        const place = [entry.database, entry.definition.name, field.number];
-        if (field.epsilon !== hnswDefaults.epsilon) {
-          records.push(recordOf(['epsilon', ...place, String(field.epsilon)]));
-        }
-        const pieces = savedPieces(entry, field.number);
-        room -= pieces.reduce((sum, { length }) => sum + length, 0);
-        if (room >= 0)
-          for (const piece of pieces) records.push(recordOf(['field', ...place], piece));
-      }
+    for (const { address, epsilon } of this.#vectorFields()) {
+      if (epsilon === hnswDefaults.epsilon) continue;
+      records.push(recordOf(['epsilon', ...address, String(epsilon)]));
     }
     return records;
+  }
+
+  *bulk(): Generator<Uint8Array> {
+    for (const { address, index, saved } of this.#vectorFields()) {
+      yield* graphRecords(address, saved ?? index?.save?.() ?? []);
+    }
+  }
+
+  freeze(): FrozenBulk {
+    const fields = this.#vectorFields();
+    const data = fields.map(({ address, index, saved }): FrozenField => {
+      const graph = saved === undefined ? index?.freeze?.() : undefined;
+      return [address, graph ?? { pieces: saved ?? [] }];
+    });
+    const end = (): void => {
+      for (const { index } of fields) index?.thaw?.();
+    };
+    return { data, end };
+  }
+
+  #vectorFields(): VectorState[] {
+    return this.#catalog.entries.flatMap(({ content, database, definition, saved }) =>
+      definition.fields
+        .filter((field) => field.type === 'VECTOR')
+        .map(({ epsilon, number }) => ({
+          address: [database, definition.name, number] as const,
+          epsilon,
+          saved: saved.get(number),
+          index: content?.stores[number].index,
+        })),
+    );
   }
 
   load(records: readonly ModuleItem[]): string | undefined {
@@ -101,10 +124,10 @@ export class OwnState implements AuxiliaryState {
     if (entry === undefined || field?.type !== 'VECTOR' || entry.content !== undefined)
       return undefined;
     if (kind === 'field') {
-      entry.saved.set(field.number, [
-        ...(entry.saved.get(field.number) ?? []),
-        record.subarray(end + 1),
-      ]);
+      // Shared memory reaches a snapshot's thread without being copied.
+      const piece = new Uint8Array(new SharedArrayBuffer(record.length - end - 1));
+      piece.set(record.subarray(end + 1));
+      entry.saved.set(field.number, [...(entry.saved.get(field.number) ?? []), piece]);
     } else if (kind === 'epsilon' && typeof epsilon === 'string' && Number(epsilon) >= 0) {
       const fields = entry.definition.fields.map((one) =>
         one === field ? { ...field, epsilon: Number(epsilon) } : one,
@@ -113,16 +136,6 @@ export class OwnState implements AuxiliaryState {
     }
     return undefined;
   }
-}
-
-/** Until a build has finished, the state that it started from is the better one. */
-function savedPieces({ content, saved }: IndexEntry, number: number): readonly Uint8Array[] {
-  const items: ModuleItem[] = saved.get(number) ?? content?.stores[number].index?.save?.() ?? [];
-  return items.filter((item) => item instanceof Uint8Array);
-}
-
-function recordOf(header: readonly unknown[], bytes: Uint8Array = new Uint8Array(0)): Uint8Array {
-  return joinBytes([latin1Bytes(`${JSON.stringify(header)}\n`), bytes]);
 }
 
 function parseHeader(text: string): unknown[] {

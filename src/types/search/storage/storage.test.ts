@@ -134,7 +134,7 @@ test("Starling's own records keep other databases and EPSILON, and tolerate dama
   catalogOf(source)
     .add(3, index)
     .saved.set(0, [latin1Bytes('graph\n')]);
-  const records = new OwnState(source).save();
+  const records = [...new OwnState(source).save(), ...new OwnState(source).bulk()];
   const target = newKeyspace();
   assert.equal(new OwnState(target).load(records), undefined);
   assert.deepEqual(catalogOf(target).entries, catalogOf(source).entries);
@@ -153,6 +153,6 @@ test("Starling's own records keep other databases and EPSILON, and tolerate dama
         text.slice(0, at) + pieces[prng.below(pieces.length)] + text.slice(at + prng.below(3)),
       ),
     ]);
-    assert.equal(state.load(state.save()), undefined);
+    assert.equal(state.load([...state.save(), ...state.bulk()]), undefined);
   }
 });

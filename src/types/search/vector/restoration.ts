@@ -1,17 +1,18 @@
 /**
  * Restores the links of an HNSW graph from its stored form (stored-graph.ts).
  *
+ *   reading     the stored form is checked, and its records are entered into hash tables
  *   matching    the documents are indexed; each node claims the record with the hash of its vector
  *   linking     links between claimed records are copied
+ *   entering    the highest linked node is found, and becomes the entry point
  *   repairing   nodes that lost many links, or had no record, are inserted as usual
  *
  * (1) The graph is incomplete until the last step has ended, so queries must scan the nodes.
  * (2) Whatever the records say, links are bidirectional, distinct and within capacity.
  */
-import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import { graphWords, nodeAt } from '../../../structures/vectors/layout.ts';
 import { ownWords } from './node-words.ts';
-import { recordWords, type StoredGraph } from './stored-graph.ts';
+import { headerOf, recordWords, StoredGraph } from './stored-graph.ts';
 import type { VectorMemory } from './vector-memory.ts';
 
 /** If fewer of the records are claimed, their links are worth less than new ones. */
@@ -27,25 +28,27 @@ interface Target {
 }
 
 export class Restoration {
-  readonly stored: StoredGraph;
+  stored = StoredGraph.empty();
   readonly #memory: VectorMemory;
   readonly #root: number;
   readonly #breadth: number;
   /** For each record: its node or 0, and the number of links that it has lost. */
-  readonly #nodes: Int32Array;
-  readonly #lost: Uint16Array;
+  #nodes = new Int32Array(0);
+  #lost = new Uint16Array(0);
   #claimed = 0;
-  #phase: 'matching' | 'linking' | 'repairing' = 'matching';
+  /** The offered pieces and the steps that read them, until they have been read. */
+  #input: { readonly pieces: readonly Uint8Array[]; steps: Generator<void, StoredGraph> } | undefined;
+  #phase: 'reading' | 'matching' | 'linking' | 'entering' | 'repairing' = 'reading';
+  /** The highest linked record so far, or -1. */
+  #highest = -1;
   /** The records or nodes below this number remain to be processed. */
   #left = 0;
 
-  constructor(stored: StoredGraph, { breadth, memory, root }: Target) {
-    this.stored = stored;
+  constructor(pieces: readonly Uint8Array[], { breadth, memory, root }: Target) {
+    this.#input = { pieces, steps: StoredGraph.read(pieces, headerOf(memory.arena, root)) };
     this.#memory = memory;
     this.#root = root;
     this.#breadth = breadth;
-    this.#nodes = new Int32Array(stored.starts.length);
-    this.#lost = new Uint16Array(stored.starts.length);
   }
 
   get bytes(): number {
@@ -58,12 +61,20 @@ export class Restoration {
   }
 
   /** The stored form, which is better than that of an incomplete graph. */
-  save(): ModuleItem[] {
-    const { buffer, byteLength } = this.stored.words;
-    const itemBytes = 1 << 22;
-    return Array.from({ length: Math.ceil(byteLength / itemBytes) }, (_, i) =>
-      new Uint8Array(buffer).subarray(i * itemBytes, (i + 1) * itemBytes),
-    );
+  save(): readonly Uint8Array[] {
+    return this.#input?.pieces ?? this.stored.pieces();
+  }
+
+  /** Reads a part of the stored form. Returns true if there is more. */
+  read(): boolean {
+    const step = this.#input?.steps.next();
+    if (step?.done !== true) return step !== undefined;
+    this.stored = step.value;
+    this.#nodes = new Int32Array(this.stored.starts.length);
+    this.#lost = new Uint16Array(this.stored.starts.length);
+    this.#input = undefined;
+    this.#phase = 'matching';
+    return false;
   }
 
   /** Returns the record for a new node, or -1. */
@@ -98,6 +109,7 @@ export class Restoration {
   }
 
   endMatching(): void {
+    while (this.read());
     if (this.#phase !== 'matching') return;
     this.#phase = 'linking';
     const records = this.#nodes.length;
@@ -106,12 +118,19 @@ export class Restoration {
 
   /** Does a slice of the work, and returns the state afterwards. */
   step(): 'waiting' | 'working' | 'done' {
-    if (this.#phase === 'matching') return 'waiting';
+    if (this.#phase === 'reading' || this.#phase === 'matching') return 'waiting';
     if (this.#phase === 'repairing') return this.#repairSlice() ? 'done' : 'working';
     this.#memory.editor.of(this.#root);
-    for (let i = 0; i < linkedPerSlice && this.#left > 0; i++) this.#link(--this.#left);
-    if (this.#left === 0) this.#endLinking();
+    if (this.#phase === 'entering') this.#enterSlice();
+    else this.#linkSlice();
     return 'working';
+  }
+
+  #linkSlice(): void {
+    for (let i = 0; i < linkedPerSlice && this.#left > 0; i++) this.#link(--this.#left);
+    if (this.#left > 0) return;
+    this.#phase = 'entering';
+    this.#left = this.#nodes.length;
   }
 
   #link(record: number): void {
@@ -141,16 +160,23 @@ export class Restoration {
     }
   }
 
-  /** Makes the highest linked node the entry point. */
-  #endLinking(): void {
+  #enterSlice(): void {
+    const { stored } = this;
     const { editor } = this.#memory;
     const nodes = this.#nodes;
-    for (let record = 0, top = -1; record < nodes.length; record++) {
-      if (nodes[record] === 0 || this.stored.top(record) <= top) continue;
-      if (editor.links.count(nodes[record], 0) === 0) continue;
-      top = this.stored.top(record);
-      editor.offerEntry(nodes[record]);
+    const isLinked = (record: number): boolean =>
+      nodes[record] !== 0 && editor.links.count(nodes[record], 0) > 0;
+    if (this.#highest >= 0 && !isLinked(this.#highest)) {
+      this.#highest = -1;
+      this.#left = nodes.length;
     }
+    for (let i = 0; i < checkedPerSlice && this.#left > 0; i++) {
+      const record = --this.#left;
+      const isHigher = this.#highest < 0 || stored.top(record) > stored.top(this.#highest);
+      if (isHigher && isLinked(record)) this.#highest = record;
+    }
+    if (this.#left > 0) return;
+    if (this.#highest >= 0) editor.offerEntry(nodes[this.#highest]);
     this.#phase = 'repairing';
     this.#left = Number.POSITIVE_INFINITY;
   }

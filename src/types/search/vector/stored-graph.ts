@@ -3,58 +3,64 @@
  * identified by a hash of its vector, because the links depend on nothing else, so the form stays
  * useful when keys have been renamed, added or deleted.
  *
- *   first item    version | format | dimension | M
- *   other items   records: ID | hash (2 words) | highest layer | for each layer: count | IDs
+ *   first piece   version | format | dimension | M
+ *   other pieces  records: ID | hash (2 words) | highest layer | for each layer: count | IDs
  *
  * Words are little-endian 32-bit integers. A link is listed once, at the end with the higher ID.
  */
-import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
-import type { Arena } from '../../../memory/arena.ts';
+import type { SnapshotMemory } from '../../../memory/pages.ts';
+import type { View } from '../../../memory/view.ts';
 import { graphWords, layersMax, nodeAt, nodeWords } from '../../../structures/vectors/layout.ts';
 import type { NodeImage } from '../../../structures/vectors/node-image.ts';
 import { ownWords } from './node-words.ts';
 
+/** A graph as of the start of a snapshot, in shared memory: in the arena, or still stored. */
+export type FrozenGraph =
+  | { readonly memory: SnapshotMemory; readonly root: number }
+  | { readonly pieces: readonly Uint8Array[] };
+
 const version = 1;
-const itemWordsMax = 1 << 20;
+const pieceWords = 1 << 16;
+const recordsPerStep = 1024;
 export const recordWords = { id: 0, hashLow: 1, hashHigh: 2, top: 3, layers: 4 } as const;
 /** A lookup gives up after this many records, so that no file can make loading slow. */
 const chainMax = 64;
 
-export function saveGraph(arena: Arena, root: number): Uint8Array[] {
-  const count = arena.i32(root, graphWords.count);
-  const links = arena.i32(root, graphWords.links);
+/** Encodes a graph. The view must not change until the last piece has been taken. */
+export function* graphPieces(view: View, root: number): Generator<Uint8Array> {
+  const count = view.i32(root, graphWords.count);
+  const links = view.i32(root, graphWords.links);
   const recordWordsMax =
-    recordWords.layers + (layersMax + 1) * (1 + arena.i32(root, graphWords.degree));
-  const item = new Int32Array(Math.min(itemWordsMax, count * recordWordsMax) + recordWordsMax);
-  const items = [headerOf(arena, root)];
+    recordWords.layers + (layersMax + 1) * (1 + view.i32(root, graphWords.degree));
+  const piece = new Int32Array(Math.min(pieceWords, count * recordWordsMax) + recordWordsMax);
+  yield new Uint8Array(headerOf(view, root).buffer);
   let end = 0;
   for (let i = 0; i < count; i++) {
-    const node = nodeAt(arena, root, i);
-    const words = arena.words(node);
-    const top = arena.i32(node, nodeWords.top);
-    let head = (arena.base(node) >>> 2) + links;
-    item[end++] = node;
-    item[end++] = words[head + ownWords.hashLow];
-    item[end++] = words[head + ownWords.hashHigh];
-    item[end++] = top;
-    for (let layer = 0; layer <= top; layer++, head += 1 + (words[head] >>> 16)) {
+    const node = nodeAt(view, root, i);
+    const top = view.i32(node, nodeWords.top);
+    piece[end++] = node;
+    piece[end++] = view.i32(node, links + ownWords.hashLow);
+    piece[end++] = view.i32(node, links + ownWords.hashHigh);
+    piece[end++] = top;
+    for (let layer = 0, headAt = links; layer <= top; layer++) {
+      const head = view.i32(node, headAt);
       const countAt = end++;
-      for (let at = head + (words[head] & 0xffff); at > head; at--) {
-        item[end] = words[at];
-        end += +(words[at] < node);
+      for (let at = headAt + (head & 0xffff); at > headAt; at--) {
+        piece[end] = view.i32(node, at);
+        end += +(piece[end] < node);
       }
-      item[countAt] = end - countAt - 1;
+      piece[countAt] = end - countAt - 1;
+      headAt += 1 + (head >>> 16);
     }
-    if (end < itemWordsMax && i < count - 1) continue;
-    items.push(item.slice(0, end));
+    if (end < pieceWords && i < count - 1) continue;
+    yield new Uint8Array(piece.slice(0, end).buffer);
     end = 0;
   }
-  return items.map(({ buffer }) => new Uint8Array(buffer));
 }
 
-function headerOf(arena: Arena, root: number): Int32Array {
+export function headerOf(view: View, root: number): Int32Array {
   const { degree, dimension, format } = graphWords;
-  return Int32Array.of(version, ...[format, dimension, degree].map((at) => arena.i32(root, at)));
+  return Int32Array.of(version, ...[format, dimension, degree].map((at) => view.i32(root, at)));
 }
 
 /** Computes the hash of a vector. It is part of the stored format. */
@@ -82,29 +88,43 @@ export class StoredGraph {
   private constructor(words: Int32Array, starts: Int32Array) {
     this.words = words;
     this.starts = starts;
-    this.#byId = new Chains(starts.map((start) => words[start + recordWords.id]));
-    this.#byHash = new Chains(starts.map((start) => words[start + recordWords.hashLow]));
+    this.#byId = new Chains(starts.length);
+    this.#byHash = new Chains(starts.length);
   }
 
-  /** Returns undefined if the items are malformed or describe another kind of graph. */
-  static read(items: readonly ModuleItem[], arena: Arena, root: number): StoredGraph | undefined {
-    const words = joined(items);
-    const header = headerOf(arena, root);
-    if (words === undefined || header.some((word, i) => word !== words[i])) return undefined;
+  static empty(): StoredGraph {
+    return new StoredGraph(new Int32Array(0), new Int32Array(0));
+  }
+
+  /** Reads a graph in steps. It is empty if the pieces are malformed or have another header. */
+  static *read(pieces: readonly Uint8Array[], header: Int32Array): Generator<void, StoredGraph> {
+    if (pieces.some(({ length }) => length % 4 > 0)) return StoredGraph.empty();
+    const words = yield* joined(pieces);
+    if (header.some((word, i) => word !== words[i])) return StoredGraph.empty();
     const starts = new Int32Array(Math.floor(words.length / (recordWords.layers + 1)));
     let count = 0;
     for (let at = header.length; at < words.length; ) {
-      const start = at;
-      const top = words[at + recordWords.top];
-      if (!(top >= 0 && top < layersMax)) return undefined;
-      at += recordWords.layers;
-      for (let layer = 0; layer <= top; layer++) {
-        if (!(words[at] >= 0 && words[at] < words.length - at)) return undefined;
-        at += 1 + words[at];
-      }
-      starts[count++] = start;
+      starts[count++] = at;
+      at = recordEnd(words, at);
+      if (at < 0) return StoredGraph.empty();
+      if (count % recordsPerStep === 0) yield;
     }
-    return new StoredGraph(words, starts.slice(0, count));
+    const graph = new StoredGraph(words, starts.subarray(0, count));
+    for (let record = 0; record < count; record++) {
+      graph.#byId.add(record, words[starts[record] + recordWords.id]);
+      graph.#byHash.add(record, words[starts[record] + recordWords.hashLow]);
+      if (record % recordsPerStep === 0) yield;
+    }
+    return graph;
+  }
+
+  /** The stored form again. */
+  pieces(): Uint8Array[] {
+    const bytes = new Uint8Array(this.words.buffer);
+    const pieceBytes = 4 * pieceWords;
+    return Array.from({ length: Math.ceil(bytes.length / pieceBytes) }, (_, i) =>
+      bytes.subarray(i * pieceBytes, (i + 1) * pieceBytes),
+    );
   }
 
   get bytes(): number {
@@ -127,43 +147,61 @@ export class StoredGraph {
   }
 }
 
-function joined(items: readonly ModuleItem[]): Int32Array | undefined {
-  const pieces = items.filter((item) => item instanceof Uint8Array);
-  if (pieces.length < items.length || pieces.some(({ length }) => length % 4 > 0)) return undefined;
-  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
+/** Returns the position after the record at `start`, or -1 if the record is malformed. */
+function recordEnd(words: Int32Array, start: number): number {
+  const top = words[start + recordWords.top];
+  if (!(top >= 0 && top < layersMax)) return -1;
+  let at = start + recordWords.layers;
+  for (let layer = 0; layer <= top; layer++) {
+    if (!(words[at] >= 0 && words[at] < words.length - at)) return -1;
+    at += 1 + words[at];
   }
-  return new Int32Array(bytes.buffer);
+  return at;
 }
 
-/** A hash table from keys to their positions in an array. Keys may be equal. */
+/** The result is in shared memory, so that a snapshot's thread can save it without a copy. */
+function* joined(pieces: readonly Uint8Array[]): Generator<void, Int32Array> {
+  const buffer = new SharedArrayBuffer(pieces.reduce((sum, { length }) => sum + length, 0));
+  let end = 0;
+  for (const piece of pieces) {
+    for (let at = 0; at < piece.length; at += 4 * pieceWords, yield) {
+      new Uint8Array(buffer).set(piece.subarray(at, at + 4 * pieceWords), end + at);
+    }
+    end += piece.length;
+  }
+  return new Int32Array(buffer);
+}
+
+/** A hash table from keys to positions. Keys may be equal. */
 class Chains {
   readonly #keys: Int32Array;
-  /** The next position in the chain of each position, then the first one of each bucket. */
+  /**
+   * The next position in the chain of each position, then the first one of each bucket. They are
+   * stored plus 1, so that the array needs no initialization.
+   */
   readonly #next: Int32Array;
   readonly #shift: number;
 
-  constructor(keys: Int32Array) {
-    this.#keys = keys;
-    this.#shift = Math.clz32(keys.length | 1);
-    this.#next = new Int32Array(keys.length + 2 ** (32 - this.#shift)).fill(-1);
-    for (let i = 0; i < keys.length; i++) {
-      const bucket = this.#bucket(keys[i]);
-      this.#next[i] = this.#next[bucket];
-      this.#next[bucket] = i;
-    }
+  constructor(positions: number) {
+    this.#keys = new Int32Array(positions);
+    this.#shift = Math.clz32(positions | 1);
+    this.#next = new Int32Array(positions + 2 ** (32 - this.#shift));
   }
 
   get bytes(): number {
     return this.#keys.byteLength + this.#next.byteLength;
   }
 
+  add(position: number, key: number): void {
+    const bucket = this.#bucket(key);
+    this.#keys[position] = key;
+    this.#next[position] = this.#next[bucket];
+    this.#next[bucket] = position + 1;
+  }
+
   find(key: number): number {
-    let at = this.#next[this.#bucket(key)];
-    for (let left = chainMax; at >= 0 && left > 0; left--, at = this.#next[at]) {
+    let at = this.#next[this.#bucket(key)] - 1;
+    for (let left = chainMax; at >= 0 && left > 0; left--, at = this.#next[at] - 1) {
       if (this.#keys[at] === key) return at;
     }
     return -1;
@@ -173,8 +211,8 @@ class Chains {
   take(key: number, accepts: (position: number) => boolean): number {
     const next = this.#next;
     let before = this.#bucket(key);
-    for (let left = chainMax; next[before] >= 0 && left > 0; left--, before = next[before]) {
-      const at = next[before];
+    for (let left = chainMax; next[before] > 0 && left > 0; left--, before = next[before] - 1) {
+      const at = next[before] - 1;
       if (this.#keys[at] !== key || !accepts(at)) continue;
       next[before] = next[at];
       return at;

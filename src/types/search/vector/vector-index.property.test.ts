@@ -178,6 +178,7 @@ test('KNN returns k documents even if all vectors are equal', () => {
 function restored(from: Subject, items = from.index.save(), keeps = (_slot: number) => true) {
   const subject = new Subject();
   subject.index.restore(items);
+  while (subject.index.prepare());
   for (const [slot, vectors] of [...from.documents].reverse()) {
     if (keeps(slot)) subject.put(5000 - slot, vectors);
   }
@@ -190,12 +191,12 @@ test('a restored graph gives the same answers without any insertion', () => {
   const subject = restored(original);
   assert.equal(subject.recall(5), 1);
   assert.deepEqual(
-    Buffer.concat(subject.index.save() as Uint8Array[]),
-    Buffer.concat(original.index.save() as Uint8Array[]),
+    Buffer.concat(subject.index.save()),
+    Buffer.concat(original.index.save()),
   );
   // Each insertion would take a slice of its own.
   assert.ok(subject.settle() < 40);
-  const size = ({ index }: Subject) => Buffer.concat(index.save() as Uint8Array[]).length;
+  const size = ({ index }: Subject) => Buffer.concat(index.save()).length;
   assert.equal(size(subject), size(original));
   assert.ok(subject.recall() >= 0.97);
 });
@@ -217,7 +218,7 @@ test('a stored graph is repaired if documents differ or change while it is resto
 test('no damage to a stored graph makes the index fail or lose a document', () => {
   const original = new Subject().fill(60);
   const prng = new Prng(11);
-  const whole = Buffer.concat(original.index.save() as Uint8Array[]);
+  const whole = Buffer.concat(original.index.save());
   for (let round = 0; round < 200; round++) {
     const bytes = new Uint8Array(whole.subarray(0, round % 8 > 0 ? undefined : prng.below(999)));
     const words = new Int32Array(bytes.buffer, 0, bytes.length >>> 2);
@@ -225,7 +226,7 @@ test('no damage to a stored graph makes the index fail or lose a document', () =
       const other = words[prng.below(words.length)];
       words[prng.below(words.length)] = [other, other, other + 1, -1, 2 ** 31 - 1][prng.below(5)];
     }
-    const subject = restored(original, round === 1 ? [bytes, 7n, 0.5] : [bytes]);
+    const subject = restored(original, [bytes]);
     subject.settle();
     assert.equal(subject.index.nearest(blobOf(subject.random()), 100).slots.length, 60);
     // Removal follows every link, and insertion searches the graph.

@@ -8,7 +8,6 @@
  */
 import { formatGeneral } from '../../../base/decimal.ts';
 import { fail } from '../../../engine/reply-error.ts';
-import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import { grown } from '../../../memory/word-arrays.ts';
 import { graphRootBytes, graphWords, nodeWords } from '../../../structures/vectors/layout.ts';
 import { NodeImage } from '../../../structures/vectors/node-image.ts';
@@ -26,7 +25,7 @@ import {
   within,
 } from './queries.ts';
 import { Restoration } from './restoration.ts';
-import { hashVector, StoredGraph, saveGraph } from './stored-graph.ts';
+import { type FrozenGraph, graphPieces, hashVector } from './stored-graph.ts';
 import { type NodeOwner, type VectorHost, VectorMemory } from './vector-memory.ts';
 
 const degrees = { min: 4, max: 4096 } as const;
@@ -156,6 +155,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   }
 
   add(slot: number, images: readonly NodeImage[]): void {
+    if (this.#isClosed) return;
     const { arena } = this.#memory;
     const bytesBefore = arena.usedBytes;
     this.#slotsEnd = Math.max(this.#slotsEnd, slot + 1);
@@ -181,7 +181,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     const { arena } = this.#memory;
     const bytesBefore = arena.usedBytes;
     const first = this.#firstNodes.get(slot);
-    if (first === 0) return;
+    if (first === 0 || this.#isClosed) return;
     this.#firstNodes.set(slot, 0);
     this.#documentCount--;
     this.#removeFrom(first);
@@ -273,18 +273,32 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
 
   // Persistence.
 
-  save(): ModuleItem[] {
+  save(): readonly Uint8Array[] {
     if (this.#restoration !== undefined) return this.#restoration.save();
-    return this.#degree === 0 || this.count === 0 ? [] : saveGraph(this.#memory.arena, this.root);
+    return this.#hasLinks ? [...graphPieces(this.#memory.arena, this.root)] : [];
   }
 
-  restore(items: readonly ModuleItem[]): void {
+  freeze(): FrozenGraph {
+    if (this.#restoration !== undefined || !this.#hasLinks) return { pieces: this.save() };
+    return { memory: this.#memory.freeze(), root: this.root };
+  }
+
+  thaw(): void {
+    this.#memory.thaw();
+  }
+
+  get #hasLinks(): boolean {
+    return !this.#isClosed && this.#degree > 0 && this.count > 0;
+  }
+
+  restore(pieces: readonly Uint8Array[]): void {
     if (this.#degree === 0 || this.count > 0) return;
-    const { root } = this;
-    const memory = this.#memory;
-    const stored = StoredGraph.read(items, memory.arena, root);
     const breadth = this.#insertionBreadth();
-    this.#restoration = stored && new Restoration(stored, { memory, root, breadth });
+    this.#restoration = new Restoration(pieces, { memory: this.#memory, root: this.root, breadth });
+  }
+
+  prepare(): boolean {
+    return this.#restoration?.read() ?? false;
   }
 
   built(): void {

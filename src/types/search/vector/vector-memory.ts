@@ -6,8 +6,10 @@
  * (1) The nodes of a closed field are freed in slices. With the last field, the arena is dropped.
  * (2) Freed nodes are reused by new ones. If much memory stays unused, the nodes of sparse chunks
  *     are moved, in slices, so that those chunks can be released.
+ * (3) Neither happens during a snapshot, because it would only cause pages to be copied.
  */
 import { Arena } from '../../../memory/arena.ts';
+import { PageCopies, type SnapshotMemory } from '../../../memory/pages.ts';
 import { GraphEditor } from '../../../structures/vectors/graph-editor.ts';
 import { GraphSearch } from '../../../structures/vectors/graph-search.ts';
 import { graphWords, nodeAt } from '../../../structures/vectors/layout.ts';
@@ -42,6 +44,8 @@ export class VectorMemory {
   readonly #owners = new Set<NodeOwner>();
   /** The roots of closed fields. */
   readonly #closed: number[] = [];
+  readonly #copies = new PageCopies(this.arena);
+  #frozen: SnapshotMemory | undefined;
   #compaction: Generator<void, void> | undefined;
   /** Unused bytes that the last compaction could not release. */
   #wasteLeft = 0;
@@ -68,11 +72,24 @@ export class VectorMemory {
     this.arena.end();
   }
 
+  /** Starts a snapshot of all fields, or returns the one that is active. */
+  freeze(): SnapshotMemory {
+    this.#frozen ??= this.#copies.begin();
+    return this.#frozen;
+  }
+
+  /** Ends the snapshot, if there is one. */
+  thaw(): void {
+    if (this.#frozen !== undefined) this.#copies.end();
+    this.#frozen = undefined;
+  }
+
   /** Does a slice of deferred work. Returns true if there is more. */
   maintain(): boolean {
     const { arena } = this;
     this.#host.arena.droppedBytes += arena.droppedBytes;
     arena.droppedBytes = 0;
+    if (this.#frozen !== undefined) return false;
     if (this.#closed.length > 0) {
       if (this.#freeSlice(this.#closed[0])) this.#closed.shift();
       return true;

@@ -1,0 +1,64 @@
+/**
+ * A resumable walk over the documents of an index that is being dropped with them.
+ *
+ *   checking (if the user is restricted) ──▶ deleting ──▶ the index is dropped
+ *
+ * (1) The definition is dropped last. A restart, failover or backup in between finds an index that
+ *     agrees with the remaining keys, and repeating the command finishes the work.
+ * (2) Nothing is deleted unless everything may be.
+ * (3) A key that is written meanwhile has a higher ID or is no longer a document, so it is kept.
+ */
+import { endId, type IdCursor } from '../index/reader.ts';
+import type { SearchIndex } from '../index/search-index.ts';
+
+/** Up to this many documents are deleted in one step. */
+export const immediateDeletionsMax = 500;
+
+/** The client that waits for the purge. */
+export interface PurgeOwner {
+  /** Undefined if the user may delete any key. */
+  readonly mayDelete: ((key: string) => boolean) | undefined;
+  ended(error: string | undefined): void;
+}
+
+export class Purge {
+  readonly content: SearchIndex;
+  /** Undefined if a TEMPORARY index has expired. */
+  readonly owner: PurgeOwner | undefined;
+  readonly #lastId: number;
+  #cursor: IdCursor;
+  #isChecking = true;
+
+  constructor(content: SearchIndex, owner: PurgeOwner | undefined) {
+    this.content = content;
+    this.owner = owner;
+    this.#lastId = content.documents.lastId;
+    this.#cursor = content.documents.all();
+  }
+
+  /** Checks or deletes one document. */
+  step(remove: (key: string) => void): 'working' | 'done' | 'refused' {
+    if (this.#isChecking) return this.#check() ? 'working' : 'refused';
+    const key = this.#nextKey();
+    if (key === undefined) return 'done';
+    remove(key);
+    return 'working';
+  }
+
+  #check(): boolean {
+    const mayDelete = this.owner?.mayDelete;
+    const key = mayDelete && this.#nextKey();
+    if (key !== undefined) return mayDelete!(key);
+    this.#isChecking = false;
+    this.#cursor = this.content.documents.all();
+    // Removing each vector from its graph would take a hundred times as long as deleting the keys.
+    this.content.close();
+    return true;
+  }
+
+  #nextKey(): string | undefined {
+    const { documents } = this.content;
+    const id = this.#cursor.next();
+    return id === endId || id > this.#lastId ? undefined : documents.key(documents.slotOf(id));
+  }
+}

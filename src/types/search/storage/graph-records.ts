@@ -1,0 +1,34 @@
+/**
+ * The records of own-state.ts that hold HNSW graphs. A snapshot's thread encodes them from a
+ * copy-on-write view of the vector arena, so it needs this file but no other part of search.
+ */
+import { joinBytes, latin1Bytes } from '../../../base/bytes.ts';
+import { SnapshotView } from '../../../memory/snapshot-view.ts';
+import type { ThreadData } from '../../../platform/threads.ts';
+import { type FrozenGraph, graphPieces } from '../vector/stored-graph.ts';
+
+/** A database, the name of an index and the number of a field. */
+export type FieldAddress = readonly [number, string, number];
+export type FrozenField = readonly [FieldAddress, FrozenGraph];
+
+export function* frozenRecords(fields: ThreadData): Generator<Uint8Array> {
+  for (const [address, graph] of fields as readonly FrozenField[]) {
+    const pieces =
+      'pieces' in graph ? graph.pieces : graphPieces(new SnapshotView(graph.memory), graph.root);
+    yield* graphRecords(address, pieces);
+  }
+}
+
+export function* graphRecords(
+  address: FieldAddress,
+  pieces: Iterable<Uint8Array>,
+): Generator<Uint8Array> {
+  for (const piece of pieces) yield recordOf(['field', ...address], piece);
+}
+
+export function recordOf(
+  header: readonly unknown[],
+  bytes: Uint8Array = new Uint8Array(0),
+): Uint8Array {
+  return joinBytes([latin1Bytes(`${JSON.stringify(header)}\n`), bytes]);
+}
