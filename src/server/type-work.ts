@@ -16,6 +16,8 @@ export class TypeWork {
 
   run(): void {
     const { engine } = this.#server;
+    // The tick must not add a second slice to the turn.
+    if (this.#isScheduled) return;
     if (engine.isLoading || engine.gates.busy !== undefined || engine.switches.pausesCron) return;
     for (const type of registeredTypes) {
       if (type.auxiliary?.some((kind) => engine.keyspace.auxiliary.has(kind)) !== true) continue;

@@ -1,6 +1,7 @@
 /** Indexes survive every path that the data set can take. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -125,6 +126,48 @@ for (const load of ['disabled', 'swapdb']) {
     await until(t, async () => String(await replica.run('FT._LIST')) === '');
   });
 }
+
+test('documents that are deleted in slices leave the replica and the AOF', async (t) => {
+  const { client, server } = await start(t, {
+    dir: scratchFolder(t),
+    appendonly: 'yes',
+    'repl-diskless-sync-delay': 0,
+  });
+  const replica = (await start(t)).client;
+  await replica.run('REPLICAOF', server.host, server.port);
+  await replica.waitFor('master_link_status', 'up');
+  await client.run(...wordsOf('FT.CREATE idx PREFIX 1 doc: SCHEMA t TEXT'));
+  await client.run('EVAL', "for i = 1, 3000 do redis.call('HSET', 'doc:' .. i, 't', i) end", 0);
+  await client.run('SET', 'other', 1);
+  const dropper = new Client(t, server);
+  assert.equal(await dropper.run(...wordsOf('FT.DROPINDEX idx DD')), 'OK');
+  await dropper.run('WAIT', 1, 0);
+  assert.deepEqual([await replica.run('FT._LIST'), await replica.run('DBSIZE')], [[], 1]);
+  await client.run('DEBUG', 'LOADAOF');
+  assert.deepEqual([await client.run('FT._LIST'), await client.run('DBSIZE')], [[], 1]);
+});
+
+test('a snapshot has the graph as it was when the snapshot began', async (t) => {
+  const dir = scratchFolder(t);
+  const { client } = await start(t, { dir });
+  const graphIn = (path: string): string => {
+    const file = readFileSync(join(dir, path), 'latin1');
+    return file.slice(file.indexOf('["field",'), file.indexOf('doc:') - 32);
+  };
+  await fill(client);
+  await check(client);
+  await client.run('SAVE');
+  const graph = graphIn('dump.rdb');
+  assert.ok(graph.length > 300 * 20);
+  await client.run('CONFIG', 'SET', 'appendonly', 'yes');
+  await client.waitFor('aof_rewrite_in_progress', '0');
+  assert.equal(graphIn('appendonlydir/appendonly.aof.1.base.rdb'), graph);
+  rmSync(join(dir, 'dump.rdb'));
+  const changes = Array.from({ length: 200 }, (_, i): Words => ['DEL', `doc:${i}`]);
+  await client.runAll([['BGSAVE'], ...changes, wordsOf('FT.DROPINDEX idx')]);
+  await client.waitFor('rdb_bgsave_in_progress', '0');
+  assert.equal(graphIn('dump.rdb'), graph);
+});
 
 test('the commands that a Redis primary sends', async (t) => {
   const { client } = await start(t);

@@ -37,7 +37,8 @@ export function contentOf(ctx: Context, entry: IndexEntry): SearchIndex | undefi
   if (content !== undefined) return content;
   if (deniesBlocking) {
     const { name } = entry.definition;
-    fail(`LOADING Index ${name} is being built, and a transaction or script cannot wait for it`);
+    const state = entry.purge === undefined ? 'built' : 'dropped';
+    fail(`LOADING Index ${name} is being ${state}, and a transaction or script cannot wait for it`);
   }
   indexer.postpone(entry);
   return undefined;

@@ -19,6 +19,7 @@ import type { IndexDefinition } from '../schema/definition.ts';
 import { readIndexes } from '../storage/index-reader.ts';
 import { type StoredIndex, writeIndexes } from '../storage/index-writer.ts';
 import { commandsFor } from '../storage/rewrite.ts';
+import type { Purge } from './purge.ts';
 import type { Scan } from './scan.ts';
 
 export interface IndexEntry extends StoredIndex {
@@ -28,6 +29,8 @@ export interface IndexEntry extends StoredIndex {
   content: SearchIndex | undefined;
   /** The walk over existing keys. The content is incomplete while there is one. */
   scan: Scan | undefined;
+  /** The deletion of the documents, which ends by dropping the index. Queries wait for it. */
+  purge: Purge | undefined;
   /** The saved state of field indexes by field number, kept until the build has finished. */
   readonly saved: Map<number, Uint8Array[]>;
   uses: number;
@@ -90,6 +93,7 @@ export class Catalog implements AuxiliaryState, KeyObserver {
       database,
       content: undefined,
       scan: undefined,
+      purge: undefined,
       saved: new Map(),
       uses: 0,
       usedMs: undefined,
@@ -101,10 +105,7 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 
   drop(dropped: readonly IndexEntry[]): void {
-    for (const entry of dropped) {
-      entry.content?.close();
-      entry.content = undefined;
-    }
+    for (const entry of dropped) discardContent(entry);
     this.entries = this.entries.filter((entry) => !dropped.includes(entry));
     if (this.entries.length === 0) this.#keyspace.observers.remove(this);
   }
@@ -160,11 +161,12 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 }
 
-/** The index will be built again from the keys. */
+/** If the index stays in the catalog, it will be built again from the keys. */
 export function discardContent(entry: IndexEntry): void {
   entry.content?.close();
   entry.content = undefined;
   entry.scan = undefined;
+  entry.purge = undefined;
 }
 
 /** Returns true if the key has a prefix of the index. Very long keys are never indexed. */

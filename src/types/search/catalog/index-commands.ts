@@ -19,7 +19,8 @@ import { contentOf, entryOf, immediateKeysMax, openIndex } from './access.ts';
 import type { IndexEntry } from './catalog.ts';
 import { indexerOf, keysOf } from './indexer.ts';
 import { replyName } from './info.ts';
-import { checkMayWrite, checkMayWriteAll, includesKey } from './permissions.ts';
+import { checkMayWrite, checkMayWriteAll, includesKey, writeTest } from './permissions.ts';
+import { immediateDeletionsMax } from './purge.ts';
 
 const indexesMax = 10_000;
 /** redis-om compares this text for equality. */
@@ -128,6 +129,10 @@ function drop(ctx: Context, form: Form): void {
   if (deletes) {
     const content = contentOf(ctx, entry);
     if (content === undefined) return;
+    if (content.documents.count > immediateDeletionsMax && mayPurge(ctx)) {
+      purge(ctx, entry);
+      return;
+    }
     keys = keysOf(content);
     checkMayWrite(ctx, keys);
   }
@@ -136,6 +141,29 @@ function drop(ctx: Context, form: Form): void {
   ctx.dirty(1);
   ctx.propagateAs('FT._DROPINDEXIFX', entry.definition.name, '_FORCEKEEPDOCS');
   ctx.reply.ok();
+}
+
+/** A cluster must record the change of its definitions while the command runs. */
+function mayPurge({ engine, keyspace, session }: Context): boolean {
+  return !session.deniesBlocking && keyspace.expiryMode === 'delete' && engine.cluster === undefined;
+}
+
+/** Blocks the client until the documents and the index are gone. They go even if it disconnects. */
+function purge(ctx: Context, entry: IndexEntry): void {
+  const { engine, reply, session } = ctx;
+  const mayDelete = writeTest(ctx);
+  const ended = (): void => reply.ok();
+  engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, ended });
+  const { blocked } = session;
+  indexerOf(engine).purge(entry, {
+    mayDelete,
+    ended(error) {
+      if (session.blocked !== blocked) return;
+      // WAIT and WAITAOF must cover the deletions.
+      if (engine.feed !== undefined) engine.fed?.(session);
+      engine.unblock(session, error);
+    },
+  });
 }
 
 /** Whether a command that drops an index also deletes its documents. A string is an error. */

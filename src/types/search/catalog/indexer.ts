@@ -3,7 +3,7 @@
  *
  * Changed keys are queued, and indexed when the command, transaction or script ends or before a
  * query, whichever comes first. By then a key has its final value and TTL. Building, reclaiming and
- * dropping TEMPORARY indexes happen in the background, in slices.
+ * deleting the documents of a large index happen in the background, in slices.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import type { Engine } from '../../../engine/engine.ts';
@@ -14,12 +14,16 @@ import { endId } from '../index/reader.ts';
 import { SearchIndex } from '../index/search-index.ts';
 import { searchSettings } from '../settings.ts';
 import { type Catalog, catalogOf, covers, discardContent, type IndexEntry } from './catalog.ts';
+import { keyRefused } from './permissions.ts';
+import { immediateDeletionsMax, Purge, type PurgeOwner } from './purge.ts';
 import { Scan } from './scan.ts';
 
-const sliceUs = 3000;
+/** A request can wait for two slices: one before it is read, and one before it is executed. */
+const sliceUs = 1000;
 /** Ends a slice when the clock is simulated and does not advance. */
 const sliceStepsMax = 2000;
 const queuedKeysMax = 64;
+const interrupted = 'ERR The index was dropped or reloaded before all its documents were deleted';
 
 const indexers = new WeakMap<Engine, Indexer>();
 
@@ -40,6 +44,8 @@ class Indexer implements KeyObserver {
   #database = 0;
   /** The indexes that clients wait for. */
   readonly #awaited = new Set<IndexEntry>();
+  /** Includes the purges that their index has lost, until their owners have been told. */
+  readonly #purges = new Map<Purge, IndexEntry>();
   /** The index with which the next slice starts, so that a long build delays no other. */
   #turn = 0;
 
@@ -117,6 +123,7 @@ class Indexer implements KeyObserver {
     this.settle();
     const content = this.start(entry);
     if (isCurrent(entry)) return content;
+    if (entry.purge !== undefined) return undefined;
     if (keyspace.databases[entry.database].size <= keysMax) this.#catchUp(entry, () => false);
     // Each waiting client would add another slice to the turn.
     else if (!this.#awaited.has(entry)) this.#catchUp(entry, this.#slice());
@@ -128,6 +135,13 @@ class Indexer implements KeyObserver {
     const { blocking, context } = this.#engine;
     blocking.postpone(context.session, context.command, context.args);
     this.#awaited.add(entry);
+    this.#engine.hasWork?.();
+  }
+
+  /** Deletes the documents of a current index in the background, and then drops the index. */
+  purge(entry: IndexEntry, owner?: PurgeOwner): void {
+    entry.purge = new Purge(entry.content!, owner);
+    this.#purges.set(entry.purge, entry);
     this.#engine.hasWork?.();
   }
 
@@ -143,6 +157,9 @@ class Indexer implements KeyObserver {
     for (let i = 0; i < entries.length && !hasMore; i++) {
       this.#turn = (this.#turn + 1) % entries.length;
       hasMore = this.#maintain(entries[this.#turn], isOver);
+    }
+    for (const [purge, entry] of this.#purges) {
+      if (entry.purge !== purge) this.#endPurge(purge, interrupted);
     }
     this.#wake();
     return hasMore;
@@ -177,6 +194,7 @@ class Indexer implements KeyObserver {
 
   /** Returns true if the slice ended before the work did. */
   #maintain(entry: IndexEntry, isOver: () => boolean): boolean {
+    if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, isOver);
     const engine = this.#engine;
     const { nowMs } = engine.keyspace;
     const settings = searchSettings({ engine });
@@ -195,14 +213,44 @@ class Indexer implements KeyObserver {
 
   /** A replica waits for its primary to drop a TEMPORARY index. */
   #expire(entry: IndexEntry, content: SearchIndex): void {
-    const { feed, keyspace, stats } = this.#engine;
-    if (keyspace.expiryMode !== 'delete') return;
-    const keys = keysOf(content);
+    if (this.#engine.keyspace.expiryMode !== 'delete') return;
+    if (content.documents.count > immediateDeletionsMax) this.purge(entry);
+    else this.#drop(entry, keysOf(content));
+  }
+
+  #drop(entry: IndexEntry, keys: readonly string[]): void {
+    const { feed, stats } = this.#engine;
     this.catalog.drop([entry]);
     this.deleteKeys(entry.database, keys);
     stats.dirty++;
     feed?.command(entry.database, ['FT._DROPINDEXIFX', entry.definition.name, '_FORCEKEEPDOCS']);
     feed?.unitEnds(false);
+  }
+
+  /** Returns true if there is more to do in the next turn. */
+  #continuePurge(entry: IndexEntry, purge: Purge, isOver: () => boolean): boolean {
+    const { deletesExpired, settings } = this.#engine.keyspace;
+    // The server has become a replica, and must keep what its primary has.
+    if (settings.expiry !== 'delete') discardContent(entry);
+    // While writes are paused, as during a failover, the replication offset must not advance.
+    if (entry.purge === undefined || !deletesExpired) return false;
+    const remove = (key: string): void => {
+      this.deleteKeys(entry.database, [key]);
+      // Other indexes may have the document too, and their work belongs to this slice.
+      this.settle();
+    };
+    let state = purge.step(remove);
+    while (state === 'working' && !isOver()) state = purge.step(remove);
+    if (state === 'working') return true;
+    entry.purge = undefined;
+    if (state === 'done') this.#drop(entry, []);
+    this.#endPurge(purge, state === 'done' ? undefined : keyRefused);
+    return false;
+  }
+
+  #endPurge(purge: Purge, error: string | undefined): void {
+    this.#purges.delete(purge);
+    purge.owner?.ended(error);
   }
 
   /** Continues the scan, and then removes expired documents. */
@@ -268,8 +316,8 @@ export function keysOf({ documents }: SearchIndex): string[] {
   return keys;
 }
 
-function isCurrent({ content, scan }: IndexEntry): boolean {
-  return content !== undefined && scan === undefined && !content.hasExpired;
+function isCurrent({ content, purge, scan }: IndexEntry): boolean {
+  return content !== undefined && scan === undefined && purge === undefined && !content.hasExpired;
 }
 
 /** Leaves room for a scan to give every document another ID. */

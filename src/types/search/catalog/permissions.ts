@@ -14,17 +14,22 @@ export function includesKey(ctx: QueryContext, key: string): boolean {
   return ctx.includes?.(latin1Bytes(key), 0, key.length) ?? mayRead(ctx, key);
 }
 
-export function checkMayWrite(
-  { db, session: { user } }: Pick<QueryContext, 'db' | 'session'>,
-  keys: readonly string[],
-): void {
-  if (user === undefined || user.isFree) return;
-  for (const key of keys) {
+export const keyRefused = 'NOPERM No permissions to access a key';
+
+type Writer = Pick<QueryContext, 'db' | 'session'>;
+
+export function checkMayWrite(writer: Writer, keys: readonly string[]): void {
+  const mayWrite = writeTest(writer);
+  if (mayWrite !== undefined && !keys.every(mayWrite)) fail(keyRefused);
+}
+
+/** Returns undefined if the user is unrestricted. */
+export function writeTest({ db, session: { user } }: Writer): ((key: string) => boolean) | undefined {
+  if (user === undefined || user.isFree) return undefined;
+  return (key) => {
     const bytes = latin1Bytes(key);
-    if (!user.selectors.some((selector) => selector.mayAccess(bytes, db.index, access.write))) {
-      fail('NOPERM No permissions to access a key');
-    }
-  }
+    return user.selectors.some((selector) => selector.mayAccess(bytes, db.index, access.write));
+  };
 }
 
 /** A TEMPORARY index deletes its documents later, whichever keys they have by then. */

@@ -22,15 +22,15 @@ export interface PurgeOwner {
 }
 
 export class Purge {
-  readonly content: SearchIndex;
   /** Undefined if a TEMPORARY index has expired. */
   readonly owner: PurgeOwner | undefined;
+  readonly #content: SearchIndex;
   readonly #lastId: number;
   #cursor: IdCursor;
   #isChecking = true;
 
   constructor(content: SearchIndex, owner: PurgeOwner | undefined) {
-    this.content = content;
+    this.#content = content;
     this.owner = owner;
     this.#lastId = content.documents.lastId;
     this.#cursor = content.documents.all();
@@ -50,14 +50,14 @@ export class Purge {
     const key = mayDelete && this.#nextKey();
     if (key !== undefined) return mayDelete!(key);
     this.#isChecking = false;
-    this.#cursor = this.content.documents.all();
+    this.#cursor = this.#content.documents.all();
     // Removing each vector from its graph would take a hundred times as long as deleting the keys.
-    this.content.close();
+    this.#content.close();
     return true;
   }
 
   #nextKey(): string | undefined {
-    const { documents } = this.content;
+    const { documents } = this.#content;
     const id = this.#cursor.next();
     return id === endId || id > this.#lastId ? undefined : documents.key(documents.slotOf(id));
   }

@@ -117,7 +117,10 @@ export class SearchIndex implements IndexReader {
     return true;
   }
 
+  /** Afterwards, only the table of documents is still usable. */
   close(): void {
+    // The server starts an incremental garbage collection if this is much.
+    this.#keyspace.arena.droppedBytes += this.pool.usedBytes + this.documents.bytes;
     this.isClosed = true;
     for (const { index } of this.stores) index?.close?.();
   }

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
+import { SnapshotView } from '../../../memory/snapshot-view.ts';
 import { IndexingFailure } from '../index/field-index.ts';
 import type { VectorField } from '../schema/definition.ts';
+import { type FrozenGraph, graphPieces } from './stored-graph.ts';
 import { VectorIndex } from './vector-index.ts';
 
 const dimensions = 12;
@@ -199,6 +201,40 @@ test('a restored graph gives the same answers without any insertion', () => {
   const size = ({ index }: Subject) => Buffer.concat(index.save()).length;
   assert.equal(size(subject), size(original));
   assert.ok(subject.recall() >= 0.97);
+});
+
+test('a frozen graph is encoded as it was, whatever happens to the fields', () => {
+  const subject = new Subject().fill(600);
+  const other = new Subject({}, subject.host).fill(200);
+  const indexes = [subject.index, other.index];
+  const encoded = (graph: FrozenGraph): Buffer => {
+    assert.ok('memory' in graph);
+    return Buffer.concat([...graphPieces(new SnapshotView(graph.memory), graph.root)]);
+  };
+  for (const isLast of [false, true]) {
+    const before = indexes.map((index) => Buffer.concat(index.save()));
+    const frozen = indexes.map((index) => index.freeze());
+    for (let slot = 0; slot < 600; slot += 3) subject.put(slot);
+    if (isLast) other.index.close();
+    assert.equal(subject.settle(), 0);
+    assert.notDeepEqual(Buffer.concat(subject.index.save()), before[0]);
+    if (isLast) subject.index.close();
+    assert.deepEqual(frozen.map(encoded), before);
+    for (const index of indexes) index.thaw();
+  }
+});
+
+test('a stored graph is read in steps, during which documents can change', () => {
+  const original = new Subject({ efConstruction: 10 }).fill(3500);
+  const subject = new Subject();
+  subject.index.restore(original.index.save());
+  let steps = 0;
+  for (; subject.index.prepare(); steps++) subject.put(steps % 3);
+  assert.ok(steps >= 2 * Math.floor(3500 / 1024));
+  for (const [slot, vectors] of original.documents) subject.put(slot + 3, vectors);
+  subject.index.built();
+  assert.ok(subject.settle() < 200);
+  assert.ok(subject.recall() >= original.recall() - 0.1);
 });
 
 test('a stored graph is repaired if documents differ or change while it is restored', () => {
