@@ -261,6 +261,25 @@ test('SKIPINITIALSCAN applies to all shards, and a permitted user can delete doc
   assert.deepEqual(cluster.run(first, countAll), [12]);
 });
 
+test('a shard deletes the documents of a large index in the background', () => {
+  const cluster = filled(1);
+  const [first, , third] = cluster.members;
+  cluster.ok(first, 'FT.CREATE late SKIPINITIALSCAN SCHEMA n NUMERIC');
+  cluster.run(third, 'EVAL', "for i=1,2500 do redis.call('HSET','{a}x'..i,'n',i) end", 1, '{a}');
+  const { switches } = third.server!.engine;
+  switches.pausesCron = true;
+  const answers = cluster.start(first, 'FT.DROPINDEX late DD');
+  cluster.advance(300);
+  assert.deepEqual([answers, cluster.run(third, 'DBSIZE')], [[], 2504]);
+  switches.pausesCron = false;
+  cluster.until(() => answers.length > 0);
+  assert.deepEqual([answers, cluster.run(first, countAll)], [['OK'], [12]]);
+  cluster.advance(50);
+  for (const member of cluster.members) {
+    assert.deepEqual([cluster.run(member, 'FT._LIST'), cluster.run(member, 'DBSIZE')], [['idx'], 4]);
+  }
+});
+
 test('concurrent changes through different nodes are all applied, each once', () => {
   const cluster = new SearchCluster(0);
   const same = cluster.members.map((member) => cluster.start(member, create));

@@ -20,7 +20,6 @@ import type { IndexEntry } from './catalog.ts';
 import { indexerOf, keysOf } from './indexer.ts';
 import { replyName } from './info.ts';
 import { checkMayWrite, checkMayWriteAll, includesKey, writeTest } from './permissions.ts';
-import { immediateDeletionsMax } from './purge.ts';
 
 const indexesMax = 10_000;
 /** redis-om compares this text for equality. */
@@ -129,10 +128,7 @@ function drop(ctx: Context, form: Form): void {
   if (deletes) {
     const content = contentOf(ctx, entry);
     if (content === undefined) return;
-    if (content.documents.count > immediateDeletionsMax && mayPurge(ctx)) {
-      purge(ctx, entry);
-      return;
-    }
+    if (!ctx.session.deniesBlocking && indexer.mayPurge(entry) && purge(ctx, entry)) return;
     keys = keysOf(content);
     checkMayWrite(ctx, keys);
   }
@@ -143,19 +139,25 @@ function drop(ctx: Context, form: Form): void {
   ctx.reply.ok();
 }
 
-/** A cluster must record the change of its definitions while the command runs. */
-function mayPurge({ engine, keyspace, session }: Context): boolean {
-  return !session.deniesBlocking && keyspace.expiryMode === 'delete' && engine.cluster === undefined;
-}
-
-/** Blocks the client until the documents and the index are gone. They go even if it disconnects. */
-function purge(ctx: Context, entry: IndexEntry): void {
+/**
+ * Blocks the client while the documents are deleted in the background, which continues if it
+ * disconnects. Returns false if the command must delete them itself.
+ */
+function purge(ctx: Context, entry: IndexEntry): boolean {
   const { engine, reply, session } = ctx;
+  const indexer = indexerOf(engine);
   const mayDelete = writeTest(ctx);
+  // A cluster records a change of its definitions during the command, so that must run again.
+  if (engine.cluster !== undefined) {
+    if (mayDelete !== undefined) checkMayWrite(ctx, keysOf(entry.content!));
+    if (!indexer.empty(entry)) return false;
+    indexer.postpone(entry);
+    return true;
+  }
   const ended = (): void => reply.ok();
   engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, ended });
   const { blocked } = session;
-  indexerOf(engine).purge(entry, {
+  indexer.purge(entry, {
     mayDelete,
     ended(error) {
       if (session.blocked !== blocked) return;
@@ -164,6 +166,7 @@ function purge(ctx: Context, entry: IndexEntry): void {
       engine.unblock(session, error);
     },
   });
+  return true;
 }
 
 /** Whether a command that drops an index also deletes its documents. A string is an error. */

@@ -15,7 +15,7 @@ import { SearchIndex } from '../index/search-index.ts';
 import { searchSettings } from '../settings.ts';
 import { type Catalog, catalogOf, covers, discardContent, type IndexEntry } from './catalog.ts';
 import { keyRefused } from './permissions.ts';
-import { immediateDeletionsMax, Purge, type PurgeOwner } from './purge.ts';
+import { Purge, type PurgeOptions } from './purge.ts';
 import { Scan } from './scan.ts';
 
 /** A request can wait for two slices: one before it is read, and one before it is executed. */
@@ -23,6 +23,8 @@ const sliceUs = 1000;
 /** Ends a slice when the clock is simulated and does not advance. */
 const sliceStepsMax = 2000;
 const queuedKeysMax = 64;
+/** The documents of an index are deleted in one step if there are at most this many. */
+const immediateDeletionsMax = 500;
 const interrupted = 'ERR The index was dropped or reloaded before all its documents were deleted';
 
 const indexers = new WeakMap<Engine, Indexer>();
@@ -44,8 +46,9 @@ class Indexer implements KeyObserver {
   #database = 0;
   /** The indexes that clients wait for. */
   readonly #awaited = new Set<IndexEntry>();
-  /** Includes the purges that their index has lost, until their owners have been told. */
+  /** Includes the purges that their index has lost, until their clients have been told. */
   readonly #purges = new Map<Purge, IndexEntry>();
+  readonly #emptied = new WeakSet<IndexEntry>();
   /** The index with which the next slice starts, so that a long build delays no other. */
   #turn = 0;
 
@@ -138,11 +141,29 @@ class Indexer implements KeyObserver {
     this.#engine.hasWork?.();
   }
 
+  /** True if the index has too many documents for one step, and the server may delete keys. */
+  mayPurge({ content }: IndexEntry): boolean {
+    const isLarge = content!.documents.count > immediateDeletionsMax;
+    return isLarge && this.#engine.keyspace.expiryMode === 'delete';
+  }
+
   /** Deletes the documents of a current index in the background, and then drops the index. */
-  purge(entry: IndexEntry, owner?: PurgeOwner): void {
-    entry.purge = new Purge(entry.content!, owner);
+  purge(entry: IndexEntry, options: PurgeOptions = {}): void {
+    entry.purge = new Purge(entry.content!, options);
     this.#purges.set(entry.purge, entry);
     this.#engine.hasWork?.();
+  }
+
+  /**
+   * Starts to delete the documents of a current index in the background, and keeps the index.
+   * Returns false if the caller must delete them: there are few, or they were written during an
+   * earlier call's work, which could otherwise repeat forever.
+   */
+  empty(entry: IndexEntry): boolean {
+    if (!this.mayPurge(entry) || this.#emptied.has(entry)) return false;
+    this.#emptied.add(entry);
+    this.purge(entry, { keepsIndex: true });
+    return true;
   }
 
   /** Does one slice of background work. Returns true if there is more. */
@@ -214,7 +235,7 @@ class Indexer implements KeyObserver {
   /** A replica waits for its primary to drop a TEMPORARY index. */
   #expire(entry: IndexEntry, content: SearchIndex): void {
     if (this.#engine.keyspace.expiryMode !== 'delete') return;
-    if (content.documents.count > immediateDeletionsMax) this.purge(entry);
+    if (this.mayPurge(entry)) this.purge(entry);
     else this.#drop(entry, keysOf(content));
   }
 
@@ -243,14 +264,14 @@ class Indexer implements KeyObserver {
     while (state === 'working' && !isOver()) state = purge.step(remove);
     if (state === 'working') return true;
     entry.purge = undefined;
-    if (state === 'done') this.#drop(entry, []);
+    if (state === 'done' && purge.options.keepsIndex !== true) this.#drop(entry, []);
     this.#endPurge(purge, state === 'done' ? undefined : keyRefused);
     return false;
   }
 
   #endPurge(purge: Purge, error: string | undefined): void {
     this.#purges.delete(purge);
-    purge.owner?.ended(error);
+    purge.options.ended?.(error);
   }
 
   /** Continues the scan, and then removes expired documents. */

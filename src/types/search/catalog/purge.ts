@@ -11,27 +11,24 @@
 import { endId, type IdCursor } from '../index/reader.ts';
 import type { SearchIndex } from '../index/search-index.ts';
 
-/** Up to this many documents are deleted in one step. */
-export const immediateDeletionsMax = 500;
-
-/** The client that waits for the purge. */
-export interface PurgeOwner {
-  /** Undefined if the user may delete any key. */
-  readonly mayDelete: ((key: string) => boolean) | undefined;
-  ended(error: string | undefined): void;
+export interface PurgeOptions {
+  /** The test of a restricted user's permissions. */
+  readonly mayDelete?: ((key: string) => boolean) | undefined;
+  /** The index stays usable. In a cluster, it is dropped when all shards have deleted their keys. */
+  readonly keepsIndex?: boolean;
+  ended?(error: string | undefined): void;
 }
 
 export class Purge {
-  /** Undefined if a TEMPORARY index has expired. */
-  readonly owner: PurgeOwner | undefined;
+  readonly options: PurgeOptions;
   readonly #content: SearchIndex;
   readonly #lastId: number;
   #cursor: IdCursor;
   #isChecking = true;
 
-  constructor(content: SearchIndex, owner: PurgeOwner | undefined) {
+  constructor(content: SearchIndex, options: PurgeOptions) {
     this.#content = content;
-    this.owner = owner;
+    this.options = options;
     this.#lastId = content.documents.lastId;
     this.#cursor = content.documents.all();
   }
@@ -46,13 +43,13 @@ export class Purge {
   }
 
   #check(): boolean {
-    const mayDelete = this.owner?.mayDelete;
+    const { keepsIndex, mayDelete } = this.options;
     const key = mayDelete && this.#nextKey();
     if (key !== undefined) return mayDelete!(key);
     this.#isChecking = false;
     this.#cursor = this.#content.documents.all();
-    // Removing each vector from its graph would take a hundred times as long as deleting the keys.
-    this.#content.close();
+    // Removing each vector from its graph would take far longer than deleting the keys.
+    if (keepsIndex !== true) this.#content.close();
     return true;
   }
 

@@ -62,11 +62,14 @@ function purge(ctx: Context, deletes: boolean): void {
   const { args, db, engine } = ctx;
   const indexer = indexerOf(engine);
   const entry = indexer.catalog.find(db.index, args.text(2));
-  const keys = entry ? keysOf(indexer.complete(entry, immediateKeysMax) ?? fail(building)) : [];
+  const content = entry && (indexer.complete(entry, immediateKeysMax) ?? fail(building));
+  const keys = (): string[] => (content === undefined ? [] : keysOf(content));
   if (args.count > 3) {
     const user = engine.acl.users.get(args.text(3)) ?? fail('NOPERM The user is missing');
-    checkMayWrite({ db, session: { user } }, keys);
+    checkMayWrite({ db, session: { user } }, keys());
   }
+  // The coordinator repeats the request until a large index has been emptied in slices.
+  if (deletes && entry !== undefined && indexer.empty(entry)) fail(building);
   ctx.propagateNothing();
-  ctx.reply.integer(deletes ? indexer.deleteKeys(db.index, keys) : 0);
+  ctx.reply.integer(deletes ? indexer.deleteKeys(db.index, keys()) : 0);
 }
