@@ -4,8 +4,8 @@
  * long again, which shows the pauses that the machine causes.
  *
  *   npm run bundle
- *   node dist/bench/search-pauses.js [--size 100000] [--cases hash,json,hnsw] [--packages DIRECTORY]
- *       [--one-core] [--idle-seconds-max N]
+ *   node dist/bench/search-pauses.js [--size 100000] [--cases hash,json,hnsw]
+ *       [--packages DIRECTORY] [--one-core] [--idle-seconds-max N]
  *
  * The text is from WordNet, and the vectors have 100 random components. The server may use both
  * cores, because V8 compiles and collects garbage in threads of its own. With `--one-core`, those
@@ -139,12 +139,16 @@ async function untilQuiet({ pid }: Server): Promise<void> {
 
 async function run(name: string, { deletedAtOnce, drop, schema, write }: Case): Promise<void> {
   const usesBothCores = values['one-core'] !== true;
-  const server = await Server.start('starling', { program: [process.execPath, program], usesBothCores });
+  const server = await Server.start('starling', {
+    program: [process.execPath, program],
+    usesBothCores,
+  });
   const connection = await Connection.open(server.port);
   const send = (commands: readonly Command[]) =>
     connection.send([Buffer.from(commands.map((words) => encode(words)).join(''), 'latin1')]);
   const say = (...lines: string[]) => send(lines.map((line) => line.split(' ')));
-  const step = (label: string, work: () => Promise<unknown>) => measure(server, `${name}: ${label}`, work);
+  const step = (label: string, work: () => Promise<unknown>) =>
+    measure(server, `${name}: ${label}`, work);
   for (let at = 0; at < size; at += writtenAtOnce) {
     const length = Math.min(writtenAtOnce, size - at);
     await send(Array.from({ length }, (_, i) => write(`doc:${at + i}`, at + i)));
@@ -159,7 +163,9 @@ async function run(name: string, { deletedAtOnce, drop, schema, write }: Case): 
   });
   await step('delete half, and reclaim', async () => {
     for (let at = 0; at < size / 2; at += deletedAtOnce) {
-      await send([['UNLINK', ...Array.from({ length: deletedAtOnce }, (_, i) => `doc:${2 * (at + i)}`)]]);
+      await send([
+        ['UNLINK', ...Array.from({ length: deletedAtOnce }, (_, i) => `doc:${2 * (at + i)}`)],
+      ]);
     }
     await untilQuiet(server);
   });

@@ -6,7 +6,8 @@
  *   node --expose-gc dist/bench/search.js [--size 100000] [--packages DIRECTORY] [--servers-only]
  *
  * The packages are installed in a temporary directory unless one that has them is given. WordNet
- * has 117,000 definitions; a larger size repeats them. search-pauses.ts measures the waits of other clients.
+ * has 117,000 definitions; a larger size repeats them. search-pauses.ts measures the waits of other
+ * clients.
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -10,6 +10,7 @@
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { idleSeconds, lfuCounter, lruClock } from '../../keyspace/access.ts';
+import type { BulkItem } from '../../keyspace/auxiliary.ts';
 import { type DatabaseRoots, KeyWalk } from '../../keyspace/key-walk.ts';
 import type { View } from '../../memory/view.ts';
 import { Element } from '../../structures/element.ts';
@@ -23,7 +24,6 @@ import {
   typeOf,
   types,
 } from '../../values/value.ts';
-import type { BulkItem } from '../../keyspace/auxiliary.ts';
 import { writePrivate } from './auxiliary-data.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { type OutputOptions, RdbOutput } from './rdb-output.ts';

@@ -276,7 +276,10 @@ test('a shard deletes the documents of a large index in the background', () => {
   assert.deepEqual([answers, cluster.run(first, countAll)], [['OK'], [12]]);
   cluster.advance(50);
   for (const member of cluster.members) {
-    assert.deepEqual([cluster.run(member, 'FT._LIST'), cluster.run(member, 'DBSIZE')], [['idx'], 4]);
+    assert.deepEqual(
+      [cluster.run(member, 'FT._LIST'), cluster.run(member, 'DBSIZE')],
+      [['idx'], 4],
+    );
   }
 });
 

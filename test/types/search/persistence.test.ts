@@ -152,7 +152,8 @@ test('a snapshot has the graph as it was when the snapshot began', async (t) => 
   const { client } = await start(t, { dir });
   const graphIn = (path: string): string => {
     const file = readFileSync(join(dir, path), 'latin1');
-    return file.slice(file.indexOf('["field",'), file.indexOf('doc:') - 32);
+    const start = file.indexOf('["field",');
+    return file.slice(start, file.indexOf('doc:', start));
   };
   await fill(client);
   await check(client);

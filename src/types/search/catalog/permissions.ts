@@ -24,7 +24,10 @@ export function checkMayWrite(writer: Writer, keys: readonly string[]): void {
 }
 
 /** Returns undefined if the user is unrestricted. */
-export function writeTest({ db, session: { user } }: Writer): ((key: string) => boolean) | undefined {
+export function writeTest({
+  db,
+  session: { user },
+}: Writer): ((key: string) => boolean) | undefined {
   if (user === undefined || user.isFree) return undefined;
   return (key) => {
     const bytes = latin1Bytes(key);

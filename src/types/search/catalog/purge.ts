@@ -14,7 +14,9 @@ import type { SearchIndex } from '../index/search-index.ts';
 export interface PurgeOptions {
   /** The test of a restricted user's permissions. */
   readonly mayDelete?: ((key: string) => boolean) | undefined;
-  /** The index stays usable. In a cluster, it is dropped when all shards have deleted their keys. */
+  /**
+   * The index stays usable. In a cluster, it is dropped when all shards have deleted their keys.
+   */
   readonly keepsIndex?: boolean;
   ended?(error: string | undefined): void;
 }

@@ -56,7 +56,8 @@ export class RangeTree {
   add(slot: number, point: readonly number[]): void {
     const entry = this.#freeEntry || this.#entriesEnd++;
     if (entry === this.#freeEntry) this.#freeEntry = this.#entries.get(entry * entryWords + eNext);
-    for (const [axis, value] of point.entries()) this.#points.set(entry * this.#dimensions + axis, value);
+    for (const [axis, value] of point.entries())
+      this.#points.set(entry * this.#dimensions + axis, value);
     this.#entries.set(entry * entryWords + eSlot, slot);
     this.#entries.set(entry * entryWords + eSibling, this.#firstOfSlot.get(slot));
     this.#firstOfSlot.set(slot, entry);

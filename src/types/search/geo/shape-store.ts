@@ -1,6 +1,6 @@
 /**
- * Stores the rings of each slot's shape in one column of doubles. Block sizes are powers of two, and
- * freed blocks are kept in a list per size, linked through their first element.
+ * Stores the rings of each slot's shape in one column of doubles. Block sizes are powers of two,
+ * and freed blocks are kept in a list per size, linked through their first element.
  *
  *   block   size class | number of rings | for each ring: number of positions, then x and y of each
  */
@@ -45,7 +45,10 @@ export class ShapeStore {
     const numbers = this.#numbers;
     let at = this.#blockOfSlot.get(slot) + 1;
     return Array.from({ length: numbers.get(at++) }, () =>
-      Array.from({ length: numbers.get(at++) }, (): Position => [numbers.get(at++), numbers.get(at++)]),
+      Array.from(
+        { length: numbers.get(at++) },
+        (): Position => [numbers.get(at++), numbers.get(at++)],
+      ),
     );
   }
 

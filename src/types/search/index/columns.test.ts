@@ -14,7 +14,9 @@ test('a column returns what was set, and a blank elsewhere', () => {
     const column = create();
     const model = new Map<number, number>();
     for (let step = 0; step < 20_000; step++) {
-      const index = prng.chance(0.5) ? prng.below(step + 1) : (prng.below(50) << 13) + prng.below(3);
+      const index = prng.chance(0.5)
+        ? prng.below(step + 1)
+        : (prng.below(50) << 13) + prng.below(3);
       assert.equal(column.get(index), model.get(index) ?? blank);
       model.set(index, prng.next32() | 0);
       column.set(index, model.get(index)!);

@@ -72,8 +72,7 @@ export class NumericIndex {
         (excludesMin ? value > min : value >= min) && (excludesMax ? value < max : value <= max);
       const firsts = this.#firsts;
       const accepts = (slot: number): boolean =>
-        isIn(firsts.get(slot)) ||
-        (this.#hasOthers(slot) && this.#values(slot).some(isIn));
+        isIn(firsts.get(slot)) || (this.#hasOthers(slot) && this.#values(slot).some(isIn));
       return documents.where(accepts, Math.min(count, documents.count));
     }
     const ids = new Int32Array(count);

@@ -37,7 +37,9 @@ export class Restoration {
   #lost = new Uint16Array(0);
   #claimed = 0;
   /** The offered pieces and the steps that read them, until they have been read. */
-  #input: { readonly pieces: readonly Uint8Array[]; steps: Generator<void, StoredGraph> } | undefined;
+  #input:
+    | { readonly pieces: readonly Uint8Array[]; steps: Generator<void, StoredGraph> }
+    | undefined;
   #phase: 'reading' | 'matching' | 'linking' | 'entering' | 'repairing' = 'reading';
   /** The highest linked record so far, or -1. */
   #highest = -1;

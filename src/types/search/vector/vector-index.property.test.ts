@@ -192,10 +192,7 @@ test('a restored graph gives the same answers without any insertion', () => {
   const original = new Subject().fill(1500);
   const subject = restored(original);
   assert.equal(subject.recall(5), 1);
-  assert.deepEqual(
-    Buffer.concat(subject.index.save()),
-    Buffer.concat(original.index.save()),
-  );
+  assert.deepEqual(Buffer.concat(subject.index.save()), Buffer.concat(original.index.save()));
   // Each insertion would take a slice of its own.
   assert.ok(subject.settle() < 40);
   const size = ({ index }: Subject) => Buffer.concat(index.save()).length;

@@ -139,7 +139,11 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     let nodes = new Int32Array(slots.length);
     let count = 0;
     for (let i = 0; i < slots.length; i++) {
-      for (let node = this.#firstNodes.get(slots[i]); node !== 0; node = isMulti ? this.#next(node) : 0) {
+      for (
+        let node = this.#firstNodes.get(slots[i]);
+        node !== 0;
+        node = isMulti ? this.#next(node) : 0
+      ) {
         if (count === nodes.length) nodes = grown(nodes, 2 * count);
         nodes[count++] = node;
       }
