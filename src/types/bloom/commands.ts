@@ -65,15 +65,6 @@ function settingsOf({ engine: { config } }: Context): Settings {
   };
 }
 
-function hasDefaultSettings(ctx: Context): boolean {
-  const { capacity, errorRate, expansion } = settingsOf(ctx);
-  return (
-    errorRate === Number(probabilisticDirectives['bf-error-rate'].default) &&
-    capacity === probabilisticDirectives['bf-initial-size'].default &&
-    expansion === probabilisticDirectives['bf-expansion-factor'].default
-  );
-}
-
 /** BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING] */
 function reserve(ctx: Context): void {
   const { args } = ctx;
@@ -104,8 +95,8 @@ function reserve(ctx: Context): void {
 }
 
 /**
- * Creates the key and returns its record. If this server's directives are not the defaults, the
- * filter's header is propagated, because a replica or a restarted server may have other settings.
+ * Creates the key and returns its record. The filter's header is propagated, because a replica or a
+ * restarted server may have other directives.
  */
 function create(ctx: Context, settings: Settings): number {
   const { capacity, expansion } = settings;
@@ -116,7 +107,7 @@ function create(ctx: Context, settings: Settings): number {
   const options =
     bloomOptions.exactSize | bloomOptions.hash64 | (isNonScaling ? bloomOptions.nonScaling : 0);
   const ref = createFrom(ctx, { items: 0, count: 1, options, expansion, subFilters: [first] });
-  if (ctx.isFed && !hasDefaultSettings(ctx)) {
+  if (ctx.isFed) {
     const { arena } = ctx.keyspace;
     ctx.propagateAs(
       'BF.LOADCHUNK',
@@ -143,7 +134,7 @@ function add(ctx: Context): void {
   const found = ctx.writeType(1, bloomTag);
   const outcome = addItem(ctx, found === 0 ? create(ctx, settingsOf(ctx)) : found, 2);
   if (typeof outcome === 'string') fail(outcome);
-  if (found === 0 && !hasDefaultSettings(ctx)) propagateArguments(ctx, 3);
+  if (found === 0) propagateArguments(ctx, 3);
   changed(ctx);
   ctx.reply.boolean(outcome);
 }
@@ -187,7 +178,7 @@ function addItems(ctx: Context, first: number, settings: Settings | undefined): 
   }
   reply.closeArray(mark, Math.min(at + 1, args.count) - first);
   if (at === first) return;
-  if (at < args.count || (found === 0 && !hasDefaultSettings(ctx))) propagateArguments(ctx, at);
+  if (at < args.count || found === 0) propagateArguments(ctx, at);
   changed(ctx);
 }
 

@@ -88,12 +88,6 @@ function settingsOf({ engine }: Context): Settings {
   return { capacity, bucketSize, iterationsMax, expansion };
 }
 
-function hasDefaultSettings({ engine }: Context): boolean {
-  return settingNames.every(
-    (name) => engine.config.integer(name) === probabilisticDirectives[name].default,
-  );
-}
-
 /** CF.RESERVE key capacity [BUCKETSIZE size] [MAXITERATIONS count] [EXPANSION factor] */
 function reserve(ctx: Context): void {
   const { args, engine } = ctx;
@@ -117,8 +111,7 @@ function reserve(ctx: Context): void {
     fail(`Capacity must be in the range [2 * BUCKETSIZE, ${capacityMax}]`);
   }
   if (ctx.writeType(1, cuckooTag) !== 0) fail(filterErrors.exists);
-  const ref = create(ctx, settings);
-  if (!hasDefaultSettings(ctx)) propagateHeader(ctx, ref);
+  create(ctx, settings);
   changed(ctx);
   ctx.reply.ok();
 }
@@ -128,13 +121,23 @@ function roundUp(value: number): number {
   return value <= 1 ? value : 2 ** (32 - Math.clz32(value - 1));
 }
 
+/**
+ * Creates the key and returns its record. The filter's header is propagated, because a replica or a
+ * restarted server may have other directives.
+ */
 function create(
   ctx: Context,
   { bucketSize, capacity, expansion, iterationsMax }: Settings,
 ): number {
   const buckets = roundUp(Math.max(1, Math.floor(capacity / bucketSize)));
   const shape = { buckets, bucketSize, iterationsMax, expansion: roundUp(expansion) };
-  return createFrom(ctx, { ...shape, subFilters: 1, items: 0, deletes: 0 });
+  const ref = createFrom(ctx, { ...shape, subFilters: 1, items: 0, deletes: 0 });
+  if (ctx.isFed) {
+    const { arena } = ctx.keyspace;
+    const header = encodeHeader(arena, rootOf(arena, ref));
+    ctx.propagateAs('CF.LOADCHUNK', ctx.args.slice(1), headerIterator, header);
+  }
+  return ref;
 }
 
 function createFrom(ctx: Context, header: Header): number {
@@ -147,26 +150,12 @@ function createFrom(ctx: Context, header: Header): number {
   return addKey(ctx, cuckooTag, root);
 }
 
-/**
- * Propagates a new filter's shape, because a replica or a restarted server may have other settings.
- */
-function propagateHeader(ctx: Context, ref: number): void {
-  const { arena } = ctx.keyspace;
-  ctx.propagateAs(
-    'CF.LOADCHUNK',
-    ctx.args.slice(1),
-    headerIterator,
-    encodeHeader(arena, rootOf(arena, ref)),
-  );
-}
-
 /** Returns the record to add items to. `found` is the existing one, or 0 to create it. */
 function prepare(ctx: Context, found: number, settings: Settings | undefined): number {
   const { engine, keyspace, session } = ctx;
   const ref = found === 0 ? create(ctx, settings ?? settingsOf(ctx)) : found;
   const subFilters = partCount(keyspace.arena, rootOf(keyspace.arena, ref));
   const isAtLimit = !session.repeats && subFilters >= engine.config.integer('cf-max-expansions');
-  if (found === 0 && (isAtLimit || !hasDefaultSettings(ctx))) propagateHeader(ctx, ref);
   if (found === 0 && isAtLimit) changed(ctx);
   return isAtLimit ? fail(noMoreExpansions) : ref;
 }
@@ -177,7 +166,7 @@ function add(ctx: Context, isUnique: boolean): void {
   const outcome = addItem(ctx, prepare(ctx, found, undefined), 2, isUnique);
   if (typeof outcome === 'string') fail(outcome);
   if (outcome === full) fail('Filter is full');
-  if (found === 0 && !hasDefaultSettings(ctx)) propagateArguments(ctx, 3);
+  if (found === 0) propagateArguments(ctx, 3);
   changed(ctx);
   ctx.reply.boolean(outcome === added);
 }
@@ -215,7 +204,7 @@ function insert(ctx: Context, isUnique: boolean): void {
     else reply.boolean(outcome === added);
   }
   if (at === first) return;
-  if (at < args.count || (found === 0 && !hasDefaultSettings(ctx))) propagateArguments(ctx, at);
+  if (at < args.count || found === 0) propagateArguments(ctx, at);
   changed(ctx);
 }
 

@@ -58,11 +58,11 @@ test('items that the primary refuses for lack of memory do not reach the replica
   assert.equal(digestOf(replica), digestOf(primary));
 });
 
-test("a replica builds filters with the primary's directives", () => {
+for (const configured of ['primary', 'replica']) test(`a replica builds the primary's filters if the ${configured} has other directives`, () => {
   const primary = newEngine();
   const replica = replicaOf(primary);
-  configure(primary, 'bf-expansion-factor', 5);
-  configure(primary, 'cf-bucket-size', 3);
+  configure(configured === 'primary' ? primary : replica, 'bf-expansion-factor', 5);
+  configure(configured === 'primary' ? primary : replica, 'cf-bucket-size', 3);
   for (const request of [
     'BF.ADD a x',
     'BF.MADD b x y',
