@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Digester } from '../../engine/digest.ts';
 import { labelIndexOf } from './label-index.ts';
 import { type TestSeries, testSeries } from './testing.ts';
 
@@ -16,6 +17,12 @@ function field({ ask }: TestSeries, key: string, name: string): unknown {
 
 function configure({ engine: { config } }: TestSeries, name: string, value: string): void {
   assert.notEqual(typeof config.give(config.find(name)!.slot, [value], 'file'), 'object');
+}
+
+/** Runs what `primary` has propagated on `replica`, and compares their data. */
+function assertReplicated(primary: TestSeries, replica: TestSeries): void {
+  for (const line of primary.feed()) assert.doesNotMatch(replica.show(line), /ERR|TSDB/, line);
+  assert.equal(new Digester(replica.keyspace).dataSet(), new Digester(primary.keyspace).dataSet());
 }
 
 const linked = [
@@ -205,6 +212,7 @@ test('the clock is resolved before propagation, and refused or ignored samples a
   assert.deepEqual(tested.feed(), [
     `TS.ADD k ${now} 1`,
     `TS.MADD k ${now} 9`,
+    'TS.CREATE c RETENTION 0 CHUNK_SIZE 4096 ENCODING COMPRESSED DUPLICATE_POLICY block IGNORE 0 0 LABELS a b',
     `TS.INCRBY c 1 TIMESTAMP ${now} LABELS a b`,
     `TS.DECRBY c 1 TIMESTAMP ${now}`,
   ]);
@@ -221,4 +229,12 @@ test('ts-compaction-policy gives rules to the series that TS.ADD creates', () =>
   assert.equal(tested.show('TS.QUERYINDEX a=b'), '[k k_MAX_10 k_SUM_1000_5 plain]');
   assert.equal(tested.show('TS.MGET FILTER aggregation=MAX'), '[[k_MAX_10 [] [0 1]]]');
   assert.equal(field(tested, 'k_MAX_10', 'retentionTime'), 3_600_000);
+});
+
+test('the directives of a replica do not apply to the series of its primary', () => {
+  const primary = after('TS.CREATE a', 'TS.ADD b 1 1', 'TS.ADD b 99 1', 'TS.INCRBY c 1');
+  const replica = testSeries();
+  configure(replica, 'ts-retention-policy', '10');
+  configure(replica, 'ts-compaction-policy', 'max:10m:0m');
+  assertReplicated(primary, replica);
 });

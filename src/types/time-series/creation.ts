@@ -2,8 +2,8 @@
  * Creates series: parses their options, fills in the configured defaults and applies
  * `ts-compaction-policy`.
  *
- * (1) If any `ts-*` directive affects a new series, its creation is propagated with all settings.
- *     A replica, or a server that loads the AOF, then does not need the same configuration.
+ * (1) A new series is propagated as TS.CREATE with all settings, because a replica or a restarted
+ *     server may have other `ts-*` directives.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { latin1Bytes, textBytesMax } from '../../base/bytes.ts';
@@ -17,7 +17,6 @@ import {
   parseCompactionPolicy,
 } from '../../engine/config/compaction-policy.ts';
 import type { Config } from '../../engine/config/config.ts';
-import { timeSeriesDirectives } from '../../engine/config/directives/time-series.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
 import { PayloadWriter } from '../../persistence/rdb/payload.ts';
@@ -103,18 +102,11 @@ export function defaultSettings(config: Config): Settings {
   };
 }
 
-/** Returns true if the creation of a series is propagated as TS.CREATE with all settings (1). */
-export function isCreationExplicit({ engine, isFed }: Context): boolean {
-  const isChanged = ([name, row]: [string, { readonly default: unknown }]): boolean =>
-    engine.config.textOf(name) !== String(row.default);
-  return isFed && Object.entries(timeSeriesDirectives).some(isChanged);
-}
-
 /** Creates the series that argument 1 names, and returns its root. The key must not exist. */
 export function createSeries(ctx: Context, settings: Settings): number {
   const name = ctx.args.text(1);
   const ref = addSeries(ctx, name, settings);
-  if (isCreationExplicit(ctx)) {
+  if (ctx.isFed) {
     const { chunkBytes, ignoredTime, ignoredValue, isCompressed, policy, retention } = settings;
     ctx.engine.propagateAs(ctx.db.index, [
       ...['TS.CREATE', name, 'RETENTION', String(retention), 'CHUNK_SIZE', chunkBytes],

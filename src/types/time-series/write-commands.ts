@@ -31,7 +31,6 @@ import {
   createSeries,
   defaultPolicy,
   defaultSettings,
-  isCreationExplicit,
   parsePolicy,
   parseSettings,
 } from './creation.ts';
@@ -105,7 +104,7 @@ function addInGeneral(ctx: Context, ref: number, { time, value }: Sample): void 
     return;
   }
   if (outcome !== undefined) refuse(outcome);
-  if (ctx.isFed && (args.is(2, '*') || (ref === 0 && isCreationExplicit(ctx)))) {
+  if (ctx.isFed && (args.is(2, '*') || ref === 0)) {
     propagateEdited(ctx, 2, 1, [String(time)]);
   }
   ctx.changed(1, eventClasses.module, 'ts.add');
