@@ -213,7 +213,7 @@ test('the clock is resolved before propagation, and refused or ignored samples a
     `TS.ADD k ${now} 1`,
     `TS.MADD k ${now} 9`,
     'TS.CREATE c RETENTION 0 CHUNK_SIZE 4096 ENCODING COMPRESSED DUPLICATE_POLICY block IGNORE 0 0 LABELS a b',
-    `TS.INCRBY c 1 TIMESTAMP ${now} LABELS a b`,
+    `TS.INCRBY c 1 TIMESTAMP ${now}`,
     `TS.DECRBY c 1 TIMESTAMP ${now}`,
   ]);
   assert.equal(tested.events().join(), 'ts.add k,ts.add k,ts.add k,ts.incrby c,ts.decrby c');
@@ -237,4 +237,14 @@ test('the directives of a replica do not apply to the series of its primary', ()
   configure(replica, 'ts-retention-policy', '10');
   configure(replica, 'ts-compaction-policy', 'max:10m:0m');
   assertReplicated(primary, replica);
+});
+
+test('options that the creation of a series ignores do not stop its first sample on a replica', () => {
+  const primary = testSeries();
+  configure(primary, 'ts-chunk-size-bytes', '64');
+  assert.equal(primary.ask('TS.ADD a 1 1 LABELS on_duplicate keep'), 1);
+  assert.equal(primary.ask('TS.ADD b 1 1 ON_DUPLICATE x'), 1);
+  primary.ask('TS.ADD a * 2');
+  primary.ask('TS.ADD a * 3 ON_DUPLICATE SUM');
+  assertReplicated(primary, testSeries());
 });

@@ -2,6 +2,7 @@
  * The commands that create and change series and their samples.
  *
  * (1) A timestamp that comes from the server's clock is propagated as a number.
+ *     The options of a new series are left out, because its TS.CREATE precedes the sample.
  * (2) A sample that IGNORE drops is not a change and is not propagated.
  */
 import { parseDouble } from '../../base/number.ts';
@@ -105,7 +106,8 @@ function addInGeneral(ctx: Context, ref: number, { time, value }: Sample): void 
   }
   if (outcome !== undefined) refuse(outcome);
   if (ctx.isFed && (args.is(2, '*') || ref === 0)) {
-    propagateEdited(ctx, 2, 1, [String(time)]);
+    const options = policy === undefined ? [] : ['ON_DUPLICATE', policy];
+    ctx.propagateAs(args.slice(0), args.slice(1), String(time), args.slice(3), ...options);
   }
   ctx.changed(1, eventClasses.module, 'ts.add');
   replyTime(ctx.reply, time);
@@ -165,7 +167,7 @@ export function increment(ctx: Context, sign: 1 | -1): void {
     ctx.notify(1, eventClasses.generic, event);
   } else {
     if (ctx.isFed) {
-      propagateEdited(ctx, at < 0 ? 3 : at, at < 0 ? 0 : 2, ['TIMESTAMP', String(time)]);
+      ctx.propagateAs(args.slice(0), args.slice(1), args.slice(2), 'TIMESTAMP', String(time));
     }
     ctx.changed(1, eventClasses.generic, event);
   }
@@ -273,13 +275,4 @@ function valueAt(args: Args, index: number): number | undefined {
 
 function isDigit(byte: number): boolean {
   return byte >= 0x30 && byte <= 0x39;
-}
-
-/** Propagates the running command with `removed` arguments, from `index` on, replaced. */
-function propagateEdited(ctx: Context, index: number, removed: number, added: string[]): void {
-  const { args } = ctx;
-  const parts: (string | Uint8Array)[] = [];
-  for (let i = 0; i < args.count; i++) parts.push(args.slice(i));
-  parts.splice(index, removed, ...added);
-  ctx.engine.propagateAs(ctx.db.index, parts);
 }
