@@ -97,7 +97,7 @@ export class BloomStore extends PartStore {
     }
     if (this.#probe(root, last, true)) return 'present';
     arena.setF64(root, last + subFilterFields.items, items + 1);
-    this.increase(root, bloomFields.items, 1);
+    this.increment(root, bloomFields.items);
     return 'added';
   }
 

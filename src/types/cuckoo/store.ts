@@ -82,7 +82,7 @@ export class CuckooStore extends PartStore {
     const at = this.#search(root, 0);
     if (at >= 0) this.cursor.setU8(at, this.#fingerprint);
     else if (!this.#addByEviction(root)) return false;
-    this.increase(root, cuckooFields.items, 1);
+    this.increment(root, cuckooFields.items);
     return true;
   }
 
@@ -94,7 +94,7 @@ export class CuckooStore extends PartStore {
     // A loaded count may be too low.
     const items = Math.max(0, arena.f64(root, cuckooFields.items) - 1);
     arena.setF64(root, cuckooFields.items, items);
-    this.increase(root, cuckooFields.deletes, 1);
+    this.increment(root, cuckooFields.deletes);
     const isSparse = arena.f64(root, cuckooFields.deletes) > items * deletedShareMax;
     if (isSparse && partCount(arena, root) > 1) this.compact(root, false);
     return true;

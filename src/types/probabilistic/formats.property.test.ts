@@ -5,6 +5,8 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import type { Part, TestEngine } from '../../engine/testing.ts';
 import { feedAll, saved, testReader } from '../../persistence/rdb/testing.ts';
+import { rootOf } from '../../values/value.ts';
+import { tDigestFields } from '../t-digest/store.ts';
 import { configure, digestOf, names, newEngine } from './testing.ts';
 
 /** For each key, the command that creates it and commands that use it. The first use is a write. */
@@ -162,5 +164,27 @@ test('defragmentation moves the blocks and keeps the values', () => {
     while (defragmenter.step(3));
     assert.ok(defragmenter.mover.hits >= 15, `${defragmenter.mover.hits} moves`);
     assert.equal(digestOf(engine), digest);
+  }
+});
+
+test('a value whose counters were loaded at their maximum can be changed and loaded again', () => {
+  const engine = newEngine();
+  fill(engine, 1);
+  const counterMax = BigInt(Number.MAX_SAFE_INTEGER);
+  for (const [type, family, offsets] of [
+    ['bloom', 'BF', [0]],
+    ['cuckoo', 'CF', [0, 16]],
+  ] as const) {
+    const header = latin1Bytes((engine.run(`${family}.SCANDUMP`, type, 0) as string[])[1]);
+    for (const at of offsets) new DataView(header.buffer).setBigUint64(at, counterMax, true);
+    engine.run('DEL', type);
+    assert.equal(engine.run(`${family}.LOADCHUNK`, type, 1, header), 'OK');
+  }
+  const { arena, databases } = engine.keyspace;
+  const digest = rootOf(arena, databases[0].find(latin1Bytes('tdigest'), 0, 7));
+  arena.setF64(digest, tDigestFields.passes, Number.MAX_SAFE_INTEGER);
+  for (const type of ['bloom', 'cuckoo', 'tdigest']) {
+    use(engine, type, type);
+    assert.equal(engine.run('RESTORE', type, 0, dump(engine, type), 'REPLACE'), 'OK', type);
   }
 });

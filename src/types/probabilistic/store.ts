@@ -111,9 +111,10 @@ export class PartStore implements TypeStore {
     if (count === 0 && isPaged(arena, root, part)) arena.free(arena.i32(root, 2 * part));
   }
 
-  /** Adds `change` to the double at `index` of the root. */
-  increase(root: number, index: number, change: number): void {
-    this.arena.setF64(root, index, this.arena.f64(root, index) + change);
+  /** Adds 1 to a counter of the root. It stops at the largest count that can be loaded again. */
+  increment(root: number, index: number): void {
+    const count = this.arena.f64(root, index);
+    if (count < Number.MAX_SAFE_INTEGER) this.arena.setF64(root, index, count + 1);
   }
 
   /** The number of pages, which is what freeing costs. */

@@ -73,7 +73,8 @@ export class Centroids {
     this.total = total;
     this.min = Math.min(this.min, other.min);
     this.max = Math.max(this.max, other.max);
-    this.passes++;
+    // A loaded count can be at the limit of what can be loaded.
+    if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
   }
 }
 

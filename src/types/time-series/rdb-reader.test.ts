@@ -69,6 +69,16 @@ test('the open bucket of every aggregator continues after DUMP and RESTORE', () 
   }
 });
 
+test('a rule whose count was loaded at its maximum can take a sample and be loaded again', () => {
+  const { ask, run } = testSeries();
+  const head = ['k', 0n, 48n, 2n, 0n, 0, 0n, 1n, 0n, 0n, 0, 0n];
+  const average = BigInt(aggregatorNames.indexOf('avg') + 1);
+  const rule = ['other', 100n, 0n, average, 0n, 1n, 5, Number.MAX_SAFE_INTEGER, 0n];
+  assert.equal(run('RESTORE', 'k', 0, payloadOf(9, [...head, 1n, ...rule, 0n])), 'OK');
+  ask('TS.ADD k 1 1');
+  assert.equal(run('RESTORE', 'k', 0, String(ask('DUMP k')), 'REPLACE'), 'OK');
+});
+
 for (const encoding of ['COMPRESSED', 'UNCOMPRESSED']) {
   test(`a damaged ${encoding} payload is refused or gives a sound series, and leaks nothing`, () => {
     const random = new Prng(1);

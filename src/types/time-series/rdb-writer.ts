@@ -87,6 +87,8 @@ export class TimeSeriesWriter implements TypeWriter {
     const view = this.#view;
     const output = this.#output;
     const state = loadState(view, rule, new Accumulator('sum'));
+    // A loaded count can be at the limit of what can be loaded, and has grown since.
+    state.count = Math.min(state.count, Number.MAX_SAFE_INTEGER);
     const { aggregator, count } = state;
     this.#text(destinationName(view, rule));
     this.#pair(rule, ruleWords.duration);
