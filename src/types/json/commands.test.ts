@@ -173,3 +173,9 @@ test('a large document takes little more memory than its text, also after it has
   run('JSON.DEL', 'k', '$[?(@.id > 300)]');
   assert.ok(overhead() < 1.2);
 });
+
+test('JSON.MSET sets a value once, however often its path matches it', () => {
+  const { run } = newServer('[0]');
+  assert.equal(run('JSON.MSET', 'a', '$', 1, 'k', `$[${repeated(200, () => '0')}]`, 2), 'OK');
+  assert.deepEqual(run('JSON.MGET', 'a', 'k', '.'), ['1', '[2]']);
+});

@@ -6,7 +6,7 @@ import { encodings } from '../../../values/value.ts';
 import { type JsonEditor, sizeOf } from '../editor.ts';
 import { floatFormats, withFloatArrays } from '../floats.ts';
 import { depthMax, documentBytesMax, limitErrors } from '../limits.ts';
-import { editEach, locate } from '../locations.ts';
+import { locate } from '../locations.ts';
 import { mergePatch } from '../merge-patch.ts';
 import { JsonNode } from '../node.ts';
 import type { ParsedText } from '../parser.ts';
@@ -138,18 +138,13 @@ function plan(ctx: Context, assignment: Assignment): Plan {
     editor,
     targets.reduce((sum, target) => sum + growthOf(target), 0),
   );
-  if (!isMerge)
-    return () =>
-      editEach(
-        editor,
-        targets,
-        () => true,
-        (node) => editor.replace(node, value),
-      );
+  if (!isMerge && targets.length === 1) return () => editor.replace(targets[0], value);
   return () => {
-    const patch = JsonNode.ofText(store.ground, value);
-    const locations = [...new Set(locate(targets))].sort((a, b) => b.depth - a.depth);
-    for (const location of locations) mergePatch(editor, location, patch);
+    // Deeper targets come first, so that no change removes a target that is still due.
+    for (const location of [...new Set(locate(targets))].sort((a, b) => b.depth - a.depth)) {
+      if (isMerge) mergePatch(editor, location, JsonNode.ofText(store.ground, value));
+      else editor.replace(location.find(editor)!, value);
+    }
   };
 }
 
