@@ -179,3 +179,13 @@ test('JSON.MSET sets a value once, however often its path matches it', () => {
   assert.equal(run('JSON.MSET', 'a', '$', 1, 'k', `$[${repeated(200, () => '0')}]`, 2), 'OK');
   assert.deepEqual(run('JSON.MGET', 'a', 'k', '.'), ['1', '[2]']);
 });
+
+test('a JSON.MSET that its own changes make fail propagates the assignments that it made', () => {
+  const server = newServer('[0]');
+  const zeros = `[${repeated(1000, () => '0')}]`;
+  server.feed();
+  const reply = server.run('JSON.MSET', 'k', '$', zeros, 'k', '$[*]', `"${'x'.repeat(600_000)}"`);
+  assert.deepEqual(reply, { error: limitErrors.document });
+  assert.equal(server.run('JSON.ARRLEN', 'k'), 1000);
+  assert.ok(server.feed().join() === `JSON.MSET k $ ${zeros}`);
+});

@@ -77,11 +77,19 @@ export function mset(ctx: Context): void {
     if (typeof planned === 'string') fail(planned);
   }
   // An assignment is planned again, because an earlier one may have changed the same document.
-  for (let i = 1; i < count; i += 3) {
-    const planned = planAt(i);
-    if (typeof planned !== 'function') continue;
-    planned();
-    changed(ctx, 'json.mset', i);
+  let at = 1;
+  try {
+    for (; at < count; at += 3) {
+      const planned = planAt(at);
+      if (typeof planned !== 'function') continue;
+      planned();
+      changed(ctx, 'json.mset', at);
+    }
+  } catch (error) {
+    // The changed document exceeds a limit. Replicas get only the assignments that were made.
+    const made = Array.from({ length: at }, (_, i) => ctx.args.slice(i));
+    ctx.engine.propagateAs(ctx.db.index, made);
+    throw error;
   }
   ctx.reply.ok();
 }
