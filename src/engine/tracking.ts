@@ -150,23 +150,27 @@ export class Tracking {
     tracking.isAfterClientCaching = false;
   }
 
-  #remember({ id, tracking }: Session, command: Command, args: Args): void {
-    if (tracking === undefined || (command.flags & readingFlags) !== commandFlags.readonly) return;
-    const { isAfterClientCaching, mode } = tracking;
-    if (mode === 'broadcast' || (mode !== 'all' && (mode === 'optIn') !== isAfterClientCaching))
-      return;
+  /** Tracks a key that the running command has read although its key specs omit it. */
+  alsoRead(args: Args, index: number): void {
+    const client = this.#engine.running;
+    if (client !== undefined && tracksReads(client)) this.#addReader(client, args, index);
+  }
+
+  #remember(session: Session, command: Command, args: Args): void {
+    if ((command.flags & readingFlags) !== commandFlags.readonly || !tracksReads(session)) return;
     const keys = this.#keys;
     findKeys(command, args, keys);
-    for (let i = 0; i < keys.count; i++) {
-      const at = keys.indexes[i];
-      if (args.length(at) > textBytesMax) continue;
-      const key = args.text(at);
-      const readers = this.#readers.get(key);
-      if (readers === undefined) this.#readers.set(key, new Set([id]));
-      else if (readers.has(id)) continue;
-      else readers.add(id);
-      this.#items++;
-    }
+    for (let i = 0; i < keys.count; i++) this.#addReader(session, args, keys.indexes[i]);
+  }
+
+  #addReader({ id }: Session, args: Args, index: number): void {
+    if (args.length(index) > textBytesMax) return;
+    const key = args.text(index);
+    const readers = this.#readers.get(key);
+    if (readers === undefined) this.#readers.set(key, new Set([id]));
+    else if (readers.has(id)) return;
+    else readers.add(id);
+    this.#items++;
   }
 
   // Invalidation.
@@ -305,4 +309,11 @@ function notifyBrokenRedirect({ carrier, protocol, reply }: Session, redirect: n
   reply.bulkText('tracking-redir-broken');
   reply.integer(redirect);
   carrier.wake();
+}
+
+/** Whether the keys that the session's current command reads enter the table. */
+function tracksReads({ tracking }: Session): boolean {
+  if (tracking === undefined) return false;
+  const { isAfterClientCaching, mode } = tracking;
+  return mode === 'all' || (mode !== 'broadcast' && (mode === 'optIn') === isAfterClientCaching);
 }

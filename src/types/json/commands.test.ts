@@ -189,3 +189,12 @@ test('a JSON.MSET that its own changes make fail propagates the assignments that
   assert.equal(server.run('JSON.ARRLEN', 'k'), 1000);
   assert.ok(server.feed().join() === `JSON.MSET k $ ${zeros}`);
 });
+
+test('client-side caching covers every key of JSON.MGET', () => {
+  const server = newServer();
+  const { received, run, session } = server.session(3);
+  server.engine.tracking.begin(session, { mode: 'all', redirect: 0, isSilent: false }, []);
+  run('JSON.MGET', 'first', 'k', '$.n');
+  server.run('JSON.NUMINCRBY', 'k', '$.n', 1);
+  assert.deepEqual(received(), [{ push: ['invalidate', ['k']] }]);
+});

@@ -125,6 +125,7 @@ export function mget(ctx: Context): void {
   for (let i = 1; i < last; i++) {
     checkAccess(ctx, i, access.read);
     const ref = ctx.read(i);
+    ctx.engine.tracking.alsoRead(args, i);
     if (path !== undefined && ref !== 0 && typeOf(keyspace.arena, ref) === jsonTag) {
       writeMatches(storeOf(ctx).root(ref), path, path.isLegacy, out);
     }
