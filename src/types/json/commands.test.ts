@@ -5,7 +5,7 @@ import { stringCommands } from '../../commands/string/string.ts';
 import { User } from '../../engine/acl/user.ts';
 import { testEngine } from '../../engine/testing.ts';
 import { jsonCommands } from './commands.ts';
-import { limitErrors } from './limits.ts';
+import { documentBytesMax, limitErrors } from './limits.ts';
 
 const document = '{"n":1,"f":2.5,"s":"ab","b":true,"l":[1,"x",[2]],"o":{"n":10,"s":null}}';
 
@@ -197,4 +197,11 @@ test('client-side caching covers every key of JSON.MGET', () => {
   run('JSON.MGET', 'first', 'k', '$.n');
   server.run('JSON.NUMINCRBY', 'k', '$.n', 1);
   assert.deepEqual(received(), [{ push: ['invalidate', ['k']] }]);
+});
+
+test('setting the elements of a float array cannot take a document past its maximum size', () => {
+  const { run } = newServer();
+  run('JSON.SET', 'k', '$', `[${repeated(1000, () => '0.1')}]`, 'FPHA', 'FP16');
+  const thousandth = `"${'x'.repeat(documentBytesMax / 1000 - 2)}"`;
+  assert.deepEqual(run('JSON.SET', 'k', '$[*]', thousandth), { error: limitErrors.document });
 });

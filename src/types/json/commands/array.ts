@@ -23,10 +23,8 @@ import {
   replyIntegers,
   storeOf,
   targetsOf,
+  wideningBytes,
 } from './support.ts';
-
-/** Widening a float array (floats.ts) makes its text at most this many times as long. */
-const wideningMax = 6;
 
 const elements = new TextBuffer(reusedBytes);
 
@@ -62,7 +60,7 @@ function insert(ctx: Context, index: number | undefined, event: string): void {
   for (const array of matches.filter(isArray)) {
     if (index !== undefined && Math.abs(index) > array.count()) fail('ERR index out of bounds');
     if (array.depth + 1 + depth > depthMax) fail(limitErrors.depth);
-    growth += sizeOf(list) + (array.floatFormat === 0 ? 0 : wideningMax * array.textBytes);
+    growth += sizeOf(list) + wideningBytes(array);
   }
   checkGrowth(editor, growth);
   const lengths = editEach(editor, matches, isArray, (array) => {

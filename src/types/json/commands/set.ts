@@ -20,6 +20,7 @@ import {
   pathAt,
   refusePackedElements,
   storeOf,
+  wideningBytes,
   writeRecord,
 } from './support.ts';
 
@@ -140,12 +141,12 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   if (isMerge) refusePackedElements(ctx, matches);
   const targets = matches.filter((match) => match.depth + value.depth <= depthMax);
   if (targets.length === 0) return undefined;
-  const growthOf = (target: JsonNode) =>
-    Math.max(0, sizeOf(value) - (isMerge ? 0 : target.textBytes));
-  checkGrowth(
-    editor,
-    targets.reduce((sum, target) => sum + growthOf(target), 0),
-  );
+  let growth = 0;
+  for (const [i, { parent, textBytes }] of targets.entries()) {
+    growth += Math.max(0, sizeOf(value) - (isMerge ? 0 : textBytes));
+    if (parent !== undefined && parent !== targets[i - 1]?.parent) growth += wideningBytes(parent);
+  }
+  checkGrowth(editor, growth);
   if (!isMerge && targets.length === 1) return () => editor.replace(targets[0], value);
   return () => {
     // Deeper targets come first, so that no change removes a target that is still due.

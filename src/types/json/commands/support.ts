@@ -32,6 +32,9 @@ export const jsonErrors = {
   notInteger: "Couldn't parse as integer",
 } as const;
 
+/** Widening a float array (floats.ts) makes its text at most this many times as long. */
+const wideningMax = 6;
+
 export const legacyRoot: JsonPath = compilePath('.');
 const root = compilePath('$');
 
@@ -88,6 +91,11 @@ export function jsonAt(ctx: Context, index: number, errorPrefix = ''): ParsedTex
 export function integerAt({ args }: Context, index: number, fallback?: number): number {
   const value = parseIntegerLossy(args.bytes, args.start(index), args.end(index));
   return Number.isNaN(value) ? (fallback ?? fail(jsonErrors.notInteger)) : value;
+}
+
+/** The most that a container grows by when an entry is added or set, apart from that entry. */
+export function wideningBytes(container: JsonNode): number {
+  return container.floatFormat === 0 ? 0 : wideningMax * container.textBytes;
 }
 
 export function checkGrowth(editor: JsonEditor, bytes: number): void {
