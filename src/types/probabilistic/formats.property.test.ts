@@ -188,3 +188,12 @@ test('a value whose counters were loaded at their maximum can be changed and loa
     assert.equal(engine.run('RESTORE', type, 0, dump(engine, type), 'REPLACE'), 'OK', type);
   }
 });
+
+test('a t-digest keeps the sign of a zero when it is loaded', () => {
+  const engine = newEngine();
+  engine.run('TDIGEST.CREATE', 'k');
+  for (const zero of ['0', '-0']) engine.run('TDIGEST.ADD', 'k', zero);
+  const digest = digestOf(engine);
+  assert.equal(engine.run('RESTORE', 'k', 0, dump(engine, 'k'), 'REPLACE'), 'OK');
+  assert.equal(digestOf(engine), digest);
+});

@@ -39,7 +39,7 @@ export function* decode(reader: SketchReader<TDigestStore>): Decoding {
   digest.passes = passes;
   if (means.length > 0) {
     // Rounding in Redis can leave a mean slightly outside the extremes, or out of order.
-    for (let i = 1; i < means.length; i++) means[i] = Math.max(means[i], means[i - 1]);
+    for (let i = 1; i < means.length; i++) if (means[i] < means[i - 1]) means[i] = means[i - 1];
     digest.min = Math.min(min, means[0]);
     digest.max = Math.max(max, means[means.length - 1]);
   }
@@ -47,7 +47,7 @@ export function* decode(reader: SketchReader<TDigestStore>): Decoding {
     [digest.total, ...weights].every(Number.isSafeInteger) &&
     weights.every((weight) => weight >= 1);
   yield* reader.check(
-    hasValidWeights && Number.isFinite(digest.min) && Number.isFinite(digest.max),
+    hasValidWeights && [digest.min, digest.max, ...means].every(Number.isFinite),
     invalid,
   );
   reader.create(reader.store.create(digest));
