@@ -23,6 +23,7 @@ const transcripts: readonly Transcript[] = [
   { file: 'json.jsonl.gz', agreementMin: 0.996 },
   { file: 'timeseries.jsonl.gz', agreementMin: 0.999 },
   { file: 'probabilistic.jsonl.gz', agreementMin: 0.9975 },
+  { file: 'files/modules-reads.jsonl.gz', agreementMin: 0.99, rdb: 'files/modules.rdb' },
   { file: 'search-own.jsonl.gz', agreementMin: 0.99 },
   { file: 'search-stack.jsonl.gz', agreementMin: 0.998 },
   { file: 'files/search-reads.jsonl.gz', agreementMin: 1, rdb: 'files/search.rdb' },

@@ -58,26 +58,27 @@ test('items that the primary refuses for lack of memory do not reach the replica
   assert.equal(digestOf(replica), digestOf(primary));
 });
 
-for (const configured of ['primary', 'replica']) test(`a replica builds the primary's filters if the ${configured} has other directives`, () => {
-  const primary = newEngine();
-  const replica = replicaOf(primary);
-  configure(configured === 'primary' ? primary : replica, 'bf-expansion-factor', 5);
-  configure(configured === 'primary' ? primary : replica, 'cf-bucket-size', 3);
-  for (const request of [
-    'BF.ADD a x',
-    'BF.MADD b x y',
-    'BF.RESERVE c 0.1 5',
-    'CF.ADD d x',
-    'CF.INSERT e ITEMS x',
-    'CF.RESERVE f 50',
-  ]) {
-    primary.run(...request.split(' '));
-  }
-  configure(primary, 'cf-max-expansions', 1);
-  assert.equal(primary.wire('CF.ADD', 'g', 'x'), '-Maximum expansions reached\r\n');
-  assert.equal(replica.run('EXISTS', ...'abcdefg'), 7);
-  assert.equal(digestOf(replica), digestOf(primary));
-});
+for (const configured of ['primary', 'replica'])
+  test(`a replica builds the primary's filters if the ${configured} has other directives`, () => {
+    const primary = newEngine();
+    const replica = replicaOf(primary);
+    configure(configured === 'primary' ? primary : replica, 'bf-expansion-factor', 5);
+    configure(configured === 'primary' ? primary : replica, 'cf-bucket-size', 3);
+    for (const request of [
+      'BF.ADD a x',
+      'BF.MADD b x y',
+      'BF.RESERVE c 0.1 5',
+      'CF.ADD d x',
+      'CF.INSERT e ITEMS x',
+      'CF.RESERVE f 50',
+    ]) {
+      primary.run(...request.split(' '));
+    }
+    configure(primary, 'cf-max-expansions', 1);
+    assert.equal(primary.wire('CF.ADD', 'g', 'x'), '-Maximum expansions reached\r\n');
+    assert.equal(replica.run('EXISTS', ...'abcdefg'), 7);
+    assert.equal(digestOf(replica), digestOf(primary));
+  });
 
 test('SCANDUMP and LOADCHUNK copy filters that have several pages and sub-filters', () => {
   for (const [family, ...options] of [
