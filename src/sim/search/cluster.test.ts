@@ -145,7 +145,43 @@ test('searches and aggregations merge the matches of all shards', () => {
   assert.equal(keys[2], keyOf(1));
   assert.equal(run('FT.SEARCH nothing *'), '-nothing: no such index');
   assert.match(String(run('FT.SEARCH idx * SORTBY x')), /^-Property `x` not loaded/);
-  assert.match(String(run('FT.PROFILE idx SEARCH QUERY *')), /^-ERR FT.PROFILE is not supported/);
+});
+
+test('a profile has the merged result and the counters of each shard', () => {
+  const cluster = filled();
+  const run = (line: string, ...more: RequestWord[]) =>
+    cluster.run(cluster.members[2], line, ...more) as Answer[];
+  const shards = (profile: Answer) => field(profile, 'Shards') as Answer[];
+  const counter = (shard: Answer) => field(field(shard, 'Iterators profile'), 'Counter');
+  const deep = `${'(almond|(almond '.repeat(40)}walnut${'))'.repeat(40)}`;
+  for (const [kind, ...words] of [
+    ['SEARCH', deep, 'SORTBY', 'n', 'DIALECT', 2],
+    ['AGGREGATE', 'almond', 'GROUPBY', 0, 'REDUCE', 'COUNT', 0],
+  ]) {
+    const [result, profile] = run(`FT.PROFILE idx ${kind} QUERY`, ...words);
+    assert.deepEqual(result, run(`FT.${kind} idx`, ...words));
+    assert.deepEqual(shards(profile).map(counter).sort(), [3, 4, 4]);
+    assert.ok(Number(field(field(profile, 'Coordinator'), 'Total coordinator time')) > 0);
+  }
+  const hybrid = run('FT.PROFILE idx HYBRID QUERY SEARCH walnut VSIM @v $v KNN 2 K 2', ...origin);
+  assert.equal(field(hybrid, 'total_results'), 3);
+  const counters = shards(hybrid[8]).map((shard) =>
+    ['SEARCH', 'VSIM'].map((name) => counter(field(shard, name))).join(),
+  );
+  assert.deepEqual(counters.sort(), ['0,2', '0,2', '1,2']);
+});
+
+test('FT.MGET finds documents on all shards, also while they move', () => {
+  const cluster = filled();
+  const [first, second] = cluster.members;
+  const check = (): void => {
+    const found = cluster.run(second, 'FT.MGET idx', ...[5, 0, 99, 1, 9, 0].map(keyOf));
+    const numbers = (found as Answer[]).map((fields) => fields && field(fields, 'n'));
+    assert.deepEqual(numbers, ['5', '0', null, '1', '9', '0']);
+    assert.equal(field(cluster.routed('FT.GET', 'idx', keyOf(9)), 'n'), '9');
+  };
+  check();
+  cluster.move(3300, [first, second], check);
 });
 
 test('tags, spelling and statistics cover all shards', () => {
@@ -359,6 +395,8 @@ test("a user's key patterns limit results and deletions on all shards", () => {
   const ask = cluster.login(cluster.members[0], 'app');
   assert.deepEqual(ask('FT.TAGVALS', 'idx', 'c'), ['c1', 'c3']);
   assert.deepEqual(ask('FT.AGGREGATE', 'idx', '*', 'LIMIT', 0, 0), [2]);
+  assert.match(String(ask('FT.PROFILE', 'idx', 'SEARCH', 'QUERY', '*')), /^-NOPERM/);
+  assert.match(String(ask('FT.MGET', 'idx', keyOf(1), keyOf(2))), /^-NOPERM/);
   assert.match(String(ask('FT.DROPINDEX', 'idx', 'DD')), /^-NOPERM/);
   assert.match(String(ask(...'FT.CREATE t TEMPORARY 1 SCHEMA a TAG'.split(' '))), /^-NOPERM/);
   assert.match(String(ask('FT._SYNC', 'PURGE', 'idx')), /^-ERR FT._SYNC is only for/);

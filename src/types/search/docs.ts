@@ -209,7 +209,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     complexity: 'O(N), N = matches',
     arguments: [
       index,
-      choice('command', 'SEARCH', 'AGGREGATE'),
+      choice('command', 'SEARCH', 'AGGREGATE', 'HYBRID'),
       flag('LIMITED'),
       { ...query, token: 'QUERY' },
     ],

@@ -3,6 +3,8 @@ import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { openIndex } from '../catalog/access.ts';
 import { checkFormat } from '../execute/expanded.ts';
+import { type ProfileRequest, profileOf } from '../execute/profile.ts';
+import { replyProfiled } from '../execute/profile-reply.ts';
 import { Query } from '../execute/query.ts';
 import type { QueryContext } from '../execute/query-context.ts';
 import type { IndexReader } from '../index/reader.ts';
@@ -16,7 +18,7 @@ import { KeptPages, StreamedPages } from './pages.ts';
 import type { StageCounts } from './pipeline.ts';
 import type { Plan } from './plan.ts';
 import { type Presentation, replyResult } from './reply.ts';
-import { type AggregateRequest, parseAggregate } from './request.ts';
+import { type AggregateRequest, enableProfile, parseAggregate } from './request.ts';
 import { collect, type Result } from './result.ts';
 import { emitMatches, planAggregate } from './source.ts';
 
@@ -31,13 +33,15 @@ export interface Prepared {
 }
 
 /** FT.AGGREGATE index query [option ...] [step ...] */
-function aggregate(ctx: Context): void {
+export function aggregate(ctx: Context, profiling?: ProfileRequest): void {
   const index = openIndex(ctx, ctx.args.text(1));
   if (index === undefined) return;
-  const prepared = prepare(ctx, index, requestAt(ctx, 2));
+  const prepared = prepare(ctx, index, requestOf(ctx, profiling));
   const { plan, presentation, query, request } = prepared;
   if (request.cursor === undefined) {
-    replyResult(ctx.reply, execute(ctx, prepared), presentation);
+    const result = execute(ctx, prepared);
+    const profile = profiling && { ...profiling, shards: [profileOf(ctx, query, result.stages)] };
+    replyProfiled(ctx.reply, profile, () => replyResult(ctx.reply, result, presentation));
     return;
   }
   const pages = StreamedPages.canRun(request, plan, query)
@@ -47,24 +51,10 @@ function aggregate(ctx: Context): void {
   replyPage(ctx, cursorsOf(ctx.keyspace).open(ctx, content));
 }
 
-/** Runs the aggregation of FT.PROFILE, whose query is the argument at `queryAt`. */
-export function profileAggregate(
-  ctx: Context,
-  index: IndexReader,
-  queryAt: number,
-): { query: Query; stages: readonly StageCounts[]; reply(): void } {
-  const request = requestAt(ctx, queryAt);
-  if (request.cursor !== undefined) fail('FT.PROFILE does not support cursor');
-  request.options.isProfiled = true;
-  const prepared = prepare(ctx, index, request);
-  const result = execute(ctx, prepared);
-  const reply = (): void => replyResult(ctx.reply, result, prepared.presentation);
-  return { query: prepared.query, stages: result.stages, reply };
-}
-
-export function requestAt(ctx: Context, queryAt: number): AggregateRequest {
-  const request = parseAggregate(ctx.args, queryAt, searchSettings(ctx));
+export function requestOf(ctx: Context, profiling?: ProfileRequest): AggregateRequest {
+  const request = parseAggregate(ctx.args, profiling?.queryAt ?? 2, searchSettings(ctx));
   checkFormat(ctx, request.options);
+  if (profiling !== undefined) enableProfile(request);
   return request;
 }
 

@@ -97,3 +97,8 @@ export function parseCursor(
     else cursor.idleMsMax = Math.min(value, cursorIdleMsMax);
   }
 }
+
+export function enableProfile(request: Pick<AggregateRequest, 'cursor' | 'options'>): void {
+  if (request.cursor !== undefined) fail('FT.PROFILE does not support cursor');
+  request.options.isProfiled = true;
+}

@@ -4,9 +4,12 @@ import { formatDouble } from '../../../base/number.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { eventClasses } from '../../../keyspace/events.ts';
+import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import { encodings, types } from '../../../values/value.ts';
+import type { QueryContext } from '../execute/query-context.ts';
 import { IndexFilter } from '../index/index-filter.ts';
 import { KeyDocument } from '../index/key-document.ts';
+import type { IndexReader } from '../index/reader.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
 import { doubleOf, Words } from '../schema/words.ts';
 import { languageNamed } from '../text/languages.ts';
@@ -111,20 +114,27 @@ function get(ctx: Context, isMany: boolean): void {
   const { args, reply } = ctx;
   const index = openIndex(ctx, args.text(1));
   if (index === undefined) return;
+  const keys = args.texts(2);
+  checkMayRead(ctx, keys);
+  if (isMany) reply.array(keys.length);
+  for (const key of keys) replyFields(reply, fieldsOf(index, key));
+}
+
+export function checkMayRead(ctx: QueryContext, keys: readonly string[]): void {
+  if (!keys.every((key) => mayRead(ctx, key))) fail('NOPERM No permissions to access a key');
+}
+
+/** The names and values of a document's fields, or undefined if the key is not in the index. */
+export function fieldsOf(index: IndexReader, key: string): string[] | undefined {
+  const slot = index.documents.find(key);
+  if (slot < 0) return undefined;
   const hidden = Object.values(specialFields(index.definition));
-  if (isMany) reply.array(args.count - 2);
-  for (const key of args.texts(2)) {
-    if (!mayRead(ctx, key)) fail('NOPERM No permissions to access a key');
-    const slot = index.documents.find(key);
-    if (slot < 0) {
-      reply.nullBulk();
-      continue;
-    }
-    const entries = index
-      .load(slot)
-      .entries()
-      .filter(([name]) => !hidden.includes(name));
-    reply.array(2 * entries.length);
-    for (const text of entries.flat()) reply.bulkText(text);
-  }
+  const entries = index.load(slot).entries();
+  return entries.filter(([name]) => !hidden.includes(name)).flat();
+}
+
+export function replyFields(reply: ReplyWriter, fields: readonly string[] | undefined): void {
+  if (fields === undefined) reply.nullBulk();
+  else reply.array(fields.length);
+  for (const text of fields ?? []) reply.bulkText(text);
 }

@@ -8,7 +8,7 @@ import { fail } from '../../../engine/reply-error.ts';
 import { keepArgs } from '../../../engine/transaction.ts';
 import { Budget } from '../aggregate/budget.ts';
 import { ColumnLoader } from '../aggregate/columns.ts';
-import { prepare, replyPage, requestAt } from '../aggregate/command.ts';
+import { prepare, replyPage, requestOf } from '../aggregate/command.ts';
 import { cursorsOf } from '../aggregate/cursors.ts';
 import { KeptPages } from '../aggregate/pages.ts';
 import { firstGivenSlot, type Plan, type Stage } from '../aggregate/plan.ts';
@@ -17,13 +17,13 @@ import type { AggregateRequest } from '../aggregate/request.ts';
 import { collect, deadlineFor, type Result } from '../aggregate/result.ts';
 import { emitMatches, planAggregate } from '../aggregate/source.ts';
 import { indexerOf } from '../catalog/indexer.ts';
+import { type ProfileRequest, profileOf, type QueryProfile, type StageProfile } from '../execute/profile.ts';
+import { replyProfiled } from '../execute/profile-reply.ts';
 import { type Candidates, findCandidates } from '../hybrid/candidates.ts';
-import { replyCursors, replyFused } from '../hybrid/command.ts';
+import { hybridRequestOf, replyCursors, replyFused } from '../hybrid/command.ts';
 import { planHybrid } from '../hybrid/fusion.ts';
-import { parseHybrid } from '../hybrid/request.ts';
 import type { IndexReader } from '../index/reader.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
-import { searchSettings } from '../settings.ts';
 import { type Knn, knnOf, nearest } from './nearest.ts';
 import { queryShards, type Shard, sumOf, warningsOf } from './query.ts';
 
@@ -32,6 +32,7 @@ interface AggregatePart extends Result {
   readonly definition: IndexDefinition;
   readonly yields: readonly string[];
   readonly knn: Knn | undefined;
+  readonly profile: QueryProfile | undefined;
 }
 
 interface HybridPart extends Candidates {
@@ -39,8 +40,9 @@ interface HybridPart extends Candidates {
   readonly warnings: readonly string[];
 }
 
-export function aggregate(running: Context): void {
-  const request = requestAt(running, 2);
+export function aggregate(running: Context, profiling?: ProfileRequest): void {
+  const startUs = running.engine.monotonicUs();
+  const request = requestOf(running, profiling);
   const { cursor, hasContent, options, withScores } = request;
   const ctx = detached(running);
   queryShards<AggregatePart>(running, {
@@ -50,7 +52,14 @@ export function aggregate(running: Context): void {
       const plan = planAggregate(definition, request, yields);
       const result = mergeRows(ctx, parts, { plan, request });
       const presentation = { plan, format: options.format, hasContent, withScores };
-      if (cursor === undefined) return replyResult(reply, result, presentation);
+      if (cursor === undefined) {
+        const profile = profiling && {
+          ...profiling,
+          shards: parts.flatMap((part) => part.profile ?? []),
+          coordinator: { totalUs: ctx.engine.monotonicUs() - startUs, stages: result.stages },
+        };
+        return replyProfiled(reply, profile, () => replyResult(reply, result, presentation));
+      }
       const index = cursorIndex(ctx, definition);
       const pages = new KeptPages(result, index, undefined);
       replyPage(ctx, cursorsOf(ctx.keyspace).open(ctx, { ...cursor, index, pages, presentation }));
@@ -75,7 +84,7 @@ function collectRows({ ctx, index }: Shard, request: AggregateRequest): Aggregat
   const knn = knnOf(query);
   const budget = new Budget(query.deadline);
   const { early, late } = ColumnLoader.split(index, plan, budget);
-  const { rows, total, warnings } = collect(ctx, {
+  const { rows, stages, total, warnings } = collect(ctx, {
     plan: { ...plan, stages: split(plan, knn).shard },
     budget,
     options: request.options,
@@ -83,14 +92,16 @@ function collectRows({ ctx, index }: Shard, request: AggregateRequest): Aggregat
     feed: (emit) => emitMatches({ query, request, plan, loader: early }, emit),
     complete: (row) => late.fill(row),
   });
-  return { rows, total, warnings, knn, definition: index.definition, yields: query.yields };
+  const profile = query.profiler && profileOf(ctx, query, stages);
+  const { definition } = index;
+  return { rows, total, warnings, knn, definition, yields: query.yields, profile };
 }
 
 function mergeRows(
   ctx: Context,
   parts: readonly AggregatePart[],
   { plan, request }: { plan: Plan; request: AggregateRequest },
-): Result {
+): Result & { stages: readonly StageProfile[] } {
   const { countsAll, options } = request;
   const { knn } = parts[0];
   const { merge, shard } = split(plan, knn);
@@ -110,12 +121,12 @@ function mergeRows(
     (countsAll || last.keys.length > 0) &&
     merge.slice(1).every(({ kind }) => kind === 'expression');
   const total = isReduced ? sumOf(parts, (part) => part.total) : result.total;
-  return { rows: result.rows, total, warnings: warningsOf([...parts, result]) };
+  return { ...result, total, warnings: warningsOf([...parts, result]) };
 }
 
-export function hybrid(running: Context): void {
+export function hybrid(running: Context, profiling?: ProfileRequest): void {
   const startUs = running.engine.monotonicUs();
-  const request = parseHybrid(running.args, 2, searchSettings(running));
+  const request = hybridRequestOf(running, profiling);
   const { cursor, options } = request;
   const ctx = detached(running);
   queryShards<HybridPart>(running, {
@@ -136,9 +147,12 @@ export function hybrid(running: Context): void {
           .sort((a, b) => b.score - a.score)
           .slice(0, count);
       const text = best('text', request.fusion.window);
-      const candidates = { text, vector: best('vector', request.neighborsMax) };
+      const profiles = parts.flatMap((part) => part.profiles);
+      const candidates = { text, vector: best('vector', request.neighborsMax), profiles };
       const search = { request, plan: planHybrid(definition, request), budget };
-      if (cursor === undefined) return replyFused(ctx, { ...search, startUs }, candidates);
+      if (cursor === undefined) {
+ return replyFused(ctx, { ...search, startUs, profiling }, candidates);
+}
       const index = cursorIndex(ctx, definition);
       replyCursors(ctx, { ...search, cursor, index, keySlot: undefined }, candidates);
     },

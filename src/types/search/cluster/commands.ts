@@ -1,8 +1,10 @@
 /** Chooses what a search command does in a cluster. Commands that are not listed run locally. */
 import type { CommandDefinition, Handler } from '../../../engine/command.ts';
-import { fail } from '../../../engine/reply-error.ts';
+import type { Context } from '../../../engine/context.ts';
+import { parseProfile } from '../execute/profile.ts';
 import { aggregate, hybrid } from './aggregate.ts';
 import { changeDefinitions } from './change.ts';
+import { getMany } from './documents.ts';
 import { info } from './info.ts';
 import { search } from './search.ts';
 import { spellcheck, tagValues } from './terms.ts';
@@ -14,8 +16,8 @@ const queries: Readonly<Record<string, Handler>> = {
   'ft.tagvals': tagValues,
   'ft.spellcheck': spellcheck,
   'ft.info': info,
-  'ft.profile': () => fail('ERR FT.PROFILE is not supported in a cluster with several shards'),
-  'ft.mget': () => fail('ERR FT.MGET is not supported in a cluster with several shards'),
+  'ft.profile': profile,
+  'ft.mget': getMany,
 };
 
 const changes = /^_?ft\._?(?:create|alter|drop|alias(?:add|update|del)|synupdate|dict(?:add|del))/;
@@ -36,4 +38,10 @@ export function withCluster(definition: CommandDefinition): CommandDefinition {
       else query(ctx);
     },
   };
+}
+
+function profile(ctx: Context): void {
+  const profiling = parseProfile(ctx);
+  const run = { SEARCH: search, AGGREGATE: aggregate, HYBRID: hybrid }[profiling.kind];
+  run(ctx, profiling);
 }

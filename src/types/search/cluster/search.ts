@@ -1,7 +1,9 @@
 /** FT.SEARCH over all shards. Each returns its matches up to the end of the requested page. */
 import type { Context } from '../../../engine/context.ts';
 import { collectRows, type ResultRow, type SearchResult } from '../execute/collect.ts';
-import { requestAt } from '../execute/commands.ts';
+import { requestOf, searchStages } from '../execute/commands.ts';
+import { type ProfileRequest, profileOf, type QueryProfile } from '../execute/profile.ts';
+import { replyProfiled } from '../execute/profile-reply.ts';
 import { Query } from '../execute/query.ts';
 import { compareSortKeys } from '../execute/ranking.ts';
 import { replySearch } from '../execute/reply.ts';
@@ -14,13 +16,25 @@ interface Part extends SearchResult {
   readonly knn: Knn | undefined;
   /** What the shard divided its scores by. */
   readonly divisor: number;
+  readonly profile: QueryProfile | undefined;
 }
 
-export function search(ctx: Context): void {
-  const request = requestAt(ctx, 2);
+export function search(ctx: Context, profiling?: ProfileRequest): void {
+  const { monotonicUs } = ctx.engine;
+  const startUs = monotonicUs();
+  const request = requestOf(ctx, profiling);
   queryShards<Part>(ctx, {
     collect: (shard) => collect(shard, request),
-    finish: (parts, reply) => replySearch(reply, request, merge(parts, request)),
+    finish(parts, reply) {
+      const result = merge(parts, request);
+      const stages = [{ type: 'Sorter', count: result.rows.length }];
+      const profile = profiling && {
+        ...profiling,
+        shards: parts.flatMap((part) => part.profile ?? []),
+        coordinator: { totalUs: monotonicUs() - startUs, stages },
+      };
+      replyProfiled(reply, profile, () => replySearch(reply, request, result));
+    },
   });
 }
 
@@ -34,7 +48,8 @@ function collect({ ctx, index }: Shard, request: SearchRequest): Part {
     ...row,
     distance: knn && query.distance(knn.number, documents.idOf(documents.find(row.key))),
   }));
-  return { ...result, rows, knn, divisor: query.divisor };
+  const profile = query.profiler && profileOf(ctx, query, searchStages(request, result));
+  return { ...result, rows, knn, divisor: query.divisor, profile };
 }
 
 /** The sort is stable, so that the pages of equal matches do not overlap. */

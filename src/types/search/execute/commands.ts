@@ -1,20 +1,18 @@
 /** The commands that run or describe a query. */
 import type { Context } from '../../../engine/context.ts';
-import { fail } from '../../../engine/reply-error.ts';
-import { profileAggregate } from '../aggregate/command.ts';
+import { aggregate } from '../aggregate/command.ts';
 import { openIndex } from '../catalog/access.ts';
-import type { IndexReader } from '../index/reader.ts';
+import { hybrid } from '../hybrid/command.ts';
 import { textFields } from '../plan/expansion.ts';
 import { explainLines } from '../plan/explain.ts';
-import { keywordAt } from '../query/arguments.ts';
 import { searchSettings } from '../settings.ts';
 import { dictionariesOf } from '../suggest/dictionary-commands.ts';
-import { collectRows } from './collect.ts';
+import { collectRows, type SearchResult } from './collect.ts';
 import { checkFormat } from './expanded.ts';
 import { QueryOptions } from './options.ts';
-import { replyProfile, type StageProfile } from './profile-reply.ts';
-import type { Profiler } from './profiler.ts';
-import { Query, readsAllKeys } from './query.ts';
+import { type ProfileRequest, parseProfile, profileOf, type StageProfile } from './profile.ts';
+import { replyProfiled } from './profile-reply.ts';
+import { Query } from './query.ts';
 import { replySearch } from './reply.ts';
 import { parseSearch, type SearchRequest } from './request.ts';
 import { checkSpelling, parseSpelling, replySpelling } from './spelling.ts';
@@ -28,18 +26,33 @@ export const queryHandlers = {
 };
 
 /** FT.SEARCH index query [option...] */
-function search(ctx: Context): void {
-  const index = openIndex(ctx, ctx.args.text(1));
+function search(ctx: Context, profiling?: ProfileRequest): void {
+  const { args, reply } = ctx;
+  const index = openIndex(ctx, args.text(1));
   if (index === undefined) return;
-  const request = requestAt(ctx, 2);
+  const request = requestOf(ctx, profiling);
   const query = new Query(ctx, index, request.query, request.options);
-  replySearch(ctx.reply, request, collectRows(index, query, request));
+  const result = collectRows(index, query, request);
+  const profile = profiling && {
+    ...profiling,
+    shards: [profileOf(ctx, query, searchStages(request, result))],
+  };
+  replyProfiled(reply, profile, () => replySearch(reply, request, result));
 }
 
-export function requestAt(ctx: Context, queryAt: number): SearchRequest {
-  const request = parseSearch(ctx.args, queryAt, searchSettings(ctx));
+export function requestOf(ctx: Context, profiling?: ProfileRequest): SearchRequest {
+  const request = parseSearch(ctx.args, profiling?.queryAt ?? 2, searchSettings(ctx));
   checkFormat(ctx, request.options);
+  request.options.isProfiled = profiling !== undefined;
   return request;
+}
+
+export function searchStages(request: SearchRequest, result: SearchResult): StageProfile[] {
+  const stages: StageProfile[] = [{ type: 'Index', count: result.total }];
+  if (request.sortBy === undefined) stages.push({ type: 'Scorer', count: result.total });
+  stages.push({ type: 'Sorter', count: result.rows.length });
+  if (request.hasContent) stages.push({ type: 'Loader', count: result.rows.length });
+  return stages;
 }
 
 /** FT.EXPLAIN index query [option...] */
@@ -60,50 +73,16 @@ function explainAsLines(ctx: Context): void {
 function explanation(ctx: Context): string[] | undefined {
   const index = openIndex(ctx, ctx.args.text(1));
   if (index === undefined) return undefined;
-  const request = requestAt(ctx, 2);
+  const request = requestOf(ctx);
   const { tree } = new Query(ctx, index, request.query, request.options);
   const names = textFields(index).map(({ name }) => name);
   return [...explainLines(tree, names), ''];
 }
 
-/** FT.PROFILE index SEARCH|AGGREGATE [LIMITED] QUERY query [option...] */
 function profile(ctx: Context): void {
-  const { args, engine, reply } = ctx;
-  const index = openIndex(ctx, args.text(1));
-  if (index === undefined) return;
-  const kind = keywordAt(args, 2);
-  if (kind !== 'SEARCH' && kind !== 'AGGREGATE') fail('No `SEARCH` or `AGGREGATE` provided');
-  const isLimited = keywordAt(args, 3) === 'LIMITED';
-  const queryAt = isLimited ? 5 : 4;
-  if (keywordAt(args, queryAt - 1) !== 'QUERY' || queryAt >= args.count) {
-    fail('The QUERY keyword is expected');
-  }
-  // The counters of the matchers include documents that the user may not read.
-  if (!readsAllKeys(ctx)) fail('NOPERM FT.PROFILE requires read access to all keys');
-  const run = (kind === 'SEARCH' ? profileSearch : profileAggregate)(ctx, index, queryAt);
-  const { query, stages } = run;
-  const profiler = query.profiler as Profiler;
-  const totalUs = engine.monotonicUs() - profiler.startUs;
-  if (reply.resp === 2) reply.array(2);
-  else {
-    reply.map(2);
-    reply.simple('Results');
-  }
-  run.reply();
-  if (reply.resp === 3) reply.simple('Profile');
-  replyProfile(reply, { profiler, totalUs, warnings: query.warnings, stages, isLimited });
-}
-
-function profileSearch(ctx: Context, index: IndexReader, queryAt: number) {
-  const request = requestAt(ctx, queryAt);
-  request.options.isProfiled = true;
-  const query = new Query(ctx, index, request.query, request.options);
-  const result = collectRows(index, query, request);
-  const stages: StageProfile[] = [{ type: 'Index', count: result.total }];
-  if (request.sortBy === undefined) stages.push({ type: 'Scorer', count: result.total });
-  stages.push({ type: 'Sorter', count: result.rows.length });
-  if (request.hasContent) stages.push({ type: 'Loader', count: result.rows.length });
-  return { query, stages, reply: () => replySearch(ctx.reply, request, result) };
+  const profiling = parseProfile(ctx);
+  const run = { SEARCH: search, AGGREGATE: aggregate, HYBRID: hybrid }[profiling.kind];
+  run(ctx, profiling);
 }
 
 /** FT.SPELLCHECK index query [DISTANCE n] [TERMS INCLUDE|EXCLUDE dictionary]... [DIALECT n] */

@@ -1,101 +1,114 @@
 /** Writes the profile that FT.PROFILE appends to a result, in the layout of Redis 8. */
-import { asciiUpper } from '../../../base/ascii.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
-import { rangeText } from '../plan/explain.ts';
-import type { QueryNode } from '../query/tree.ts';
-import type { MatcherProfile, Profiler } from './profiler.ts';
+import type { IteratorProfile, QueryProfile, StageProfile } from './profile.ts';
 
-/** A step that processes the matches, and the number of rows that leave it. */
-export interface StageProfile {
-  readonly type: string;
-  readonly count: number;
+export interface HybridProfile {
+  readonly text: QueryProfile;
+  readonly vector: QueryProfile;
 }
 
 export interface Profile {
-  readonly profiler: Profiler;
-  readonly totalUs: number;
-  readonly warnings: readonly string[];
-  readonly stages: readonly StageProfile[];
-  /** LIMITED: the children of unions are only counted. */
+  readonly shards: readonly (QueryProfile | HybridProfile)[];
+  /** Present if the results of several shards or queries were merged. */
+  readonly coordinator?: { readonly totalUs: number; readonly stages: readonly StageProfile[] };
   readonly isLimited: boolean;
 }
 
 type Entry = readonly [name: string, write: () => void];
 
-const typeNames: Partial<Record<QueryNode['kind'], string>> = {
-  all: 'WILDCARD',
-  term: 'TEXT',
-  intersection: 'INTERSECT',
-  shape: 'GEO-SHAPE',
-  knn: 'VECTOR',
-  vectorRange: 'METRIC - VECTOR DISTANCE',
-  prefix: 'UNION',
-  suffix: 'UNION',
-  infix: 'UNION',
-  wildcard: 'UNION',
-  fuzzy: 'UNION',
-};
+/** The reply for FT.SEARCH and FT.AGGREGATE. Without a profile, it is the result alone. */
+export function replyProfiled(
+  reply: ReplyWriter,
+  profile: Profile | undefined,
+  replyResult: () => void,
+): void {
+  if (profile !== undefined && reply.resp === 2) reply.array(2);
+  else if (profile !== undefined) {
+    reply.map(2);
+    reply.simple('Results');
+  }
+  replyResult();
+  if (profile !== undefined) replyProfile(reply, profile);
+}
 
+/** Writes one element in RESP2, and one entry of a map in RESP3. */
 export function replyProfile(reply: ReplyWriter, profile: Profile): void {
-  const { profiler, stages, totalUs, warnings } = profile;
+  const { coordinator, isLimited, shards } = profile;
+  const replyShard = (shard: QueryProfile | HybridProfile): void => {
+    if ('iterators' in shard) replyQuery(reply, shard, isLimited);
+    else {
+      replyMap(reply, [
+        ['SEARCH', () => replyShard(shard.text)],
+        ['VSIM', () => replyShard(shard.vector)],
+      ]);
+    }
+  };
+  const merging: Entry[] = coordinator
+    ? [
+        ['Total coordinator time', () => reply.double(coordinator.totalUs / 1000)],
+        ['Result processors profile', () => replyStages(reply, coordinator.stages, 0)],
+      ]
+    : [];
+  if (reply.resp === 3) reply.simple('Profile');
+  replyMap(reply, [
+    ['Shards', () => replyList(reply, shards, replyShard)],
+    ['Coordinator', () => replyMap(reply, merging)],
+  ]);
+}
+
+function replyQuery(reply: ReplyWriter, profile: QueryProfile, isLimited: boolean): void {
+  const { iterators, parsingUs, planningUs, stages, totalUs, warning } = profile;
   const time = (us: number) => () => reply.double(us / 1000);
-  const replyStage = ({ type, count }: StageProfile) =>
-    replyMap(reply, [
-      ['Type', () => reply.simple(type)],
-      ['Time', time(type === 'Index' ? (profiler.roots[0]?.timeUs ?? 0) : 0)],
-      ['Counter', () => reply.integer(count)],
-    ]);
-  reply.map(2);
-  reply.simple('Shards');
-  reply.array(1);
   replyMap(reply, [
     ['Total profile time', time(totalUs)],
-    ['Parsing time', time(profiler.parsingUs)],
-    ['Pipeline creation time', time(profiler.planningUs)],
+    ['Parsing time', time(parsingUs)],
+    ['Pipeline creation time', time(planningUs)],
     ['Total GIL time', time(totalUs)],
-    ['Warning', () => reply.simple(warnings[0] ?? 'None')],
-    ['Iterators profile', () => replyMatcher(reply, profiler.roots[0], profile.isLimited)],
-    ['Result processors profile', () => replyList(reply, stages, replyStage)],
+    ['Warning', () => reply.simple(warning ?? 'None')],
+    ['Iterators profile', () => replyIterators(reply, iterators, isLimited)],
+    ['Result processors profile', () => replyStages(reply, stages, iterators[0].timeUs)],
   ]);
-  reply.simple('Coordinator');
-  reply.map(0);
 }
 
-function replyMatcher(reply: ReplyWriter, profile: MatcherProfile | undefined, isLimited: boolean) {
-  const { node, children, count, estimate, timeUs } = profile ?? emptyProfile;
-  const type = typeNames[node.kind] ?? (node.kind === 'nothing' ? 'EMPTY' : asciiUpper(node.kind));
-  const term = termOf(node);
-  const replyChild = (child: MatcherProfile) => replyMatcher(reply, child, isLimited);
-  const entries: Entry[] = [['Type', () => reply.simple(type)]];
-  if (term !== undefined) entries.push(['Term', () => reply.simple(term)]);
-  entries.push(
-    ['Time', () => reply.double(timeUs / 1000)],
-    ['Counter', () => reply.integer(count)],
+function replyStages(reply: ReplyWriter, stages: readonly StageProfile[], indexUs: number): void {
+  replyList(reply, stages, ({ type, count }) =>
+    replyMap(reply, [
+      ['Type', () => reply.simple(type)],
+      ['Time', () => reply.double(type === 'Index' ? indexUs / 1000 : 0)],
+      ['Counter', () => reply.integer(count)],
+    ]),
   );
-  if (term !== undefined) entries.push(['Size', () => reply.integer(estimate)]);
-  if (node.kind === 'union' && isLimited) {
-    const summary = `The number of iterators in the union is ${children.length}`;
-    entries.push(['Child iterators', () => reply.simple(summary)]);
-  } else if ('children' in node) {
-    entries.push(['Child iterators', () => replyList(reply, children, replyChild)]);
-  } else if (children.length > 0) entries.push(['Child iterator', () => replyChild(children[0])]);
-  replyMap(reply, entries);
 }
 
-const emptyProfile: MatcherProfile = {
-  node: { kind: 'nothing' },
-  children: [],
-  count: 0,
-  estimate: 0,
-  timeUs: 0,
-};
-
-function termOf(node: QueryNode): string | undefined {
-  if (node.kind === 'numeric') return rangeText(node);
-  if (node.kind !== 'tag') return 'text' in node ? node.text : undefined;
-  return node.values
-    .map((value) => ('words' in value ? value.words.join(' ') : value.text))
-    .join('|');
+function replyIterators(
+  reply: ReplyWriter,
+  iterators: readonly IteratorProfile[],
+  isLimited: boolean,
+): void {
+  let at = 0;
+  const replyNext = (): void => {
+    const { childCount, count, estimate, isGroup, term, timeUs, type } = iterators[at++];
+    const entries: Entry[] = [['Type', () => reply.simple(type)]];
+    if (term !== undefined) entries.push(['Term', () => reply.simple(term)]);
+    entries.push(
+      ['Time', () => reply.double(timeUs / 1000)],
+      ['Counter', () => reply.integer(count)],
+    );
+    if (term !== undefined) entries.push(['Size', () => reply.integer(estimate)]);
+    if (isGroup && type === 'UNION' && isLimited) {
+      for (let left = childCount; left > 0; left--) left += iterators[at++].childCount;
+      const summary = `The number of iterators in the union is ${childCount}`;
+      entries.push(['Child iterators', () => reply.simple(summary)]);
+    } else if (isGroup) {
+      const replyChildren = (): void => {
+        reply.array(childCount);
+        for (let i = 0; i < childCount; i++) replyNext();
+      };
+      entries.push(['Child iterators', replyChildren]);
+    } else if (childCount > 0) entries.push(['Child iterator', replyNext]);
+    replyMap(reply, entries);
+  };
+  replyNext();
 }
 
 function replyMap(reply: ReplyWriter, entries: readonly Entry[]): void {

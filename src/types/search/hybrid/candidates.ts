@@ -7,6 +7,8 @@ import { type Budget, rowBytes } from '../aggregate/budget.ts';
 import { ColumnLoader } from '../aggregate/columns.ts';
 import { fixedSlots, type Plan } from '../aggregate/plan.ts';
 import { deadlineFor, tolerating } from '../aggregate/result.ts';
+import { profileOf } from '../execute/profile.ts';
+import type { HybridProfile } from '../execute/profile-reply.ts';
 import { Query } from '../execute/query.ts';
 import type { QueryContext } from '../execute/query-context.ts';
 import type { Row } from '../expression/value.ts';
@@ -26,6 +28,8 @@ export interface Candidate {
 export interface Candidates {
   readonly text: readonly Candidate[];
   readonly vector: readonly Candidate[];
+  /** One for each shard, in FT.PROFILE. */
+  readonly profiles: readonly HybridProfile[];
 }
 
 interface Match {
@@ -47,12 +51,20 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   const { fusion, neighborsMax, options, text, vectorField, vectorText } = request;
   const field = index.field(vectorField);
   if (field?.type !== 'VECTOR') fail(`Expected a VECTOR field \`${shown(vectorField)}\``);
+  const profile = (query: Query, { length }: readonly Match[]) => {
+    const stages = [
+      { type: 'Index', count: query.count },
+      { type: 'Sorter', count: length },
+    ];
+    return options.isProfiled ? profileOf(ctx, query, stages) : undefined;
+  };
   const textQuery = new Query(ctx, index, text, options);
   if (textQuery.yields.length > 0) fail('Vector expressions are not allowed in FT.HYBRID SEARCH');
   const texts = best(textQuery, fusion.window, (query) => ({
     score: query.score(),
     terms: plan.usesTerms ? query.matchedTerms() : undefined,
   }));
+  const textProfile = profile(textQuery, texts);
   const vectorQuery = new Query(ctx, index, vectorText, options);
   if (vectorQuery.yields.length > 1) fail('Vector expressions are not allowed in FT.HYBRID FILTER');
   const vectors = best(vectorQuery, neighborsMax, (query) => {
@@ -62,6 +74,7 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
       terms: undefined,
     };
   });
+  const vectorProfile = profile(vectorQuery, vectors);
   // Partial matches still have to be loaded, so that gets the same time again.
   if (options.allowsPartial) budget.deadline = deadlineFor(ctx, options);
   for (const warning of [...textQuery.warnings, ...vectorQuery.warnings])
@@ -79,7 +92,8 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
     });
     return candidates;
   };
-  return { text: load(texts), vector: load(vectors) };
+  const profiles = textProfile && vectorProfile ? [{ text: textProfile, vector: vectorProfile }] : [];
+  return { text: load(texts), vector: load(vectors), profiles };
 }
 
 export function byScore(a: Pick<Match, 'id' | 'score'>, b: Pick<Match, 'id' | 'score'>): number {

@@ -4,41 +4,51 @@ import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import { Budget } from '../aggregate/budget.ts';
 import { cursorsOf } from '../aggregate/cursors.ts';
 import { KeptPages } from '../aggregate/pages.ts';
-import { keyProperty, type Plan } from '../aggregate/plan.ts';
+import { keyProperty } from '../aggregate/plan.ts';
 import { replyRow } from '../aggregate/reply.ts';
-import type { CursorRequest } from '../aggregate/request.ts';
-import { collect, deadlineFor, type Result } from '../aggregate/result.ts';
+import { type CursorRequest, enableProfile } from '../aggregate/request.ts';
+import { collect, deadlineFor } from '../aggregate/result.ts';
 import { scoreProperty } from '../aggregate/source.ts';
 import { openIndex } from '../catalog/access.ts';
+import type { ProfileRequest } from '../execute/profile.ts';
+import { replyProfile } from '../execute/profile-reply.ts';
 import { searchSettings } from '../settings.ts';
 import { type Candidates, findCandidates, type Search } from './candidates.ts';
 import { fuse, planHybrid } from './fusion.ts';
-import { parseHybrid } from './request.ts';
+import { type HybridRequest, parseHybrid } from './request.ts';
 
 export const hybridHandlers = { 'ft.hybrid': hybrid };
 
 /** FT.HYBRID index SEARCH query ... VSIM @field $vector ... [COMBINE ...] [step ...] */
-function hybrid(ctx: Context): void {
+export function hybrid(ctx: Context, profiling?: ProfileRequest): void {
   const { args, engine } = ctx;
   const index = openIndex(ctx, args.text(1));
   if (index === undefined) return;
   const startUs = engine.monotonicUs();
-  const request = parseHybrid(args, 2, searchSettings(ctx));
+  const request = hybridRequestOf(ctx, profiling);
   const { cursor, options } = request;
   const plan = planHybrid(index.definition, request);
   const budget = new Budget(deadlineFor(ctx, options));
   const search = { index, request, plan, budget };
   const candidates = findCandidates(ctx, search);
-  if (cursor === undefined) replyFused(ctx, { ...search, startUs }, candidates);
+  if (cursor === undefined) replyFused(ctx, { ...search, startUs, profiling }, candidates);
   else replyCursors(ctx, { ...search, cursor, keySlot: 0 }, candidates);
 }
 
+export function hybridRequestOf(ctx: Context, profiling?: ProfileRequest): HybridRequest {
+  const request = parseHybrid(ctx.args, profiling?.queryAt ?? 2, searchSettings(ctx));
+  if (profiling !== undefined) enableProfile(request);
+  return request;
+}
+
+/** As in Redis, a profile is appended to the entries of the result. */
 export function replyFused(
   ctx: Context,
-  { budget, plan, request, startUs }: Omit<Search, 'index'> & { startUs: number },
+  search: Omit<Search, 'index'> & { startUs: number; profiling: ProfileRequest | undefined },
   candidates: Candidates,
 ): void {
   const { engine, reply } = ctx;
+  const { budget, plan, profiling, request, startUs } = search;
   const { options } = request;
   const rows = fuse(candidates, request);
   const result = collect(ctx, {
@@ -48,11 +58,10 @@ export function replyFused(
     countsAll: true,
     feed: (emit) => rows.every(emit),
   });
-  replyHybrid(reply, { ...result, timeMs: (engine.monotonicUs() - startUs) / 1000 }, plan);
-}
-
-function replyHybrid(reply: ReplyWriter, result: Result & { timeMs: number }, plan: Plan): void {
-  reply.map(4);
+  const totalUs = engine.monotonicUs() - startUs;
+  if (profiling === undefined) reply.map(4);
+  else if (reply.resp === 3) reply.map(5);
+  else reply.array(9);
   reply.simple('total_results');
   reply.integer(result.total);
   reply.simple('results');
@@ -60,7 +69,10 @@ function replyHybrid(reply: ReplyWriter, result: Result & { timeMs: number }, pl
   for (const row of result.rows) replyRow(reply, row, { plan, format: 'STRING' });
   replyWarnings(reply, result.warnings);
   reply.simple('execution_time');
-  reply.double(result.timeMs);
+  reply.double(totalUs / 1000);
+  if (profiling === undefined) return;
+  const stages = [{ type: 'Hybrid Merger', count: rows.length }, ...result.stages];
+  replyProfile(reply, { ...profiling, shards: candidates.profiles, coordinator: { totalUs, stages } });
 }
 
 /** WITHCURSOR returns one cursor for each query's keys and scores, without fusing them. */

@@ -112,3 +112,17 @@ test('invalid clauses are refused, and any sequence of them gets a reply', () =>
     assert.doesNotMatch(errorOf(reply), /internal|unexpected/i, rest.join(' '));
   }
 });
+
+test('FT.PROFILE appends the profiles of both queries to the result', () => {
+  const { ask, client, hybrid } = shop();
+  const command = 'FT.PROFILE idx HYBRID LIMITED QUERY SEARCH shoes VSIM @v-2 $v PARAMS 2 v';
+  const reply = ask(command, vector(0)) as Plain[];
+  assert.deepEqual(reply.slice(0, 6), (hybrid('VSIM @v-2 $v') as Plain[]).slice(0, 6));
+  assert.match(
+    String(reply[8]),
+    /^Shards,SEARCH,.*Index,Time,[^,]+,Counter,2,.*VSIM,.*Type,VECTOR,.*Hybrid Merger,Time,0,Counter,3/,
+  );
+  const { map } = client(3)(command, vector(0)) as { map: [string, Plain][] };
+  assert.deepEqual([map.length, map[4][0]], [5, 'Profile']);
+  assert.equal(errorOf(ask(command, vector(0), 'WITHCURSOR')), 'FT.PROFILE does not support cursor');
+});

@@ -1,0 +1,19 @@
+/** FT.MGET over all shards. FT.GET names its key, so clients are redirected to its shard. */
+import type { Context } from '../../../engine/context.ts';
+import { checkMayRead, fieldsOf, replyFields } from '../catalog/document-commands.ts';
+import { includesKey } from '../catalog/permissions.ts';
+import { queryShards } from './query.ts';
+
+export function getMany(ctx: Context): void {
+  const keys = ctx.args.texts(2);
+  queryShards<(string[] | undefined)[]>(ctx, {
+    collect({ ctx: scoped, index }) {
+      checkMayRead(scoped, keys);
+      return keys.map((key) => (includesKey(scoped, key) ? fieldsOf(index, key) : undefined));
+    },
+    finish(parts, reply) {
+      reply.array(keys.length);
+      for (const i of keys.keys()) replyFields(reply, parts.find((part) => part[i])?.[i]);
+    },
+  });
+}

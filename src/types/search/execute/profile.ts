@@ -1,0 +1,122 @@
+/**
+ * The arguments of FT.PROFILE, and the profile of a query as plain data that a shard can send to
+ * its coordinator.
+ */
+import { asciiUpper } from '../../../base/ascii.ts';
+import { assert } from '../../../base/assert.ts';
+import type { Context } from '../../../engine/context.ts';
+import { fail } from '../../../engine/reply-error.ts';
+import { rangeText } from '../plan/explain.ts';
+import { keywordAt } from '../query/arguments.ts';
+import type { QueryNode } from '../query/tree.ts';
+import type { MatcherProfile, Profiler } from './profiler.ts';
+import { type Query, readsAllKeys } from './query.ts';
+import type { QueryContext } from './query-context.ts';
+
+export interface ProfileRequest {
+  readonly kind: 'SEARCH' | 'AGGREGATE' | 'HYBRID';
+  /** LIMITED: the children of unions are only counted. */
+  readonly isLimited: boolean;
+  /** The position of the first argument after QUERY. */
+  readonly queryAt: number;
+}
+
+export interface QueryProfile {
+  readonly totalUs: number;
+  readonly parsingUs: number;
+  readonly planningUs: number;
+  readonly warning: string | undefined;
+  /** The tree in pre-order, because it can be deeper than a shard's result may be. */
+  readonly iterators: readonly IteratorProfile[];
+  readonly stages: readonly StageProfile[];
+}
+
+export interface IteratorProfile {
+  readonly type: string;
+  readonly term: string | undefined;
+  readonly timeUs: number;
+  readonly count: number;
+  readonly estimate: number;
+  /** False if the iterator cannot have more than one child. */
+  readonly isGroup: boolean;
+  readonly childCount: number;
+}
+
+/** A step that processes the matches, and the number of rows that leave it. */
+export interface StageProfile {
+  readonly type: string;
+  readonly count: number;
+}
+
+const typeNames: Partial<Record<QueryNode['kind'], string>> = {
+  all: 'WILDCARD',
+  nothing: 'EMPTY',
+  term: 'TEXT',
+  intersection: 'INTERSECT',
+  shape: 'GEO-SHAPE',
+  knn: 'VECTOR',
+  vectorRange: 'METRIC - VECTOR DISTANCE',
+  prefix: 'UNION',
+  suffix: 'UNION',
+  infix: 'UNION',
+  wildcard: 'UNION',
+  fuzzy: 'UNION',
+};
+
+const emptyMatcher: MatcherProfile = {
+  node: { kind: 'nothing' },
+  children: [],
+  count: 0,
+  estimate: 0,
+  timeUs: 0,
+};
+
+/** FT.PROFILE index SEARCH|AGGREGATE|HYBRID [LIMITED] QUERY argument ... */
+export function parseProfile({ args }: Context): ProfileRequest {
+  const kind = keywordAt(args, 2);
+  if (kind !== 'SEARCH' && kind !== 'AGGREGATE' && kind !== 'HYBRID') {
+    fail('No `SEARCH` or `AGGREGATE` provided');
+  }
+  const isLimited = keywordAt(args, 3) === 'LIMITED';
+  const queryAt = isLimited ? 5 : 4;
+  if (keywordAt(args, queryAt - 1) !== 'QUERY' || queryAt >= args.count) {
+    fail('The QUERY keyword is expected');
+  }
+  return { kind, isLimited, queryAt };
+}
+
+/** Describes a query that has finished. Its options must have asked for a profile. */
+export function profileOf(
+  ctx: QueryContext,
+  { profiler, warnings }: Query,
+  stages: readonly StageProfile[],
+): QueryProfile {
+  assert(profiler !== undefined, 'search: the query was profiled');
+  // The counters of the matchers include documents that the user may not read.
+  if (!readsAllKeys(ctx)) fail('NOPERM FT.PROFILE requires read access to all keys');
+  const { parsingUs, planningUs, startUs } = profiler;
+  const totalUs = ctx.engine.monotonicUs() - startUs;
+  const iterators = iteratorsOf(profiler);
+  return { totalUs, parsingUs, planningUs, warning: warnings[0], iterators, stages };
+}
+
+function iteratorsOf({ roots }: Profiler): IteratorProfile[] {
+  const iterators: IteratorProfile[] = [];
+  const add = ({ node, children, ...counters }: MatcherProfile): void => {
+    const isGroup = 'children' in node;
+    const shown = isGroup ? children : children.slice(0, 1);
+    const type = typeNames[node.kind] ?? asciiUpper(node.kind);
+    iterators.push({ ...counters, type, term: termOf(node), isGroup, childCount: shown.length });
+    for (const child of shown) add(child);
+  };
+  add(roots[0] ?? emptyMatcher);
+  return iterators;
+}
+
+function termOf(node: QueryNode): string | undefined {
+  if (node.kind === 'numeric') return rangeText(node);
+  if (node.kind !== 'tag') return 'text' in node ? node.text : undefined;
+  return node.values
+    .map((value) => ('words' in value ? value.words.join(' ') : value.text))
+    .join('|');
+}
