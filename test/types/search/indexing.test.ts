@@ -245,3 +245,29 @@ test('TRAINING_THRESHOLD is refused without COMPRESSION', () => {
   assert.match(ask(`${create} 8 ${parameters}`), /^-TRAINING_THRESHOLD is irrelevant/);
   assert.equal(ask(`${create} 10 ${parameters} COMPRESSION LVQ8`), '+OK\r\n');
 });
+
+test('cursors count towards used_memory, and may take a quarter of maxmemory', () => {
+  const { ask, client, server } = start();
+  fill(client, 2000);
+  ask('FT.CREATE idx SCHEMA t TEXT');
+  server.advance(1000);
+  const open = 'FT.AGGREGATE idx * SORTBY 1 @t MAX 2000 WITHCURSOR COUNT 1 MAXIDLE 500';
+  const { auxiliary } = server.server.engine.keyspace;
+  const [before, indexBytes] = [usedMemory(client), auxiliary.heapBytes];
+  const [, id] = /:(\d+)\r\n$/.exec(ask(open))!;
+  const cursorBytes = auxiliary.heapBytes - indexBytes;
+  assert.ok(cursorBytes > 2000 * 64 && usedMemory(client) - before > 2000 * 64);
+  ask(`FT.CURSOR READ idx ${id} COUNT 1500`);
+  assert.ok(auxiliary.heapBytes - indexBytes < cursorBytes / 2);
+  server.advance(1000);
+  assert.equal(auxiliary.heapBytes, indexBytes);
+
+  const limit = 4 * before;
+  ask(`CONFIG SET maxmemory ${limit}`);
+  const replies = Array.from({ length: 128 }, () => ask(open));
+  assert.equal(replies.at(-1), `-Open cursors would need more than ${before} bytes of memory\r\n`);
+  ask(`CONFIG SET maxmemory ${Math.round(1.5 * before)}`);
+  assert.match(ask('SET key value'), /^-OOM/);
+  server.advance(1000);
+  assert.equal(ask('SET key value'), '+OK\r\n');
+});

@@ -140,7 +140,7 @@ export function replyPage(ctx: Context, cursor: Cursor): void {
   try {
     const page = pages.read(ctx, pageRows);
     hasMore = page.rows.length === pageRows;
-    cursor.usedAtMs = ctx.nowMs;
+    cursorsOf(ctx.keyspace).touch(cursor);
     ctx.reply.array(2);
     replyResult(ctx.reply, page, presentation);
     ctx.reply.integer(hasMore ? id : 0);

@@ -25,6 +25,8 @@ export interface Cursor extends CursorContent {
   readonly permissions: string | undefined;
   /** The estimated memory of the parsed request. */
   readonly requestBytes: number;
+  /** The cursor's share of `Cursors.bytes`. */
+  bytes: number;
   usedAtMs: number;
 }
 
@@ -33,6 +35,8 @@ const idMax = 2 ** 31 - 1;
 const cursorOverheadBytes = 16 * 1024;
 /** How much larger a request becomes when it is parsed, at most. */
 const parsedGrowth = 64;
+/** Cursors count towards `maxmemory`, so without this limit a reader could evict every key. */
+const maxmemoryShare = 1 / 4;
 
 const tables = new WeakMap<Keyspace, Cursors>();
 
@@ -42,6 +46,8 @@ export function cursorsOf(keyspace: Keyspace): Cursors {
 }
 
 export class Cursors {
+  /** The estimated memory of all cursors. It is part of `used_memory`. */
+  bytes = 0;
   readonly #keyspace: Keyspace;
   readonly #byId = new Map<number, Cursor>();
   /** The latest cursors that were closed with their index, so that their clients learn why. */
@@ -58,7 +64,7 @@ export class Cursors {
   }
 
   open(ctx: Context, content: CursorContent): Cursor {
-    const { args, session } = ctx;
+    const { args, engine, session } = ctx;
     const countMax = searchSettings(ctx).cursorsPerIndexMax;
     if (this.count(content.index) >= countMax) {
       fail(`INDEX_CURSOR_LIMIT of ${countMax} has been reached for an index`);
@@ -68,10 +74,11 @@ export class Cursors {
       cursorOverheadBytes +
       argumentBytes +
       parsedGrowth * Math.min(argumentBytes, pipelineBytesMax);
-    let bytes = requestBytes + content.pages.bytes;
-    for (const cursor of this.#byId.values()) bytes += cursor.requestBytes + cursor.pages.bytes;
-    if (bytes > cursorBytesMax) {
-      fail(`Open cursors would need more than ${cursorBytesMax} bytes of memory`);
+    const bytes = requestBytes + content.pages.bytes;
+    const share = Math.ceil(engine.config.integer('maxmemory') * maxmemoryShare);
+    const bytesMax = Math.min(cursorBytesMax, share || cursorBytesMax);
+    if (this.bytes + bytes > bytesMax) {
+      fail(`Open cursors would need more than ${bytesMax} bytes of memory`);
     }
     let id: number;
     do id = 1 + this.#keyspace.random.below(idMax);
@@ -84,10 +91,20 @@ export class Cursors {
       userName: user?.name,
       permissions: permissionsOf(user),
       requestBytes,
+      bytes,
       usedAtMs,
     };
     this.#byId.set(id, cursor);
+    this.bytes += bytes;
     return cursor;
+  }
+
+  /** Restarts the idle time after a page was read, and releases the page's memory. */
+  touch(cursor: Cursor): void {
+    const bytes = cursor.requestBytes + cursor.pages.bytes;
+    this.bytes += bytes - cursor.bytes;
+    cursor.bytes = bytes;
+    cursor.usedAtMs = this.#keyspace.nowMs;
   }
 
   /** Another user's cursor is not found. */
@@ -102,6 +119,7 @@ export class Cursors {
   }
 
   close(id: number): void {
+    this.bytes -= this.#byId.get(id)?.bytes ?? 0;
     this.#byId.delete(id);
   }
 

@@ -14,6 +14,7 @@ import {
 } from '../../../keyspace/auxiliary.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { KeyObserver } from '../../../keyspace/observers.ts';
+import { type Cursors, cursorsOf } from '../aggregate/cursors.ts';
 import type { SearchIndex } from '../index/search-index.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
 import { readIndexes } from '../storage/index-reader.ts';
@@ -53,13 +54,15 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   /** Orders the definitions of a cluster's nodes (cluster/stamp.ts). It is 0 elsewhere. */
   version = 0;
   readonly #keyspace: Keyspace;
+  readonly #cursors: Cursors;
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
+    this.#cursors = cursorsOf(keyspace);
   }
 
   get heapBytes(): number {
-    let bytes = 0;
+    let { bytes } = this.#cursors;
     for (const { aliases, content, definition, saved, synonyms } of this.entries) {
       bytes += indexBytes + fieldBytes * (definition.fields.length + aliases.size);
       bytes += synonyms.bytes + (content?.bytes ?? 0);
