@@ -6,6 +6,7 @@ import { keySlot } from '../../base/crc16.ts';
 import { Prng } from '../../base/prng.ts';
 import type { RequestWord } from '../../resp/request-writer.ts';
 import { catalogOf } from '../../types/search/catalog/catalog.ts';
+import { schemaDump } from '../../types/search/storage/testing.ts';
 import { Asker } from '../cluster/asker.ts';
 import { drawCluster } from '../cluster/main.ts';
 import { ClusterMember } from '../cluster/member.ts';
@@ -223,7 +224,8 @@ test('changes reach all primaries and replicas, and survive a restart and a fail
   cluster.ok(members[1], 'FT.SYNUPDATE idx nuts walnut pecan');
   assert.equal(cluster.run(members[2], 'FT.DICTADD words one two'), 2);
   assert.equal(cluster.run(members[1], 'FT.DICTDEL words one'), 1);
-  cluster.ok(members[1], 'FT.CREATE other SCHEMA x TAG');
+  cluster.ok(members[1], 'FT._RESTOREIFNX SCHEMA 24', schemaDump('other SCHEMA t TEXT'));
+  assert.deepEqual(cluster.run(members[2], 'FT.SEARCH other almond LIMIT 0 0'), [11]);
   cluster.ok(members[2], 'FT.DROPINDEX other');
   const check = (): void => {
     for (const member of members.filter(({ server }) => server)) {

@@ -22,6 +22,7 @@ import { dictionaryHandlers } from './suggest/dictionary-commands.ts';
 /** The arity of each command, by its name without `ft.`, underscores and the lenient suffixes. */
 const arities: Readonly<Record<string, number>> = {
   create: -5,
+  restore: -4,
   alter: -5,
   dropindex: -2,
   drop: -2,
@@ -67,6 +68,7 @@ export const searchCommands: CommandDefinition[] = family(searchRows, {
   'ft._sync': syncCommand,
   ...queryHandlers,
   '_ft._createifnx': indexHandlers['ft._createifnx'],
+  '_ft._restoreifnx': indexHandlers['ft._restoreifnx'],
   '_ft._alterifnx': indexHandlers['ft._alterifnx'],
   '_ft._dropindexifx': indexHandlers['ft._dropindexifx'],
   '_ft._dropifx': indexHandlers['ft._dropifx'],

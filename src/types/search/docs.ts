@@ -330,6 +330,8 @@ export const searchDocs: DocsOf<typeof searchRows> = {
   'ft._dropifx': replicated,
   'ft._aliasaddifnx': replicated,
   'ft._aliasdelifx': replicated,
+  'ft._restoreifnx': replicated,
+  '_ft._restoreifnx': replicated,
   '_ft._createifnx': replicated,
   '_ft._alterifnx': replicated,
   '_ft._dropindexifx': replicated,

@@ -56,6 +56,8 @@ export const searchRows = {
   'ft._dropifx': internalDrops,
   'ft._aliasaddifnx': internalAdds,
   'ft._aliasdelifx': internalRemoves,
+  'ft._restoreifnx': internalAdds,
+  '_ft._restoreifnx': internalAdds,
   '_ft._createifnx': internalAdds,
   '_ft._alterifnx': internalAdds,
   '_ft._dropindexifx': internalDrops,

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type StartServerOptions, startServer } from '../../../src/api/index.ts';
+import { schemaDump } from '../../../src/types/search/storage/testing.ts';
 import { scratchFolder } from '../../system/program.ts';
 import { Client, debugging, until, type Words } from '../fixture.ts';
 
@@ -189,6 +190,19 @@ test('the commands that a Redis primary sends', async (t) => {
   ]);
   await client.run(...wordsOf('_FT._DROPINDEXIFX two _FORCEKEEPDOCS'));
   assert.deepEqual([await client.run('FT._LIST'), await client.run('DBSIZE')], [[], 1]);
+});
+
+test('a schema from a slot migration in Redis is restored once, and reaches the AOF', async (t) => {
+  const { client } = await start(t, { dir: scratchFolder(t), appendonly: 'yes' });
+  const lines = ['HSET doc t lamp', 'FT.CREATE other SCHEMA t TAG', 'FT.ALIASADD taken other'];
+  await client.runAll(lines.map(wordsOf));
+  const schema = Buffer.from(schemaDump(`idx SCHEMA t TEXT ${'n'.repeat(99)} TAG`, ['one', 'taken']));
+  const different = Buffer.from(schemaDump('idx SCHEMA t TAG'));
+  assert.equal(await client.run('_FT._RESTOREIFNX', 'SCHEMA', 26, schema), 'OK');
+  assert.equal(await client.run('FT._RESTOREIFNX', 'schema', 'idx', 24, different), 'OK');
+  await client.run('DEBUG', 'LOADAOF');
+  assert.deepEqual(await client.run('FT.ALIASLIST', 'idx'), ['one']);
+  assert.deepEqual(await client.run('FT.SEARCH', 'one', 'torch', 'NOCONTENT'), [1, 'doc']);
 });
 
 test('fork(), snapshot(), restore() and reset()', async (t) => {

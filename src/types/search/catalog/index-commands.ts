@@ -14,6 +14,8 @@ import type { SearchIndex } from '../index/search-index.ts';
 import { withFields } from '../schema/field-parser.ts';
 import { parseDefinition } from '../schema/index-parser.ts';
 import { Words } from '../schema/words.ts';
+import type { StoredIndex } from '../storage/index-writer.ts';
+import { parseSchemaDump } from '../storage/schema-dump.ts';
 import { Synonyms } from '../text/synonyms.ts';
 import { contentOf, entryOf, immediateKeysMax, openIndex } from './access.ts';
 import type { IndexEntry } from './catalog.ts';
@@ -35,6 +37,7 @@ const as =
 export const indexHandlers = {
   'ft.create': as(create, 'strict'),
   'ft._createifnx': as(create, 'lenient'),
+  'ft._restoreifnx': restore,
   'ft.alter': as(alter, 'strict'),
   'ft._alterifnx': as(alter, 'lenient'),
   'ft.dropindex': as(drop, 'strict'),
@@ -71,22 +74,44 @@ function reindex(ctx: Context, entry: IndexEntry): void {
 /** FT.CREATE index [option ...] SCHEMA field ... */
 function create(ctx: Context, form: Form): void {
   const { args, db } = ctx;
-  const indexer = indexerOf(ctx.engine);
-  const { catalog } = indexer;
-  if (catalog.named(db.index, args.text(1)) !== undefined) {
+  if (indexerOf(ctx.engine).catalog.named(db.index, args.text(1)) !== undefined) {
     if (form === 'strict') fail('Index already exists');
     ctx.reply.ok();
     return;
   }
-  if (catalog.entries.length >= indexesMax) fail(`A server is limited to ${indexesMax} indexes`);
   const definition = parseDefinition(args.text(1), new Words(args.texts(2)));
+  addIndex(ctx, { definition, aliases: new Set(), synonyms: new Synonyms() });
+  succeed(ctx, 'FT._CREATEIFNX');
+}
+
+/** FT._RESTOREIFNX, with which Redis copies each index to the target of a slot migration. */
+function restore(ctx: Context): void {
+  const { args, db, engine } = ctx;
+  const { catalog } = indexerOf(engine);
+  const stored = parseSchemaDump(args);
+  if (catalog.named(db.index, stored.definition.name) === undefined) {
+    for (const alias of stored.aliases) {
+      const isTaken = alias === stored.definition.name || catalog.find(db.index, alias);
+      if (isTaken) stored.aliases.delete(alias);
+    }
+    addIndex(ctx, stored);
+    ctx.dirty(1);
+    if (ctx.isFed) engine.propagateAs(db.index, ['FT._RESTOREIFNX', ...args.texts(1)]);
+  }
+  ctx.reply.ok();
+}
+
+function addIndex(ctx: Context, stored: StoredIndex): void {
+  const { definition } = stored;
+  const indexer = indexerOf(ctx.engine);
+  const { catalog } = indexer;
+  if (catalog.entries.length >= indexesMax) fail(`A server is limited to ${indexesMax} indexes`);
   if (definition.idleSecondsMax !== undefined) checkMayWriteAll(ctx);
   indexer.settle();
-  const entry = catalog.add(db.index, { definition, aliases: new Set(), synonyms: new Synonyms() });
+  const entry = catalog.add(ctx.db.index, stored);
   entry.usedMs = ctx.engine.isLoading ? undefined : ctx.nowMs;
   if (definition.skipsInitialScan) indexer.start(entry, false);
   else reindex(ctx, entry);
-  succeed(ctx, 'FT._CREATEIFNX');
 }
 
 /** FT.ALTER index [SKIPINITIALSCAN] SCHEMA ADD field ... */

@@ -20,6 +20,7 @@ import { deletesDocuments, unknownIndex } from '../catalog/index-commands.ts';
 import { checkMayWriteAll } from '../catalog/permissions.ts';
 import { parseDefinition } from '../schema/index-parser.ts';
 import { Words } from '../schema/words.ts';
+import { parseSchemaDump } from '../storage/schema-dump.ts';
 import { advanceVersion } from './stamp.ts';
 import { building } from './sync-command.ts';
 import { type Synchronizer, synchronizerOf } from './synchronizer.ts';
@@ -48,12 +49,17 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     fail('ERR A change to the indexes of several shards cannot run in a transaction or script');
   }
   // The leader runs the command as the nodes' user, so the client's permissions are checked here.
-  if (command.name.includes('create') && session.user?.isFree === false) {
-    const { idleSecondsMax } = parseDefinition(args.text(1), new Words(args.texts(2)));
-    if (idleSecondsMax !== undefined) checkMayWriteAll(ctx);
-  }
+  if (session.user?.isFree === false && createsTemporary(ctx)) checkMayWriteAll(ctx);
   const change = new Change(ctx, shards);
   shards.after(0, () => change.start());
+}
+
+function createsTemporary({ args, command: { name } }: Context): boolean {
+  if (!/create|restore/.test(name)) return false;
+  const { idleSecondsMax } = name.includes('create')
+    ? parseDefinition(args.text(1), new Words(args.texts(2)))
+    : parseSchemaDump(args).definition;
+  return idleSecondsMax !== undefined;
 }
 
 class Change {

@@ -8,7 +8,9 @@ export const versions = {
   /** Redis 8.0, and the version that is written. */
   indexAll: 24,
   epsilon: 25,
+  vamana: 25,
   rerank: 27,
+  newest: 27,
 } as const;
 
 export const indexFlags = {
@@ -51,5 +53,7 @@ export const fieldFlags = {
 
 export const tagFlags = { caseSensitive: 0x1, defaults: 0x6 } as const;
 
+export const elementBytes = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 };
+
 /** A tiered index is a buffer in front of another algorithm. */
-export const algorithms = { flat: 0, hnsw: 1, tiered: 2 } as const;
+export const algorithms = { flat: 0, hnsw: 1, tiered: 2, vamana: 3 } as const;

@@ -21,7 +21,7 @@ import {
 } from '../schema/definition.ts';
 import { languages } from '../text/languages.ts';
 import { Synonyms } from '../text/synonyms.ts';
-import { algorithms, fieldFlags, fieldTypes, indexFlags, tagFlags, versions } from './format.ts';
+import { algorithms, elementBytes, fieldFlags, fieldTypes, indexFlags, tagFlags, versions } from './format.ts';
 import type { StoredIndex } from './index-writer.ts';
 
 class Input {
@@ -74,6 +74,11 @@ class Input {
 
   list<Element>(read: () => Element, lengthMax = this.#items.length): Element[] {
     return Array.from({ length: this.integer(0, lengthMax) }, read);
+  }
+
+  /** Skips the integers and doubles before the next string. */
+  skipNumbers(): void {
+    while (!this.isAtEnd && !(this.#items[this.#at] instanceof Uint8Array)) this.#at++;
   }
 
   #invalid(): never {
@@ -208,14 +213,15 @@ function readField(input: Input, number: number): Field {
 
 function readVector(input: Input, common: FieldBase): VectorField {
   const { version } = input;
-  if (version >= versions.vectorSizes) input.integer();
+  const bytes = version >= versions.vectorSizes ? input.integer() : undefined;
   let algorithm = input.integer();
   if (algorithm === algorithms.tiered) {
     algorithm = input.integer();
     input.integer();
   }
-  if (algorithm !== algorithms.flat && algorithm !== algorithms.hnsw) {
-    fail(`field '${common.name}' uses a vector algorithm other than FLAT and HNSW`);
+  const isVamana = algorithm === algorithms.vamana && version >= versions.vamana;
+  if (algorithm !== algorithms.flat && algorithm !== algorithms.hnsw && !isVamana) {
+    fail(`field '${common.name}' uses an unknown vector algorithm`);
   }
   const field = {
     type: 'VECTOR',
@@ -226,6 +232,15 @@ function readVector(input: Input, common: FieldBase): VectorField {
     metric: input.choice(distanceMetrics),
     isMulti: version >= versions.multiVectors && input.flag(),
   } as const;
+  if (isVamana) {
+    // The layout is not documented, so the size confirms that it starts like the others. The tuning
+    // parameters end at the next string, which is the name of a field or the key type.
+    if (bytes !== field.dimensions * elementBytes[field.elementType]) {
+      fail(`field '${common.name}' has an unknown layout of SVS-VAMANA`);
+    }
+    input.skipNumbers();
+    return { ...field, algorithm: 'HNSW' };
+  }
   // Older versions have the initial capacity, and the block size of FLAT.
   const hasCapacity = version < versions.epsilon;
   if (hasCapacity) input.integer();

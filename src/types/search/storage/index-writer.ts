@@ -10,7 +10,7 @@ import {
 } from '../schema/definition.ts';
 import { languages } from '../text/languages.ts';
 import type { Synonyms } from '../text/synonyms.ts';
-import { algorithms, fieldFlags, fieldTypes, indexFlags, tagFlags } from './format.ts';
+import { algorithms, elementBytes, fieldFlags, fieldTypes, indexFlags, tagFlags } from './format.ts';
 
 export interface StoredIndex {
   readonly definition: IndexDefinition;
@@ -18,7 +18,6 @@ export interface StoredIndex {
   readonly synonyms: Synonyms;
 }
 
-const elementBytes = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 };
 /** Redis's default for the initial capacity and the block size of a vector index. */
 const vectorBlock = 1024;
 

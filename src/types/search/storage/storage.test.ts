@@ -6,6 +6,7 @@ import { ReplyError } from '../../../engine/reply-error.ts';
 import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import { Keyspace } from '../../../keyspace/keyspace.ts';
 import '../../registry.ts';
+import { errorOf, openSearch } from '../aggregate/testing.ts';
 import { catalogOf } from '../catalog/catalog.ts';
 import { withFields } from '../schema/field-parser.ts';
 import { parseDefinition } from '../schema/index-parser.ts';
@@ -15,6 +16,7 @@ import { readIndexes } from './index-reader.ts';
 import { type StoredIndex, writeIndexes } from './index-writer.ts';
 import { OwnState } from './own-state.ts';
 import { commandsFor } from './rewrite.ts';
+import { schemaDump } from './testing.ts';
 
 const vector = 'TYPE FLOAT16 DIM 3 DISTANCE_METRIC IP';
 const samples = [
@@ -45,6 +47,10 @@ function rewritten(index: StoredIndex): StoredIndex['definition'] {
     );
 }
 
+const items = (...parts: (string | bigint | number)[]): ModuleItem[] =>
+  parts.map((part) => (typeof part === 'string' ? latin1Bytes(`${part}\0`) : part));
+const rule = items('HASH', 1n, '', 0n, 0n, 0n, 0n, 1, 0n, 0n, 0n, 0n);
+
 const newKeyspace = (): Keyspace => new Keyspace({ databases: 4, random: new Prng(1) });
 
 test('definitions survive the RDB format and the commands of an AOF rewrite', () => {
@@ -54,11 +60,8 @@ test('definitions survive the RDB format and the commands of an AOF rewrite', ()
 });
 
 test('the layout of newer versions has EPSILON and no capacity', () => {
-  const items = (...parts: (string | bigint | number)[]): ModuleItem[] =>
-    parts.map((part) => (typeof part === 'string' ? latin1Bytes(`${part}\0`) : part));
   const head = items(1n, 'index0', 0x8053n, 1n, 'v', 0n, 16n, 0n, 0n, 6n, 2n, 1n, 0n);
   const graph = items(3n, 3n, 1n, 0n, 5n, 200n, 10n, 0.25);
-  const rule = items('HASH', 1n, '', 0n, 0n, 0n, 0n, 1, 0n, 0n, 0n, 0n);
   const { definition } = indexOf(`SCHEMA v VECTOR HNSW 10 ${vector} M 5 EPSILON 0.25`);
   for (const [version, rerank] of [
     [25, []],
@@ -68,6 +71,20 @@ test('the layout of newer versions has EPSILON and no capacity', () => {
     const read = readIndexes([...head, ...graph, ...rerank, ...rule], version);
     assert.deepEqual((read as StoredIndex[])[0].definition, definition);
   }
+});
+
+test('an SVS-VAMANA field loads as HNSW, unless its size contradicts its layout', () => {
+  const read = (bytes: bigint, tuning: ModuleItem[], algorithm = 3n) => {
+    const head = items(1n, 'index0', 0x8053n, 2n, 'v', 0n, 16n, 0n, 0n, bytes, 2n, algorithm, 1024n);
+    const numeric = items('n', 0n, 2n, 0n, 0n);
+    return readIndexes([...head, 3n, 3n, 1n, 0n, ...tuning, ...numeric, ...rule], 26);
+  };
+  const { definition } = indexOf(`SCHEMA v VECTOR HNSW 6 ${vector} n NUMERIC`);
+  for (const tuning of [[], [8n, 32n, 200n, 0n, 10n, 0.01]]) {
+    assert.deepEqual((read(6n, tuning) as StoredIndex[])[0].definition, definition);
+  }
+  assert.equal(read(12n, []), "field 'v' has an unknown layout of SVS-VAMANA");
+  assert.equal(read(6n, [], 4n), "field 'v' uses an unknown vector algorithm");
 });
 
 test('damaged definitions are refused, or can be saved and rewritten', () => {
@@ -104,6 +121,20 @@ test('damaged definitions are refused, or can be saved and rewritten', () => {
       assert.equal(rewritten(index).fields.length, index.definition.fields.length);
   }
   assert.ok(accepted > 30);
+});
+
+test('FT._RESTOREIFNX refuses a truncated schema and an unknown version', () => {
+  const { ask, login } = openSearch();
+  const schema = schemaDump(`idx ${samples[0]}`);
+  const restore = 'FT._RESTOREIFNX SCHEMA 24';
+  for (let length = 0; length < schema.length; length++) {
+    assert.match(errorOf(ask(restore, schema.subarray(0, length))), /^ERR Invalid schema: item/);
+  }
+  assert.match(errorOf(ask('FT._RESTOREIFNX SCHEMA 28', schema)), /must be from 17 to 27$/);
+  assert.equal(errorOf(ask('FT._RESTOREIFNX OTHER 24', schema)), 'Unknown subcommand');
+  assert.match(errorOf(login('app', 'a:*').ask(restore, schema)), /^NOPERM A TEMPORARY index/);
+  assert.deepEqual(ask('FT._LIST'), []);
+  assert.equal(ask(restore, schema), 'OK');
 });
 
 test('damaged arguments of FT.CREATE give a reply error or a definition that can be stored', () => {
