@@ -30,6 +30,7 @@ test('all shards of a cluster come back as of one second, to another number of n
   const [first] = clients;
   const library = '#!lua name=lib\nredis.register_function("f", function() return 7 end)';
   await first.run('FUNCTION', 'LOAD', library);
+  await first.run('FT.CREATE', 'idx', 'SCHEMA', 'n', 'NUMERIC');
   for (const client of clients) {
     const isSent = async (): Promise<boolean> => {
       const info = await client.run('INFO', 'persistence');
@@ -49,6 +50,7 @@ test('all shards of a cluster come back as of one second, to another number of n
     const client = await Client.connect(t, node.port);
     keys += Number(await client.run('DBSIZE'));
     assert.equal(await client.run('FCALL', 'f', '0'), '7');
+    assert.match(await client.run('FT.EXPLAIN', 'idx', '@n:[1 2]'), /^NUMERIC/);
   }
   assert.equal(keys, 301);
   const owner = await Client.connect(t, other.primaryOf('key:77').port);

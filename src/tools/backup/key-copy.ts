@@ -40,6 +40,8 @@ export class KeyCopy {
   /** Keys of `--only` that were not found so far. */
   readonly #missing: Set<string>;
   #database = 0;
+  /** The first error of a command that recreates a search index. */
+  #definitionError: string | undefined;
 
   constructor(context: Context, target: LiveTarget) {
     this.#context = context;
@@ -62,7 +64,7 @@ export class KeyCopy {
     if (this.isWhole) {
       // Fails before the first write if the target lacks one of the databases.
       for (const [database] of counts) await this.#target.select(database);
-      if (!options.isDryRun) await this.#target.loadLibraries(staging.libraries);
+      if (!options.isDryRun) await this.#define(staging);
     } else report.line(`${folder}: as of ${describePoint(part)}`);
     const createdBefore = this.#counts.create;
     let foreign = 0;
@@ -84,6 +86,17 @@ export class KeyCopy {
     }
     const created = counted(this.#counts.create - createdBefore, 'key');
     if (this.isWhole) report.line(`${folder}: ${created} as of ${describePoint(part)}`);
+  }
+
+  /** The keys are restored even if the target cannot have their indexes. */
+  async #define({ definitions, libraries }: StagingServer): Promise<void> {
+    await this.#target.loadLibraries(libraries);
+    for (const definition of definitions) {
+      const { database = definition.database } = this.#context.options;
+      if (database !== definition.database) continue;
+      const error = await this.#target.define(definition);
+      this.#definitionError ??= error;
+    }
   }
 
   #pages(staging: StagingServer): AsyncIterable<readonly string[]> | Iterable<readonly string[]> {
@@ -188,6 +201,9 @@ export class KeyCopy {
   #shortfall(): string | undefined {
     const { conflict, create, expired, failed, replace, unchanged } = this.#counts;
     if (failed > 0) return `${counted(failed, 'key')} could not be restored`;
+    if (this.#definitionError !== undefined) {
+      return `The keys were restored, but not all search indexes: ${this.#definitionError}`;
+    }
     if (this.isWhole) return undefined;
     if (this.#missing.size > 0) {
       return `Not in the backup at the recovery point: ${[...this.#missing].map(quoted).join(', ')}`;

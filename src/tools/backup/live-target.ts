@@ -8,7 +8,7 @@ import { addressText, Deployment, infoField, type Primary } from './deployment.t
 import { slotOf } from './key-selection.ts';
 import type { Options } from './options.ts';
 import { refusal } from './outcome.ts';
-import type { Entry, TargetLimits } from './staging-server.ts';
+import type { Definition, Entry, TargetLimits } from './staging-server.ts';
 
 interface Node extends Primary {
   readonly link: Link;
@@ -83,6 +83,12 @@ export class LiveTarget implements TargetLimits {
     for (const node of this.#nodes) {
       for (const code of codes) await ask(node, 'FUNCTION', 'LOAD', 'REPLACE', code);
     }
+  }
+
+  /** Returns the error if it fails. In a cluster, one node passes a definition on to the others. */
+  async define({ database, words }: Definition): Promise<string | undefined> {
+    await this.select(database);
+    return errorOf(await this.#owners[0].link.ask(...words));
   }
 
   /** The key's DUMP payload and expiry time; undefined if it does not exist. */

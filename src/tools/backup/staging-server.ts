@@ -27,6 +27,11 @@ export interface Entry {
   readonly fieldExpiries: ReadonlyMap<string, number>;
 }
 
+export interface Definition {
+  readonly database: number;
+  readonly words: readonly string[];
+}
+
 /** Maps an expiry time to the one to restore: 0 for no TTL, undefined to drop the key or field. */
 export type ExpiryRule = (expiryMs: number) => number | undefined;
 
@@ -43,6 +48,8 @@ const noFields: ReadonlyMap<string, number> = new Map();
 const digestedTypes = new Set(['string', 'list', 'set', 'zset', 'hash']);
 
 export class StagingServer {
+  /** The commands that recreate what is not a key, such as search indexes. */
+  readonly definitions: readonly Definition[];
   readonly #local: LocalServer;
   readonly #link: Link;
   readonly #writer: PayloadWriter;
@@ -51,7 +58,11 @@ export class StagingServer {
   private constructor(local: LocalServer, link: Link, version: RdbVersion) {
     this.#local = local;
     this.#link = link;
-    this.#writer = new PayloadWriter(local.server.engine.keyspace, version);
+    const { keyspace } = local.server.engine;
+    this.#writer = new PayloadWriter(keyspace, version);
+    this.definitions = definitionsOf(keyspace.auxiliary.commands());
+    // Nothing queries this server, so it need not build the indexes.
+    keyspace.auxiliary.clear();
   }
 
   /** `directory` holds the append-only directory to load. */
@@ -216,6 +227,15 @@ export class StagingServer {
     if (error !== undefined) throw refusal(`Cannot read the restored data: ${words[0]}: ${error}`);
     return reply;
   }
+}
+
+function definitionsOf(commands: readonly (readonly string[])[]): Definition[] {
+  let database = 0;
+  return commands.flatMap((words) => {
+    if (words[0] === 'SELECT') database = Number(words[1]);
+    // A live cluster numbers the versions of its definitions itself.
+    return words[0] === 'SELECT' || words[0] === 'FT._SYNC' ? [] : [{ database, words }];
+  });
 }
 
 function* slices<Item>(items: readonly Item[], size: number): Generator<readonly Item[]> {
