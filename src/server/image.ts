@@ -69,10 +69,11 @@ export function takeKeys(server: Server, keyspace: Keyspace): void {
   addKeys(server, keyspace);
 }
 
-/** Adds the keys of `keyspace`, overwriting keys with the same names. */
+/** Adds the keys of `keyspace`, overwriting keys with the same names. Indexes are kept. */
 export function addKeys(server: Server, keyspace: Keyspace): void {
   const { engine } = server;
-  const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
+  const { auxiliary, databases } = engine.keyspace;
+  const isEmpty = databases.every(({ size }) => size === 0) && auxiliary.commands().length === 0;
   if (isEmpty && engine.feed === undefined) {
     become(server, keyspace);
     return;
