@@ -4,6 +4,7 @@
  * and `reset()`, counts towards `maxmemory`, and is cleared by FLUSHALL and before a full sync.
  */
 import type { ThreadData } from '../platform/threads.ts';
+import type { TypeSupport } from '../values/type-registry.ts';
 import type { Keyspace } from './keyspace.ts';
 
 /** An item of module data: an unsigned 64-bit integer, a double or a string. */
@@ -52,6 +53,8 @@ export interface AuxiliaryKind<State extends AuxiliaryState = AuxiliaryState> {
    * saved as an aux field instead and is loaded by its own call of `load`.
    */
   readonly isPrivate?: true;
+  /** If set, only a replica with this capability can load the state. */
+  readonly support?: Pick<TypeSupport, 'capability' | 'plural' | 'since'>;
   create(keyspace: Keyspace): State;
   /** Returns the bulk items of a frozen state. Only a private kind can have them. */
   encodeFrozen?(data: ThreadData): Iterable<Uint8Array>;
@@ -139,6 +142,13 @@ export class AuxiliaryStates {
     for (const [name, item] of other.bulk()) {
       this.load({ name, version: auxiliaryKind(name)!.version, items: [item] });
     }
+  }
+
+  /** What a replica must support to load the current states. */
+  get required(): NonNullable<AuxiliaryKind['support']>[] {
+    return this.#states.flatMap(({ kind: { support }, state }) =>
+      support !== undefined && state.save().length > 0 ? [support] : [],
+    );
   }
 
   /** Loads the state of a known kind. Returns the reason if that fails. */

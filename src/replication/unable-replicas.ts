@@ -32,6 +32,14 @@ function typeCapabilitiesIn({ values }: Keyspace): RequiredCapability[] {
     }));
 }
 
+function stateCapabilitiesIn({ auxiliary }: Keyspace): RequiredCapability[] {
+  return auxiliary.required.map(({ capability, plural, since }) => ({
+    capability,
+    why: `the data set has ${plural}`,
+    needs: since,
+  }));
+}
+
 /** Returns a sentence about stored types that not every server supports, or an empty string. */
 export function newerTypesIn(keyspace: Keyspace): string {
   const clauses = typeCapabilitiesIn(keyspace).map(
@@ -61,6 +69,7 @@ export class IncompatibleReplicas {
     const required = [
       ...(keyspace.hasTimedHashes ? [fieldExpiry] : []),
       ...typeCapabilitiesIn(keyspace),
+      ...stateCapabilitiesIn(keyspace),
     ];
     return required.find(({ capability }) => preferences.canLoad(capability) !== 'yes');
   }

@@ -10,18 +10,15 @@ import { searchRows } from './rows.ts';
 import * as deferredGraphs from './storage/graph-records.ts';
 import { suggestionTag } from './suggest/tag.ts';
 
+const support = { capability: 'search', since: 'Redis 8.0' };
+
 export const searchType: TypeDescriptor = {
   tag: suggestionTag,
   name: 'trietype0',
   redisTypeNumber: moduleTypeNumber,
   encodingName: () => 'raw',
   rdb: { module: { name: 'trietype0', version: 1 }, versionMax: 2 },
-  support: {
-    singular: 'suggestion list',
-    plural: 'suggestion lists',
-    capability: 'search',
-    since: 'Redis 8.0',
-  },
+  support: { ...support, singular: 'suggestion list', plural: 'suggestion lists' },
   size: { command: 'FT.SUGLEN', unit: 'suggestions' },
   aclCategory: { name: 'search' },
   module: searchModule,
@@ -32,6 +29,7 @@ export const searchType: TypeDescriptor = {
       name: 'ft_index0',
       version: 24,
       versionMax: 27,
+      support: { ...support, plural: 'search indexes' },
       create: (keys) => deferred.states.catalog(keys),
     },
     {
@@ -41,7 +39,8 @@ export const searchType: TypeDescriptor = {
       create: (keys) => deferred.states.own(keys),
       encodeFrozen: (data) => deferredGraphs.frozenRecords(data),
     },
-    { name: 'scdtype00', version: 1, create: () => deferred.states.dictionaries() },
+    {
+ name: 'scdtype00', version: 1, support: { ...support, plural: 'spelling dictionaries' }, create: () => deferred.states.dictionaries() },
   ],
   implementation: () => deferred.implementation,
 };

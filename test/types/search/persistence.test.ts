@@ -223,6 +223,21 @@ test('fork(), snapshot(), restore() and reset()', async (t) => {
   assert.deepEqual(await client.run('FT._LIST'), []);
 });
 
+test('load() keeps the indexes of a server that has no keys yet', async (t) => {
+  const { client, server } = await start(t);
+  await client.run(...wordsOf('FT.CREATE idx SCHEMA t TEXT'));
+  await server.load({ doc: { t: 'lamp' } });
+  assert.deepEqual(await client.run('FT.SEARCH', 'idx', 'lamp', 'NOCONTENT'), [1, 'doc']);
+});
+
+test('a replica without search is refused while there are indexes', async (t) => {
+  const { client, server } = await start(t);
+  await client.run(...wordsOf('FT.CREATE idx SCHEMA t TEXT'));
+  const valkey = new Client(t, server);
+  await valkey.run('REPLCONF', 'version', '9.1.0');
+  await assert.rejects(valkey.run('PSYNC', '?', -1), /NOMASTERLINK .* has search indexes/);
+});
+
 test('backup and restore, from a snapshot and the change log', async (t) => {
   const backups = scratchFolder(t);
   const { client } = await start(t, { 'enable-protected-configs': 'yes' });
@@ -247,4 +262,9 @@ test('backup and restore, from a snapshot and the change log', async (t) => {
   const restored = (await start(t, { dir, appendonly: 'yes' })).client;
   await check(restored);
   assert.deepEqual(await restored.run('FT.ALIASLIST', 'idx'), ['alias', 'later']);
+
+  const live = await start(t);
+  const into = `${live.server.host}:${live.server.port}`;
+  await promisify(execFile)(process.execPath, [program, 'restore', backups, '--into', into]);
+  await check(live.client);
 });
