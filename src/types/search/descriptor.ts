@@ -40,7 +40,11 @@ export const searchType: TypeDescriptor = {
       encodeFrozen: (data) => deferredGraphs.frozenRecords(data),
     },
     {
- name: 'scdtype00', version: 1, support: { ...support, plural: 'spelling dictionaries' }, create: () => deferred.states.dictionaries() },
+      name: 'scdtype00',
+      version: 1,
+      support: { ...support, plural: 'spelling dictionaries' },
+      create: () => deferred.states.dictionaries(),
+    },
   ],
   implementation: () => deferred.implementation,
 };

@@ -196,7 +196,9 @@ test('a schema from a slot migration in Redis is restored once, and reaches the 
   const { client } = await start(t, { dir: scratchFolder(t), appendonly: 'yes' });
   const lines = ['HSET doc t lamp', 'FT.CREATE other SCHEMA t TAG', 'FT.ALIASADD taken other'];
   await client.runAll(lines.map(wordsOf));
-  const schema = Buffer.from(schemaDump(`idx SCHEMA t TEXT ${'n'.repeat(99)} TAG`, ['one', 'taken']));
+  const schema = Buffer.from(
+    schemaDump(`idx SCHEMA t TEXT ${'n'.repeat(99)} TAG`, ['one', 'taken']),
+  );
   const different = Buffer.from(schemaDump('idx SCHEMA t TAG'));
   assert.equal(await client.run('_FT._RESTOREIFNX', 'SCHEMA', 26, schema), 'OK');
   assert.equal(await client.run('FT._RESTOREIFNX', 'schema', 'idx', 24, different), 'OK');

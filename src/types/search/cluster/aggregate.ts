@@ -17,7 +17,12 @@ import type { AggregateRequest } from '../aggregate/request.ts';
 import { collect, deadlineFor, type Result } from '../aggregate/result.ts';
 import { emitMatches, planAggregate } from '../aggregate/source.ts';
 import { indexerOf } from '../catalog/indexer.ts';
-import { type ProfileRequest, profileOf, type QueryProfile, type StageProfile } from '../execute/profile.ts';
+import {
+  type ProfileRequest,
+  profileOf,
+  type QueryProfile,
+  type StageProfile,
+} from '../execute/profile.ts';
 import { replyProfiled } from '../execute/profile-reply.ts';
 import { type Candidates, findCandidates } from '../hybrid/candidates.ts';
 import { hybridRequestOf, replyCursors, replyFused } from '../hybrid/command.ts';
@@ -151,8 +156,8 @@ export function hybrid(running: Context, profiling?: ProfileRequest): void {
       const candidates = { text, vector: best('vector', request.neighborsMax), profiles };
       const search = { request, plan: planHybrid(definition, request), budget };
       if (cursor === undefined) {
- return replyFused(ctx, { ...search, startUs, profiling }, candidates);
-}
+        return replyFused(ctx, { ...search, startUs, profiling }, candidates);
+      }
       const index = cursorIndex(ctx, definition);
       replyCursors(ctx, { ...search, cursor, index, keySlot: undefined }, candidates);
     },

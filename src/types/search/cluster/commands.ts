@@ -20,7 +20,8 @@ const queries: Readonly<Record<string, Handler>> = {
   'ft.mget': getMany,
 };
 
-const changes = /^_?ft\._?(?:create|restore|alter|drop|alias(?:add|update|del)|synupdate|dict(?:add|del))/;
+const changes =
+  /^_?ft\._?(?:create|restore|alter|drop|alias(?:add|update|del)|synupdate|dict(?:add|del))/;
 
 export function withCluster(definition: CommandDefinition): CommandDefinition {
   const { name } = definition;

@@ -92,7 +92,8 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
     });
     return candidates;
   };
-  const profiles = textProfile && vectorProfile ? [{ text: textProfile, vector: vectorProfile }] : [];
+  const profiles =
+    textProfile && vectorProfile ? [{ text: textProfile, vector: vectorProfile }] : [];
   return { text: load(texts), vector: load(vectors), profiles };
 }
 

@@ -72,7 +72,11 @@ export function replyFused(
   reply.double(totalUs / 1000);
   if (profiling === undefined) return;
   const stages = [{ type: 'Hybrid Merger', count: rows.length }, ...result.stages];
-  replyProfile(reply, { ...profiling, shards: candidates.profiles, coordinator: { totalUs, stages } });
+  replyProfile(reply, {
+    ...profiling,
+    shards: candidates.profiles,
+    coordinator: { totalUs, stages },
+  });
 }
 
 /** WITHCURSOR returns one cursor for each query's keys and scores, without fusing them. */

@@ -124,5 +124,8 @@ test('FT.PROFILE appends the profiles of both queries to the result', () => {
   );
   const { map } = client(3)(command, vector(0)) as { map: [string, Plain][] };
   assert.deepEqual([map.length, map[4][0]], [5, 'Profile']);
-  assert.equal(errorOf(ask(command, vector(0), 'WITHCURSOR')), 'FT.PROFILE does not support cursor');
+  assert.equal(
+    errorOf(ask(command, vector(0), 'WITHCURSOR')),
+    'FT.PROFILE does not support cursor',
+  );
 });

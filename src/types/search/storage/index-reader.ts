@@ -21,7 +21,15 @@ import {
 } from '../schema/definition.ts';
 import { languages } from '../text/languages.ts';
 import { Synonyms } from '../text/synonyms.ts';
-import { algorithms, elementBytes, fieldFlags, fieldTypes, indexFlags, tagFlags, versions } from './format.ts';
+import {
+  algorithms,
+  elementBytes,
+  fieldFlags,
+  fieldTypes,
+  indexFlags,
+  tagFlags,
+  versions,
+} from './format.ts';
 import type { StoredIndex } from './index-writer.ts';
 
 class Input {

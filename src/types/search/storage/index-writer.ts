@@ -10,7 +10,14 @@ import {
 } from '../schema/definition.ts';
 import { languages } from '../text/languages.ts';
 import type { Synonyms } from '../text/synonyms.ts';
-import { algorithms, elementBytes, fieldFlags, fieldTypes, indexFlags, tagFlags } from './format.ts';
+import {
+  algorithms,
+  elementBytes,
+  fieldFlags,
+  fieldTypes,
+  indexFlags,
+  tagFlags,
+} from './format.ts';
 
 export interface StoredIndex {
   readonly definition: IndexDefinition;

@@ -75,7 +75,21 @@ test('the layout of newer versions has EPSILON and no capacity', () => {
 
 test('an SVS-VAMANA field loads as HNSW, unless its size contradicts its layout', () => {
   const read = (bytes: bigint, tuning: ModuleItem[], algorithm = 3n) => {
-    const head = items(1n, 'index0', 0x8053n, 2n, 'v', 0n, 16n, 0n, 0n, bytes, 2n, algorithm, 1024n);
+    const head = items(
+      1n,
+      'index0',
+      0x8053n,
+      2n,
+      'v',
+      0n,
+      16n,
+      0n,
+      0n,
+      bytes,
+      2n,
+      algorithm,
+      1024n,
+    );
     const numeric = items('n', 0n, 2n, 0n, 0n);
     return readIndexes([...head, 3n, 3n, 1n, 0n, ...tuning, ...numeric, ...rule], 26);
   };

@@ -7,7 +7,9 @@ import { Words } from '../schema/words.ts';
 import { Synonyms } from '../text/synonyms.ts';
 import { writeIndexes } from './index-writer.ts';
 
-/** A schema of version 24. `text` has the arguments of FT.CREATE. `torch` and `lamp` are synonyms. */
+/**
+ * A schema of version 24. `text` has the arguments of FT.CREATE. `torch` and `lamp` are synonyms.
+ */
 export function schemaDump(text: string, aliases: readonly string[] = []): Uint8Array {
   const [name, ...words] = text.split(' ');
   const synonyms = new Synonyms();
