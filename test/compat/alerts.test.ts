@@ -1,12 +1,13 @@
 /** Runs the shipped alert rules through Prometheus's `promtool`, which STARLING_PROMTOOL names. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
 import { scratchFolder } from '../system/program.ts';
+import { blocksFor } from './manual/blocks.ts';
 
 const promtool = process.env.STARLING_PROMTOOL ?? '';
 const rulesPath = fileURLToPath(new URL('../../../docs/monitoring/alerts.yaml', import.meta.url));
@@ -128,4 +129,14 @@ test('each alert fires for its fault, and none for a healthy node', { skip }, (t
   writeFileSync(path, stringify({ rule_files: [rulesPath], tests: cases.map(promtoolCase) }));
   const { status, stderr, stdout } = spawnSync(promtool, ['test', 'rules', path]);
   assert.equal(status, 0, `${stdout}${stderr}`);
+});
+
+test('Prometheus accepts the configuration in the manual', { skip }, (t) => {
+  const directory = scratchFolder(t);
+  const path = join(directory, 'prometheus.yaml');
+  writeFileSync(path, blocksFor('test/compat/alerts.test.ts', 'operations/monitoring.md')[0]);
+  copyFileSync(rulesPath, join(directory, 'alerts.yaml'));
+  const { status, stderr, stdout } = spawnSync(promtool, ['check', 'config', path]);
+  assert.equal(status, 0, `${stdout}${stderr}`);
+  assert.match(String(stdout), /1 rule files found/);
 });

@@ -18,7 +18,8 @@ export function manualSamples(): Sample[] {
       /^```(\w*)\n(.*?)^```$/gms,
     );
     return [...blocks].flatMap(([, language, text]) => {
-      if (language === 'text') return [];
+      // test/compat/manual runs the shell sessions.
+      if (language === 'console' || (language === 'text' && !/^\$ /m.test(text))) return [];
       const name = /^(?:\/\/|#) ([\w.-]+)\n/.exec(text)?.[1] ?? '';
       const isRun = language === 'sh' || (['js', 'python'].includes(language) && name !== '');
       assert.ok(isRun, `no test runs this sample of ${page}:\n${text}`);

@@ -18,6 +18,7 @@ import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
+import { blocksFor } from '../compat/manual/blocks.ts';
 import { freePort } from '../system/program.ts';
 import { manualSamples } from './manual-samples.ts';
 
@@ -156,6 +157,17 @@ test('the types of the lab and the Jest preset resolve with module: commonjs', (
   const types = `--types node --typeRoots "${join(root, 'node_modules', '@types')}"`;
   const options = '--noEmit --strict --skipLibCheck --module commonjs --target es2022';
   assert.equal(sh(directory, `tsc ${options} ${types} use.ts`), '');
+});
+
+test('the global installation of the manual provides the programs', () => {
+  const [block] = blocksFor('test/package/runners.test.ts', 'getting-started.md');
+  const [build, install] = block.trim().split('\n');
+  // readme.test.ts runs the slow build command.
+  assert.ok(readFileSync(join(root, 'README.md'), 'utf8').includes(`\n${build} `), build);
+  const prefix = join(scratch, 'global');
+  sh(scratch, `${install} --prefix "${prefix}" --offline`);
+  const bin = process.platform === 'win32' ? prefix : join(prefix, 'bin');
+  assert.match(sh(scratch, `"${join(bin, 'starling-server')}" --version`), /^Redis /);
 });
 
 test('the samples of the manual run as they are printed', async () => {

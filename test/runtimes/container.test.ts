@@ -23,6 +23,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { makeExecutable } from '../../scripts/executables.ts';
+import { blocksFor, commandsOf } from '../compat/manual/blocks.ts';
+import { Terminal } from '../compat/manual/terminal.ts';
 import { scratchFolder } from '../system/program.ts';
 import { freePort, shortRun, until } from './short-run.ts';
 
@@ -216,6 +218,13 @@ test('standalone executable', { concurrency: 3, skip: isOther }, async (t) => {
       assert.match(stdout, /Copyright Node\.js contributors/);
       const file = `LICENSE-${process.platform}-${process.arch}.txt`;
       assert.equal(readFileSync(join(dirname(program), file), 'utf8'), stdout);
+    }),
+    t.test('the sessions of the manual run as they are printed', async (t) => {
+      const terminal = await Terminal.open();
+      t.after(() => terminal.close());
+      const sessions = blocksFor('test/runtimes/container.test.ts', 'operations/containers.md');
+      terminal.link('starling-linux-x64', program);
+      for (const command of commandsOf(sessions.join(''))) await terminal.run(command);
     }),
     t.test('container', { concurrency: 3, skip: !hasBuildah && 'without buildah' }, inContainer),
   ]);

@@ -1,5 +1,5 @@
 /**
- * Runs the pods of `examples/kubernetes/cluster.yaml` as Kubernetes would, without Kubernetes:
+ * Does what the `kubectl` commands of the manual would do, without Kubernetes:
  *
  *   kubernetes.js DIRECTORY        DIRECTORY holds the volumes
  *
@@ -15,13 +15,19 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parseAllDocuments } from 'yaml';
+import { blocksFor } from '../compat/manual/blocks.ts';
 import { until } from './short-run.ts';
 
 const [directory] = process.argv.slice(2);
-const file = new URL('../../../examples/kubernetes/cluster.yaml', import.meta.url);
+const [session] = blocksFor('test/runtimes/kubernetes.ts', 'operations/containers.md');
+const [, manifest, jobName, podName, podCommand] =
+  /^kubectl apply -f (\S+)\nkubectl wait .* job\/(\S+) .*\nkubectl exec (\S+) -- (.*)\n$/.exec(
+    session,
+  ) ?? assert.fail(`unexpected commands:\n${session}`);
+const file = new URL(`../../../${manifest}`, import.meta.url);
 const objects = parseAllDocuments(readFileSync(file, 'utf8')).map((one) => one.toJS());
 const set = objects.find(({ kind }) => kind === 'StatefulSet');
-const job = objects.find(({ kind }) => kind === 'Job');
+const job = objects.find(({ kind, metadata }) => kind === 'Job' && metadata.name === jobName);
 const service = objects.find(({ metadata }) => metadata.name === set.spec.serviceName);
 const [container] = set.spec.template.spec.containers;
 const names = Array.from({ length: set.spec.replicas }, (_, i) => `${set.metadata.name}-${i}`);
@@ -104,6 +110,8 @@ assert.equal(service.spec.publishNotReadyAddresses, true);
 const create = job.spec.template.spec.containers[0].command;
 await run(create);
 await allReady();
+const inPod = ['nsenter', '-t', String(pods.get(podName)?.child.pid), '-n'];
+assert.equal(await run([...inPod, ...podCommand.split(' ')]), 'OK');
 const keys = ['a', 'b', 'c'];
 for (const key of keys) assert.equal(await cli(names[0], 'set', key, key), 'OK');
 

@@ -2,6 +2,9 @@
  * The code blocks of a page of the operator's manual. README.md describes the markup.
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+
+export const docs = new URL('../../../../docs/', import.meta.url);
 
 export interface Command {
   readonly kind: 'command';
@@ -14,17 +17,19 @@ export interface Command {
   readonly background: boolean;
   /** Numbers, times and IDs in the output are only examples. */
   readonly varies: boolean;
+  readonly exitStatus: number;
 }
 
 export type Step =
   | Command
   | { readonly kind: 'file'; readonly name: string; readonly text: string }
   | { readonly kind: 'directives'; readonly names: readonly string[] }
+  | { readonly kind: 'tested in'; readonly path: string }
   | { readonly kind: 'not run'; readonly reason: string };
 
 const block = /^((?:<!-- [^\n]* -->\n)*)```(\w*)\n(.*?)^```$/gms;
 const fence = /^[ >]*```/gm;
-const flags = ['retry', 'background', 'varies'];
+const flags = ['retry', 'background', 'varies', 'fails'];
 const looksLikeCommand = /^(?:\$ |(?:starling|redis)-[a-z-]+ )/m;
 
 export function stepsOf(page: string): Step[] {
@@ -36,13 +41,31 @@ export function stepsOf(page: string): Step[] {
   });
 }
 
+/** Returns the text of the blocks of a page that are marked as tested in the file `path`. */
+export function blocksFor(path: string, page: string): string[] {
+  const texts = [...readFileSync(new URL(page, docs), 'utf8').matchAll(block)]
+    .filter(([, comments]) => comments.includes(`<!-- tested in: ${path} -->`))
+    .map(([, , , text]) => text);
+  assert.notEqual(texts.length, 0, `${page} has no block for ${path}`);
+  return texts;
+}
+
+/** The shell sessions of a page whose other blocks have their own tests. */
+export function sessionsOf(page: string): Step[] {
+  return [...page.matchAll(block)].flatMap(([all, , language]) =>
+    language === 'console' ? stepsOf(all) : [],
+  );
+}
+
 function stepsOfBlock(markers: readonly string[], language: string, text: string): Step[] {
   const after = (prefix: string): string[] =>
     markers.filter((marker) => marker.startsWith(prefix)).map((it) => it.slice(prefix.length));
   const [reason] = after('not run: ');
   if (reason !== undefined) return [{ kind: 'not run', reason }];
+  const [path] = after('tested in: ');
+  if (path !== undefined) return [{ kind: 'tested in', path }];
   if (language === 'console') {
-    const setup = after('setup: ').flatMap((command) => commandsOf(`$ ${command}\n...\n`, []));
+    const setup = after('setup: ').flatMap((command) => commandsOf(`$ ${command}\n...\n`));
     const options = after('test: ').flatMap((list) => list.split(', '));
     return [...setup, ...commandsOf(text, options)];
   }
@@ -54,7 +77,7 @@ function stepsOfBlock(markers: readonly string[], language: string, text: string
   return [];
 }
 
-function commandsOf(session: string, options: readonly string[]): Command[] {
+export function commandsOf(session: string, options: readonly string[] = []): Command[] {
   for (const option of options) assert.ok(flags.includes(option), `unknown option: ${option}`);
   const [before, ...entries] = session.split(/^\$ /m);
   assert.equal(before, '', `a session must start with a prompt:\n${session}`);
@@ -71,6 +94,7 @@ function commandsOf(session: string, options: readonly string[]): Command[] {
       retry: options.includes('retry'),
       background: options.includes('background') && index === entries.length - 1,
       varies: options.includes('varies'),
+      exitStatus: options.includes('fails') ? 1 : 0,
     };
   });
 }

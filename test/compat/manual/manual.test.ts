@@ -3,16 +3,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { directives } from '../../../src/engine/config/directives/table.ts';
-import { type Command, outputPattern, type Step, stepsOf } from './blocks.ts';
+import { type Command, docs, outputPattern, type Step, sessionsOf, stepsOf } from './blocks.ts';
 import { Terminal } from './terminal.ts';
 
-const docs = new URL('../../../../docs/', import.meta.url);
-
-/** Pages none of whose samples can run here. */
-const otherPages: Readonly<Record<string, string>> = {
-  'operations/containers.md': 'needs a container runtime; see test/runtimes',
-  'operations/windows.md': 'needs Windows; see test/windows',
-};
 /** Lines of a configuration file that are not in the table of directives. */
 const otherDirectives = ['user'];
 
@@ -32,22 +25,25 @@ async function runSteps(terminal: Terminal, steps: readonly Step[]): Promise<voi
 
 // Most of the time is spent waiting for syncs, gossip and uploads, so pages run concurrently.
 test('the samples of the manual run as they are printed', { concurrency: 4 }, async (t) => {
-  const guides = ['operations', 'data-types'].flatMap((folder) =>
+  const guides = ['operations', 'data-types', 'testing'].flatMap((folder) =>
     readdirSync(new URL(folder, docs)).map((name) => `${folder}/${name}`),
   );
   const pages = ['getting-started.md', ...guides.filter((it) => it.endsWith('.md'))];
-  for (const [page, reason] of Object.entries(otherPages)) t.diagnostic(`${page}: ${reason}`);
-  const runs = pages
-    .filter((page) => !(page in otherPages))
-    .map((page) =>
-      t.test(page, async (t) => {
-        const steps = stepsOf(readFileSync(new URL(page, docs), 'utf8'));
-        for (const step of steps)
-          if (step.kind === 'not run') t.diagnostic(`not run: ${step.reason}`);
-        const terminal = await Terminal.open();
-        await runSteps(terminal, steps).finally(() => terminal.close());
-      }),
-    );
+  const runs = pages.flatMap((page) => {
+    const text = readFileSync(new URL(page, docs), 'utf8');
+    if (page.startsWith('testing/') && sessionsOf(text).length === 0) return [];
+    return t.test(page, async (t) => {
+      const steps = page.startsWith('testing/') ? sessionsOf(text) : stepsOf(text);
+      for (const step of steps) {
+        if (step.kind === 'not run') t.diagnostic(`not run: ${step.reason}`);
+        if (step.kind !== 'tested in') continue;
+        const source = readFileSync(new URL(`../${step.path}`, docs), 'utf8');
+        assert.ok(source.includes(`'${page}'`), `${step.path} does not read this page`);
+      }
+      const terminal = await Terminal.open();
+      await runSteps(terminal, steps).finally(() => terminal.close());
+    });
+  });
   await Promise.all(runs);
 });
 

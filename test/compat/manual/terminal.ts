@@ -115,7 +115,11 @@ export class Terminal {
     writeFileSync(join(this.#home, name), this.#localize(text));
   }
 
-  /** Rejects unless the command succeeds with the output that the page shows. */
+  link(name: string, target: string): void {
+    symlinkSync(target, join(this.#home, name));
+  }
+
+  /** Rejects unless the command has the output and the exit status that the page shows. */
   async run(command: Command): Promise<void> {
     assert.doesNotMatch(command.text, remoteAddress, 'a sample that runs must stay on loopback');
     if (/^(?:export|unset) /.test(command.text)) {
@@ -134,7 +138,7 @@ export class Terminal {
         return;
       }
       const status = await exited;
-      if (status === 0 && (startsServers || pattern.test(read(log)))) return;
+      if (status === command.exitStatus && (startsServers || pattern.test(read(log)))) return;
       const mayRepeat = command.retry || notReady.test(read(log));
       assert.ok(
         mayRepeat && Date.now() < deadline,
