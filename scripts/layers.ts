@@ -1,15 +1,12 @@
 /**
- * The table of layers: which folder of `src/` stands on which layer, and every exception with its
- * reason.
+ * The layer of each directory in `src/`, and the exceptions to the style rules with their reasons.
  *
- * (1) A file imports files of its own folder and of folders on lower layers, nothing else of
- *     `src/`.
- * (2) Folders on one layer do not know each other; the layer above introduces them.
- * (3) A pure folder touches no clock, network, disk, randomness or promise: it is handed them, or
- *     does without.
- *     It is compiled a second time by `tsconfig.pure.json`, without Node's types.
+ * (1) A file may import only from its own directory and from directories in lower layers.
+ * (2) Directories in one layer do not import each other; a higher layer connects them.
+ * (3) A pure directory uses no clock, network, disk, randomness or promise unless it is passed in.
+ *     `tsconfig.pure.json` compiles it a second time, without Node's types.
  *
- * `scripts/tidy.ts` reads this table; ARCHITECTURE.md tells the story of it.
+ * `scripts/tidy.ts` enforces this table, and ARCHITECTURE.md explains it.
  */
 
 export interface Layer {
@@ -31,7 +28,7 @@ export const layers: readonly Layer[] = [
   { layer: 9, folders: ['server'], pure: true },
   { layer: 10, folders: ['sim'], pure: true },
   { layer: 10, folders: ['node', 'tools'], pure: false },
-  // The page runs in a browser: it has only what stands below all else.
+  // The console runs in a browser, so it may import only the lowest layer.
   { layer: 1, folders: ['console'], pure: false },
   { layer: 11, folders: ['testkit'], pure: false },
   { layer: 12, folders: ['api'], pure: false },
@@ -39,7 +36,7 @@ export const layers: readonly Layer[] = [
   { layer: 14, folders: ['bin'], pure: false },
 ];
 
-/** A rule that does not hold in one file. `path` may end with `/` or begin with `*`. */
+/** An exemption from one rule. `path` may end with `/` or begin with `*`. */
 export interface Exception {
   readonly rule: Rule;
   readonly path: string;
@@ -112,7 +109,7 @@ export const exceptions: readonly Exception[] = [
   { rule: 'line-length', path: 'test/compat/lua/programs.ts', reason: 'templates of programs' },
 ];
 
-/** Whole identifiers of Redis's wire and configuration that tables name without quotes. */
+/** Redis's protocol and configuration names that tables use as unquoted keys. */
 export const wireWords: ReadonlySet<string> = new Set([
   'masterauth',
   'masteruser',
@@ -126,7 +123,7 @@ export const limits = {
   fileLines: 600,
   functionLines: 70,
   lineColumns: 100,
-  /** `engine/context.ts` is where a god object would grow. */
+  /** Keeps `engine/context.ts` from growing into a god object. */
   contextMembers: 24,
 } as const;
 
@@ -145,7 +142,7 @@ const layersByDirectory = new Map<string, DirectoryLayer>(
   ),
 );
 
-/** Where a file of `src/` stands; undefined when its folder has no row. */
+/** Returns the layer of a file in `src/`, or undefined if its directory is not in the table. */
 export function layerOf(path: string): DirectoryLayer | undefined {
   const parts = path.split('/');
   return parts[0] === 'src' && parts.length > 2 ? layersByDirectory.get(parts[1] ?? '') : undefined;

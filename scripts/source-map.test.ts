@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { build } from 'esbuild';
 import { mapOfLines } from './source-map.ts';
 
-test('a map of lines leads each place to the same source and line', async () => {
+test('a line-level map resolves each position to the same source and line', async () => {
   const contents =
     'const one = 1,\n  two = [one, -one];\n\nexport function f() {\n  return two;\n}\n';
   const { outputFiles } = await build({

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkLinks } from './tidy/links.ts';
 
-test('links, sections and named paths that are not there are found', () => {
+test('missing link targets, sections and paths are found', () => {
   const documents = new Map([
     ['docs/a.md', '# One (1)\n[b](b.md#two) [b](b.md#three) [c](c.md) [](#one-1) `src/x/`'],
     ['docs/b.md', '## Two\n`src/x/y.ts` `src/z.ts` [](https://example.org/z)'],

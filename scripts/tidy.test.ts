@@ -59,7 +59,7 @@ describe('imports', () => {
     assertOne(complaintsOf('src/base/x.ts', code, high), /^src\/base\/x\.ts:5: /);
   });
 
-  test('an import in a comment or in a string is none', () => {
+  test('an import in a comment or a string is ignored', () => {
     const code = "// import '../engine/high.ts';\nexport const s = `import '../engine/high.ts'`;\n";
     assert.deepEqual(complaintsOf('src/base/x.ts', code, high), []);
   });
@@ -69,7 +69,7 @@ describe('imports', () => {
     assertOne(found, /siblings do not know each other/);
   });
 
-  test('a test may use the simulator, but not what stands higher', () => {
+  test('a test may import the simulator, but not higher layers', () => {
     const sim: [string, string] = ['src/sim/world.ts', note];
     const bin: [string, string] = ['src/bin/start.ts', note];
     const useSim = "import '../sim/world.ts';\n";
@@ -89,7 +89,7 @@ describe('imports', () => {
     assertOne(complaintsOf('src/engine/x.ts', "import '../base/low.js';\n", low), /the \.ts file/);
   });
 
-  test('node:* belongs to the edges, packages to the tests', () => {
+  test('only impure layers may import node:*, and only tests may import packages', () => {
     assertOne(complaintsOf('src/server/x.ts', "import 'node:fs';\n"), /node:fs in a pure layer/);
     assert.deepEqual(complaintsOf('src/node/x.ts', "import 'node:fs';\n"), []);
     assertOne(complaintsOf('src/node/x.ts', "import fc from 'fast-check';\n"), /for tests only/);
@@ -97,25 +97,25 @@ describe('imports', () => {
     assertOne(complaintsOf('src/node/x.ts', "import 'left-pad';\n"), /no run-time dependency/);
   });
 
-  test('a folder without a row and a file outside of folders are found', () => {
+  test('a directory without a layer and a file outside any directory are found', () => {
     assertOne(complaintsOf('src/misc/x.ts', ''), /no row in scripts\/layers\.ts/);
     assertOne(complaintsOf('src/x.ts', ''), /no row in scripts\/layers\.ts/);
   });
 
-  test('a file that nothing imports is dead, unless a program or a test', () => {
+  test('a file that nothing imports is unused, unless it is a program or a test', () => {
     assertOne(tidy(new Map([['src/base/x.ts', note]])), /^src\/base\/x\.ts: dead/);
     assert.deepEqual(tidy(new Map([['src/bin/x.ts', note]])), []);
     assert.deepEqual(tidy(new Map([['src/base/x.test.ts', note]])), []);
   });
 
-  test('a worker that is started by its URL is not dead', () => {
+  test('a worker that is started by its URL counts as used', () => {
     const code = "export const url = new URL('./worker.js', import.meta.url);\n";
     const worker: [string, string] = ['src/node/worker.ts', note];
     const files = new Map([['src/node/x.ts', note + code], worker, importer('src/node/x.ts')]);
     assert.deepEqual(tidy(files), []);
   });
 
-  test('tsconfig.pure.json that leaves out a pure folder is found', () => {
+  test('a pure directory that tsconfig.pure.json omits is found', () => {
     const found = tidy(new Map([['tsconfig.pure.json', '{ "include": ["src/node"] }']]));
     assert.ok(found.includes('tsconfig.pure.json: src/server is pure and is not included'));
     assert.ok(found.includes('tsconfig.pure.json: src/node has no pure row in scripts/layers.ts'));
@@ -145,13 +145,13 @@ describe('bans', () => {
     ['const words = text.split(/\\s+/);', /\\s in a pattern in a pure layer/],
   ];
   for (const [code, expected] of banned) {
-    test(`${code} is refused in a pure layer and allowed at the edge`, () => {
+    test(`${code} is refused in a pure layer and allowed in others`, () => {
       assertOne(complaintsOf('src/engine/x.ts', `${code}\n`), expected);
       assert.deepEqual(complaintsOf('src/node/x.ts', `${code}\n`), []);
     });
   }
 
-  test('a word in a string, a comment or a template is no use of it', () => {
+  test('a word in a string, a comment or a template does not count as a use', () => {
     const code = [
       "const a = 'Date.now()'; // Date.now()",
       '/* process.exit() */ const b = `await ${a} Promise`;',
@@ -165,7 +165,7 @@ describe('bans', () => {
     assertOne(complaintsOf('src/engine/x.ts', code), /Date in a pure layer/);
   });
 
-  test('members of these names are ours to give', () => {
+  test('properties with these names are allowed', () => {
     const code =
       'frame.process(x);\nthis.async = false;\nconst o = { async, await: 1 };\nif (async) f();\n';
     assert.deepEqual(complaintsOf('src/engine/x.ts', code), []);
@@ -178,12 +178,12 @@ describe('bans', () => {
     assert.deepEqual(complaintsOf('src/engine/x.ts', wire), []);
   });
 
-  test('notes to do something later are refused', () => {
+  test('to-do notes are refused', () => {
     assertOne(complaintsOf('src/engine/x.ts', `// ${'TO'}DO: later\n`), /name it in docs/);
     assert.deepEqual(complaintsOf('src/engine/x.ts', "const a = 'XXX';\n"), []);
   });
 
-  test('a test that is switched off or alone is refused', () => {
+  test('a skipped or focused test is refused', () => {
     const alone = ['test', "only('x', f);\n"].join('.');
     assertOne(complaintsOf('src/base/x.test.ts', alone), /a test runs or is gone/);
     assert.deepEqual(complaintsOf('src/base/x.ts', 'reader.skip(2);\n'), []);
@@ -191,7 +191,7 @@ describe('bans', () => {
 });
 
 describe('shape', () => {
-  test('a file opens with its design note, a program after its first line', () => {
+  test('a file starts with its design note, and a program after its shebang', () => {
     const files = new Map([['src/base/x.ts', 'let a;\n'], importer('src/base/x.ts')]);
     assertOne(tidy(files), /^src\/base\/x\.ts:1: open the file with its design note/);
     assert.deepEqual(tidy(new Map([['src/bin/x.ts', `#!/usr/bin/env node\n${note}`]])), []);
@@ -213,7 +213,7 @@ describe('shape', () => {
     assertOne(complaintsOf('src/base/x.ts', method), /x\.ts:3: a function of 71 lines/);
   });
 
-  test('functions are told from other blocks', () => {
+  test('functions are distinguished from other blocks', () => {
     const count = (code: string): number => functionsOf(code).length;
     assert.equal(count('function f(a: number): void { if (a) { b(); } else { c(); } }'), 1);
     assert.equal(count('class A<T> { #b(): void { for (;;) { x(); } } get c() { return 1; } }'), 2);
@@ -224,12 +224,12 @@ describe('shape', () => {
     assert.equal(count('const o = { a: f(1), b: { c: 2 } };'), 0);
   });
 
-  test('a line of 101 columns is found, unless a literal takes them', () => {
+  test('a line of 101 columns is found, unless it is mostly one literal', () => {
     assertOne(complaintsOf('src/base/x.ts', `// ${'a '.repeat(49)}\n`), /101 columns, at most 100/);
     assert.deepEqual(complaintsOf('src/base/x.ts', `const a = '${'a '.repeat(49)}';\n`), []);
   });
 
-  test('a hot leaf has its bench', () => {
+  test('a hot function needs a benchmark', () => {
     const code = '/** @hot */\nexport function f(): void {}\n';
     assertOne(complaintsOf('src/base/x.ts', code), /x\.ts:2: @hot needs bench\/x\.ts/);
     const bench: [string, string] = ['bench/x.ts', note];
@@ -239,7 +239,7 @@ describe('shape', () => {
     assert.deepEqual(complaintsOf('src/base/x.ts', '// About `@hot`.\n'), []);
   });
 
-  test('the context keeps its budget', () => {
+  test('the context stays within its member limit', () => {
     const fields = Array.from({ length: 25 }, (_, i) => `  readonly f${i}: number;\n`).join('');
     const code = `export interface Context {\n${fields}}\n`;
     assertOne(complaintsOf('src/engine/context.ts', code), /Context has 25 members, at most 24/);
@@ -280,7 +280,7 @@ test('blanking keeps every offset and line', () => {
   );
 });
 
-test('an idle setting that is read now is found', () => {
+test('a setting listed as ignored is found if it is read', () => {
   const list = "const rows = {\n  'io-threads': ['port'],\n  hz: [],\n};\n";
   const other: [string, string] = ['src/server/x.ts', `${note}const a = 'io-threads' + 'port';\n`];
   const quiet: [string, string] = ['src/engine/config/y.ts', `${note}const a = 'hz';\n`];
@@ -291,7 +291,7 @@ test('an idle setting that is read now is found', () => {
   );
 });
 
-test('a setting that nobody reads is found, unless the log names it', () => {
+test('a setting that is never read is found, unless it is listed as ignored', () => {
   const list = 'const rows = {\n  hz: [],\n};\n';
   const table = `${note}const a = {\n  hz: { b: 1 },\n  'io-threads': count,\n  port: count,\n};\n`;
   const reader: [string, string] = ['src/server/x.ts', `${note}const a = 'port';\n`];

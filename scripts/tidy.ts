@@ -1,14 +1,13 @@
 /**
- * The style test: what the compiler and the formatter cannot see. It reads every TypeScript file
- * of the project as text, compares it with the table in `layers.ts`, and prints one line for each
- * problem, with what to do instead.
+ * The style checks that the compiler and the formatter cannot do. Reads every TypeScript file as
+ * text, and prints one line for each problem, with the fix.
  *
- *   imports   go down only; no file is dead                               tidy/imports.ts
- *   bans      what pure layers may not name; leftovers; words             tidy/bans.ts
- *   shape     sizes, the design note, benches of hot leaves               tidy/shape.ts
- *   settings  what the log calls idle is read by nobody                   tidy/settings.ts
- *   wording   the docs and comments use the field's terms                 tidy/wording.ts
- *   links     of the docs lead somewhere                                  tidy/links.ts
+ *   imports   only from lower layers; no unused files               tidy/imports.ts
+ *   bans      APIs in pure layers; to-do notes; old role names      tidy/bans.ts
+ *   shape     sizes, design notes, benchmarks of hot functions      tidy/shape.ts
+ *   settings  those logged as having no effect are never read       tidy/settings.ts
+ *   wording   docs, comments and names use standard terms           tidy/wording.ts
+ *   links     in the docs have existing targets                     tidy/links.ts
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +20,7 @@ import { checkDirectorySizes, checkShape } from './tidy/shape.ts';
 import { isCode, readSource } from './tidy/source.ts';
 import { checkWording } from './tidy/wording.ts';
 
-/** All complaints about a tree of files, given as path → text. */
+/** Returns all problems in a tree of files, given as path → text. */
 export function tidy(files: ReadonlyMap<string, string>): string[] {
   const sources = [...files]
     .filter(([path]) => isCode(path))

@@ -20,7 +20,7 @@ test('items keep their hanging indent and begin on lines of their own', () => {
   assert.equal(wrapped[3], ' * (2) short');
 });
 
-test('a line of an item that became too long takes the next ones along', () => {
+test('an overlong list item is rewrapped together with its following lines', () => {
   const text = `/**\n * (1) ${words(10)}\n *     ${words(25)}\n *     end\n */`;
   const lengths = wrapComments(text)
     .split('\n')
@@ -28,7 +28,7 @@ test('a line of an item that became too long takes the next ones along', () => {
   assert.deepEqual(lengths, [3, 96, 95, 3]);
 });
 
-test('paragraphs that fit, pictures, tables and code stay as they are', () => {
+test('paragraphs that fit, diagrams, tables and code are unchanged', () => {
   const picture = ` *   a ${'-'.repeat(100)}  b`;
   const table = ` * | ${words(30)} |`;
   const code = `const a = '${words(30)}';`;

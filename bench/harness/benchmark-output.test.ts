@@ -27,7 +27,7 @@ Summary:
         0.652     0.192     0.639     1.383     3.751     4.007
 `;
 
-test('figures come from the summary and from the table of percentiles', () => {
+test('results come from the summary and the percentile table', () => {
   assert.deepEqual(parseBenchmarkOutput(output), {
     requestsPerSecond: 812345.5,
     p50Ms: 0.639,
@@ -41,7 +41,7 @@ test('a table that ends early gives its last line for p99.9', () => {
   assert.equal(parseBenchmarkOutput(short).p999Ms, 4.007);
 });
 
-test('a run that broke off has no figures', () => {
+test('an interrupted run has no results', () => {
   const broken = output.slice(0, output.indexOf('Summary:'));
   assert.throws(() => parseBenchmarkOutput(broken), /printed no summary/);
   assert.throws(() => parseBenchmarkOutput('Could not connect'), /Could not connect/);

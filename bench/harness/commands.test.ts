@@ -17,7 +17,7 @@ test('each request of a stream has its own number', () => {
   assert.equal(text(set, 3), wanted.join(''));
 });
 
-test('numbers go on over the border of blocks', () => {
+test('numbering continues across blocks', () => {
   const all = text(set, 5000);
   assert.ok([...blocks({ command: set, count: 5000 })].length > 2);
   assert.equal(new Set(all.match(/key:\d{12}/g)).size, 5000);
@@ -39,6 +39,6 @@ test('a block is not changed by the next one', () => {
   assert.match(first.toString('latin1'), /^\*3\r\n\$3\r\nSET\r\n\$16\r\nkey:000000000000\r\n/);
 });
 
-test('a command to try has numbers for placeholders', () => {
+test('a trial command has numbers instead of placeholders', () => {
   assert.deepEqual(firstOf(['GET', 'key:__rand_int__']), ['GET', 'key:000000000000']);
 });

@@ -21,7 +21,7 @@ test('rows that save run in three pairs', () => {
   assert.equal(parseOptions(['--group', 'persistence', '--pairs', '4']).pairs, 4);
 });
 
-test('what is given goes before what --quick means', () => {
+test('explicit options override --quick', () => {
   const options = parseOptions(['--pairs', '7', '--quick', '--requests', '12000']);
   assert.equal(options.pairs, 7);
   assert.equal(options.requestShare, 0.5);
@@ -29,7 +29,7 @@ test('what is given goes before what --quick means', () => {
   assert.ok(options.isQuick);
 });
 
-test('a mistake is named', () => {
+test('an invalid option is named', () => {
   assert.throws(() => parseOptions(['--fast']), /unknown option --fast/);
   assert.throws(() => parseOptions(['--json']), /--json needs a value/);
   assert.throws(

@@ -55,7 +55,7 @@ test('a row shows the median ratio, its spread, and both servers', () => {
   assert.match(text, /^- here\n/);
 });
 
-test('a figure may have to be small by itself, whatever that of Redis is', () => {
+test("a result may have an absolute limit, independent of Redis's", () => {
   const lost = (starling: number): RowResult => {
     const pairs = [{ redis: 900, starling }];
     return {
@@ -71,7 +71,7 @@ test('a figure may have to be small by itself, whatever that of Redis is', () =>
   );
 });
 
-test('a row that falls short is marked and named below the table', () => {
+test('a row that misses its target is marked and named below the table', () => {
   const text = markdown({ peer: 'Redis', about: [], rows: [rate(1_000_000)] });
   assert.equal(cells(text, 'GET')[6], '**short**');
   assert.match(
@@ -80,7 +80,7 @@ test('a row that falls short is marked and named below the table', () => {
   );
 });
 
-test('a ratio just below its target is short, however it is rounded', () => {
+test('a ratio just below its target misses it, however it is rounded', () => {
   const text = markdown({ peer: 'Redis', about: [], rows: [rate(800_000 * 1.3499)] });
   assert.deepEqual(cells(text, 'GET').slice(4, 7), ['1.35', '1.35–1.35', '**short**']);
 });
@@ -106,7 +106,7 @@ test('pauses are shown only where they count', () => {
   assert.doesNotMatch(markdown({ peer: 'Redis', about: [], rows: [load(90, 12)] }), /pause/);
 });
 
-test('a lead is shown as a difference, in the unit of the figures', () => {
+test('a lead is shown as a difference, in the unit of the results', () => {
   const pairs = [
     { redis: 25, starling: 52 },
     { redis: 40, starling: 45 },
@@ -117,7 +117,7 @@ test('a lead is shown as a difference, in the unit of the figures', () => {
   assert.deepEqual(cells(text, 'Share').slice(2), wanted);
 });
 
-test('a figure without a target is shown, and not judged', () => {
+test('a result without a target is shown, but not judged', () => {
   const pairs = [{ redis: 2, starling: 3 }];
   const figure = { name: 'Time', unit: 'ms', target: 'none', pairs } as const;
   const text = markdown({
@@ -129,14 +129,14 @@ test('a figure without a target is shown, and not judged', () => {
   assert.match(text, /All 1 targets are reached/);
 });
 
-test('of some figures the greater is the better', () => {
+test('for some results, higher is better', () => {
   const pairs = [{ redis: 100, starling: 110 }];
   const figure = { name: 'Speed', unit: 'MB/s', target: { ratioMin: 1.2 }, pairs };
   const text = markdown({ peer: 'Redis', about: [], rows: [{ is: 'figures', figures: [figure] }] });
   assert.deepEqual(cells(text, 'Speed').slice(2, 6), ['≥ 1.2', '1.10', '1.10–1.10', '**short**']);
 });
 
-test('a row that could not be measured is said', () => {
+test('a row that could not be measured is reported', () => {
   const text = markdown({
     peer: 'Redis',
     about: [],
@@ -152,14 +152,14 @@ test('columns of a table are as wide as their widest cell', () => {
   );
 });
 
-test('only what stands between the marks is replaced', () => {
+test('only the text between the markers is replaced', () => {
   const text = 'above\n\n<!-- bench:begin -->\n\nold\n\n<!-- bench:end -->\n\nbelow\n';
   const wanted = text.replace('old', () => 'new $1 $&');
   assert.equal(replaceBetween(text, 'bench', 'new $1 $&'), wanted);
   assert.throws(() => replaceBetween('no marks', 'bench', 'new'), /no marks/);
 });
 
-test('every workload of a depth has a name of its own', () => {
+test('workload names are unique within a pipeline depth', () => {
   const names = workloads.map((row) => `${row.name}@${row.pipeline}`);
   assert.equal(new Set(names).size, names.length);
 });

@@ -26,7 +26,7 @@ test('ratios are taken within each pair, not between medians', () => {
   assert.deepEqual(ratios(pairs, same), { median: 1.5, min: 1, max: 2 });
 });
 
-test('a server has the median of its own figures', () => {
+test('each server gets the median of its own results', () => {
   assert.equal(medianOf(pairs, 'redis', same), 20);
   assert.equal(medianOf(pairs, 'starling', same), 30);
 });

@@ -1,7 +1,7 @@
 /**
- * The shape of files: their size, the size of their functions and lines, the design note on top,
- * the bench of a hot leaf, and the budget of `engine/context.ts`. Functions are found by counting
- * braces: a `{` after `=>`, or after the `)` of a parameter list, opens one.
+ * Checks the size of files, functions and lines, the design note at the top of each file, the
+ * benchmarks of hot functions, and the member limit of `engine/context.ts`. Functions are found by
+ * counting braces: a `{` after `=>`, or after the `)` of a parameter list, opens one.
  */
 import { isExcepted, limits } from '../layers.ts';
 import { isTest, lineAt, type Source } from './source.ts';
@@ -17,7 +17,7 @@ export function checkShape(source: Source, exists: (path: string) => boolean): s
   ];
 }
 
-/** The names of tests say what they are about. */
+/** Test titles already describe a test file. */
 function designNote(source: Source): string[] {
   if (source.path.endsWith('.test.ts')) return [];
   const start = source.text.startsWith('#!') ? source.text.indexOf('\n') + 1 : 0;
@@ -32,7 +32,7 @@ function fileSize(source: Source): string[] {
   return [`${source.path}: ${lines} lines, at most ${limits.fileLines}: find the seam and split`];
 }
 
-/** A line that is little but one literal cannot be broken, and a long address cannot either. */
+/** A line that is mostly one literal or a long URL cannot be wrapped. */
 function longLines(source: Source): string[] {
   if (isExcepted('line-length', source.path)) return [];
   const code = source.code.split('\n');
@@ -73,9 +73,7 @@ export interface FunctionSpan {
   readonly end: number;
 }
 
-/**
- * All functions, arrow functions and methods with a body; an inner one ends before its outer one.
- */
+/** Returns all functions and methods with a body, inner ones before the one that contains them. */
 export function functionsOf(code: string): FunctionSpan[] {
   const found: FunctionSpan[] = [];
   const heads: { readonly word: string; readonly start: number }[] = [];
@@ -124,10 +122,12 @@ function longFunctions(source: Source): string[] {
   });
 }
 
-/** The mark, and the bench that the rest of its comment names. */
+/** Matches the mark, and the benchmark that the rest of its comment names. */
 const hotMark = /(?<!`)@hot\b((?:(?!\*\/)[\s\S]){0,300})/g;
 
-/** A leaf marked `@hot` has a bench: the one its comment names, or the one of its file's name. */
+/**
+ * A `@hot` function needs a benchmark: the one that its comment names, or one named after its file.
+ */
 function hotLeaves(source: Source, exists: (path: string) => boolean): string[] {
   return [...source.comments.matchAll(hotMark)].flatMap((match) => {
     const named = /bench\/[\w./-]+\.ts/.exec(match[1] ?? '')?.[0];
@@ -148,9 +148,7 @@ function contextBudget(source: Source): string[] {
 const member =
   /^\s*(?:(?:readonly|static|override|get|set|declare|public)\s+)*([\w$]+)\s*[?!]?\s*[:(<;=]/;
 
-/**
- * How many members an interface or class shows; `#private` ones and the constructor do not count.
- */
+/** Counts the members of an interface or class, except `#private` ones and the constructor. */
 export function membersOf(code: string, name: string): number {
   const head = new RegExp(`\\b(?:interface|class)\\s+${name}\\b[^{]*\\{`).exec(code);
   if (head === null) return 0;

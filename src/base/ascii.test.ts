@@ -12,7 +12,7 @@ test('only ASCII letters have a case', () => {
   assert.equal(asciiUpper('ABC-xyz \xb5\xdf\xff'), 'ABC-XYZ \xb5\xdf\xff');
 });
 
-test('only the blanks of C are cut off, or separate words', () => {
+test("only C's whitespace characters are trimmed, or separate words", () => {
   const blanks = ' \t\n\v\f\r';
   assert.equal(trimEnds(`${blanks}\xa0l\xc3\xa0${blanks}`), '\xa0l\xc3\xa0');
   assert.equal(trimEnds('\v\fx\f\r\n', ' \t\r\n'), '\v\fx\f');

@@ -59,7 +59,7 @@ test('the first bit of either kind is found where reading from left to right fin
   );
 });
 
-test('a field of up to 53 bits is the number that its bits spell, zeros behind the end', () => {
+test('a field of up to 53 bits is read as a number, with zeros past the end', () => {
   fc.assert(
     fc.property(range, fc.nat(2000), fc.integer({ min: 1, max: 53 }), (from, offset, count) => {
       const { bytes, start, end } = from;
@@ -72,7 +72,7 @@ test('a field of up to 53 bits is the number that its bits spell, zeros behind t
   );
 });
 
-test('words are combined bit by bit, as far as told', () => {
+test('words are combined bitwise, up to the given length', () => {
   const words = fc.array(fc.integer(), { minLength: 8, maxLength: 8 });
   fc.assert(
     fc.property(words, words, fc.nat(8), (a, b, length) => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { argumentBytes, byteText, fileLines, isUnicode, unicodeText } from './byte-text.ts';
 import { Prng } from './prng.ts';
 
-test('a word beyond ASCII becomes the bytes of its UTF-8, and comes back', () => {
+test('a non-ASCII word round-trips through its UTF-8 bytes', () => {
   assert.equal(byteText('été'), '\xc3\xa9t\xc3\xa9');
   assert.equal(byteText('a€😀'), 'a\xe2\x82\xac\xf0\x9f\x98\x80');
   assert.equal(unicodeText('a\xe2\x82\xac\xf0\x9f\x98\x80'), 'a€😀');
@@ -30,11 +30,11 @@ test('random strings are encoded and decoded as Node does it', () => {
   }
 });
 
-test('half of a surrogate pair becomes a replacement', () => {
+test('a lone surrogate becomes a replacement character', () => {
   assert.equal(byteText('\ud83d!'), Buffer.from('\ud83d!', 'utf8').toString('latin1'));
 });
 
-test('arguments that were no UTF-8 are taken from where the kernel keeps them', () => {
+test('arguments that are not UTF-8 are read from /proc', () => {
   const kernel = (): string => 'node\0server.js\0--dir\0/tmp/\xe9t\xe9\0';
   assert.deepEqual(argumentBytes(['--dir', '/tmp/\ufffdt\ufffd'], kernel), [
     '--dir',
@@ -50,7 +50,7 @@ test('arguments that were no UTF-8 are taken from where the kernel keeps them', 
   );
 });
 
-test('a text file says the same however an editor has saved it', () => {
+test('a text file reads the same in any encoding and with any line ending', () => {
   const text = 'port 1\r\n# été 😀\n';
   const bytes = byteText(text);
   const little = Buffer.from(`\ufeff${text}`, 'utf16le');

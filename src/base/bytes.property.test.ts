@@ -96,7 +96,7 @@ test('the bits of a NaN survive a copy', () => {
   }
 });
 
-test('a byte is found where it first stands in the range, and nowhere behind it', () => {
+test('the first occurrence of a byte in the range is found, and none after the range', () => {
   fc.assert(
     fc.property(range, fc.constantFrom(0, 1, 2, 255), ({ bytes, start, end }, byte) => {
       const twin = Buffer.from(bytes.subarray(start, end)).indexOf(byte);
@@ -117,7 +117,7 @@ test('latin1 keeps all 256 byte values both ways, at any length', () => {
   assert.equal(latin1(long, 1, 9_999), Buffer.from(long.subarray(1, 9_999)).toString('latin1'));
 });
 
-test('text of any length comes from shared memory and goes there', () => {
+test('text of any length is read from and written to shared memory', () => {
   const shared = new Uint8Array(new SharedArrayBuffer(700), 3).map((_, i) => i * 31 + (i >> 3));
   for (let length = 0; length <= 100; length++) {
     const text = latin1(shared, 5, 5 + length);

@@ -31,7 +31,7 @@ test('any range gives the remainder of the division', () => {
   );
 });
 
-test('slots are those that CLUSTER KEYSLOT answers', () => {
+test('slots match CLUSTER KEYSLOT', () => {
   const rows: [string, number][] = [
     ['', 0],
     ['foo', 12182],
@@ -43,7 +43,7 @@ test('slots are those that CLUSTER KEYSLOT answers', () => {
   for (const [key, slot] of rows) assert.equal(slotOf(key), slot, key);
 });
 
-test('only the first tag counts, and only if something is in it', () => {
+test('only the first hash tag counts, and only if it is not empty', () => {
   const whole = (key: string) => crc16(latin1Bytes(key), 0, key.length) % slotCount;
   for (const key of ['{}foo', '{}{foo}', 'a{b', 'a}b{', 'a{}b{c}', '}{']) {
     assert.equal(slotOf(key), whole(key), key);

@@ -57,7 +57,7 @@ test('it is written little-endian, and recognized', () => {
   }
 });
 
-test('after reset it begins anew', () => {
+test('reset starts a new checksum', () => {
   const crc = crcOf(latin1Bytes('something'));
   crc.reset();
   crc.update(latin1Bytes('123456789'), 0, 9);

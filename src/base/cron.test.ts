@@ -59,13 +59,13 @@ test('a time that is skipped in spring runs after the change', () => {
   assert.equal(next('30 2 * * *', '2026-03-07 12:00', newYork), '2026-03-08T07:30');
 });
 
-test('what is no schedule is refused', () => {
+test('an invalid schedule is refused', () => {
   for (const text of ['', 'x', '0m', '5s', '* * * *', '60 * * * *', '0 0 31 2 *', '5-1 * * * *']) {
     assert.equal(parseSchedule(text), undefined, text);
   }
 });
 
-test('after a failure there is a rest that doubles, and what was missed is due once', () => {
+test('failures cause exponential backoff, and missed runs are due once', () => {
   const schedule = parseSchedule('1h');
   assert(schedule !== undefined);
   const nowMs = 100 * hourMs;

@@ -25,7 +25,7 @@ test('a double is written as %.17g writes it', () => {
   }
 });
 
-test('between two texts the even one is taken', () => {
+test('ties are rounded to even', () => {
   assert.equal(formatGeneral(1 + 2 ** -17), '1.0000076293945312');
   assert.equal(formatGeneral(1 + 3 * 2 ** -17), '1.0000228881835938');
 });

@@ -82,7 +82,7 @@ const plainText = fc.string({
   maxLength: 8,
 });
 
-test('a pattern matches exactly what its tokens can eat', () => {
+test('a pattern matches exactly what its tokens can consume', () => {
   fc.assert(
     fc.property(patternText, plainText, fc.boolean(), (pattern, text, ignoreCase) => {
       const p = latin1Bytes(`]${pattern}*`);

@@ -42,7 +42,7 @@ function twin(bytes: number[], key: [bigint, bigint], perWord: number, atEnd: nu
 const publishedKey: [bigint, bigint] = [0x03020100n, 0x07060504n];
 const counting = (length: number) => Array.from({ length }, (_, i) => i);
 
-test('the twin gives the authors’ vectors for HalfSipHash-2-4', () => {
+test('the reference model gives the authors’ vectors for HalfSipHash-2-4', () => {
   // From vectors.h of the reference implementation, as little-endian words.
   assert.equal(twin(counting(0), publishedKey, 2, 4), 0x5b9f35a9n);
   assert.equal(twin(counting(1), publishedKey, 2, 4), 0xb85a4727n);
@@ -56,7 +56,7 @@ test('HalfSipHash-1-3 gives the vectors that Linux tests with', () => {
   }
 });
 
-test('any range under any key hashes as its twin', () => {
+test('any range under any key hashes as in the reference model', () => {
   const int32 = fc.integer();
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), int32, int32, (bytes, key0, key1) => {

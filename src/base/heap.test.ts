@@ -12,7 +12,7 @@ test('equal keys come out in the order they went in', () => {
   assert.deepEqual(items, ['first', 'a', 'b', 'c', 'd', 'e']);
 });
 
-test('an entry leaves once', () => {
+test('an entry is removed only once', () => {
   const heap = new Heap<string>();
   const a = heap.push(1, 'a');
   const b = heap.push(2, 'b');
@@ -25,7 +25,7 @@ test('an entry leaves once', () => {
   assert.equal(heap.first(), undefined);
 });
 
-test('an entry of another heap is a stranger', () => {
+test('an entry of another heap is not a member', () => {
   const heap = new Heap<string>();
   heap.push(1, 'a');
   const stranger = new Heap<string>().push(1, 'a');
@@ -49,7 +49,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('remove' as const), which: fc.nat(50) }) },
 );
 
-test('any history goes as with a sorted list', () => {
+test('any operations give the same results as a sorted list', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 120 }), (steps) => {
       const heap = new Heap<number>();

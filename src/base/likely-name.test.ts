@@ -11,7 +11,7 @@ test('the nearest name is found whatever its case and dashes', () => {
   assert.equal(likelyName('append_only', names), 'appendonly');
 });
 
-test('a name that is like no other has none', () => {
+test('a name that resembles no other gets no suggestion', () => {
   for (const written of ['', 'x', 'nodes', 'hx', 'password', 'p'.repeat(1e6)]) {
     assert.equal(likelyName(written, names), undefined, written.slice(0, 9));
   }

@@ -57,7 +57,7 @@ function assertNearest(value: LongDouble, [over, under]: Ratio): void {
   if (distance === bound) assert.equal(value.mantissa & 1n, 0n, 'ties to even');
 }
 
-test('sums are those that Redis answers', () => {
+test('sums match those of Redis', () => {
   const rows: [string, string, string][] = [
     ['10.50', '0.1', '10.6'],
     ['10.6', '-5', '5.6'],
@@ -85,7 +85,7 @@ test('infinite sums are refused', () => {
   assert.equal(sum('1e4932', '1e4932'), undefined);
 });
 
-test('what strtold would not use up, or has no value for, is refused', () => {
+test('text that strtold would not fully consume, or cannot represent, is refused', () => {
   const refused = [
     ...['', '+', '-', '.', '1e', ' 1', '1 ', '1.2.3', '0x', '0x1p', 'nan', '-nan', 'infi', 'abc'],
     ...['1e4933', '-1e4933', '1e999999999999', '0x1p16384', '1e-4952', '0x1p-16446', '1e-99999999'],
@@ -108,7 +108,7 @@ test('text of the greatest length is read', () => {
   assert.equal(formatLongDouble(known(text)), '0.11111111111111111');
 });
 
-test('printing cuts zeros, and a value too small to show is zero', () => {
+test('printing trims zeros, and a value too small to show is zero', () => {
   const rows: [string, string][] = [
     ['-0', '0'],
     ['3.0', '3'],

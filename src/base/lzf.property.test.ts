@@ -15,7 +15,7 @@ const anyBytes = fc
   )
   .map((pieces) => Uint8Array.from(pieces.flatMap((piece) => [...piece])));
 
-test('what is compressed comes back, and neither way writes outside its range', () => {
+test('compression round-trips, and neither direction writes outside its range', () => {
   fc.assert(
     fc.property(anyBytes, fc.nat(40), (bytes, spare) => {
       const room = bytes.length + spare - 20;

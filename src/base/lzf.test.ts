@@ -72,12 +72,12 @@ test('hostile input is refused', () => {
     assert.equal(decompress(bytes, length), undefined, `${bytes}`);
 });
 
-test('input is not read back before the target’s own range', () => {
+test('a back reference before the start of the target is refused', () => {
   const target = Uint8Array.of(120, 120, 120, 0, 0, 0, 0);
   assert.equal(lzfDecompress(Uint8Array.of(0, 97, 0x20, 1), 0, 4, target, 3, 7), false);
 });
 
-test('what does not shrink does not fit', () => {
+test('data that does not shrink is reported as not fitting', () => {
   assert.equal(compress('abcdefghijklmnopqrstuvwxyz', 22), undefined);
   assert.equal(compress('', 10), undefined);
   assert.equal(compress('aaaaaaaaaa', 0), undefined);

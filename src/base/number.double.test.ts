@@ -109,7 +109,7 @@ test('scores are written as Redis writes them', () => {
   assert.equal(formatDouble(Number.NaN), 'nan');
 });
 
-test('what strtod would not use up, or has no double for, is refused', () => {
+test('text that strtod would not fully consume, or cannot represent, is refused', () => {
   const refused = [
     ...['', '+', '-', '.', '-.', 'e5', '.e5', '1e', '1e+', '1e5.5', '1..2', '1.2.3', '1,5', '1_0'],
     ...[' 1', '1 ', '\t1', '1\n', '1\0', '--1', '+-1', '1-', '1f', '0b1', 'x'],

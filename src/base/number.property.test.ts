@@ -75,7 +75,7 @@ test('a safe integer is written as its decimal text, and nothing around it is to
   );
 });
 
-test('an int64 goes through halves and comes back', () => {
+test('an int64 round-trips through its halves', () => {
   fc.assert(
     fc.property(anyInt64, (value) => {
       const lo = loOfBigint(value);

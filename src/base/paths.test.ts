@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absolutePath } from './paths.ts';
 
-test('paths are seen from a folder, on systems with drives, too', () => {
+test('paths are resolved against a directory, also on systems with drives', () => {
   const cases = [
     ['/srv/redis', 'redis.conf', '/srv/redis/redis.conf'],
     ['/srv/redis', '../redis.conf', '/srv/redis.conf'],

@@ -116,7 +116,7 @@ test('chance zero never happens, chance one always', () => {
   }
 });
 
-test('bytes are as many as asked for, repeat, and take all values', () => {
+test('bytes have the requested length, are reproducible, and take all values', () => {
   assert.equal(new Prng(1).bytes(0).length, 0);
   const drawn = new Prng(1).bytes(5000);
   assert.deepEqual(drawn, new Prng(1).bytes(5000));

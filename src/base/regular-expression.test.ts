@@ -38,7 +38,7 @@ test('expressions match what they match in Redis 8.8', () => {
   assert.equal(found('^FOO$', words, true), 'foo Foo');
 });
 
-test('what is no expression is told in the words of Redis', () => {
+test("an invalid expression gets Redis's error message", () => {
   const mistakes: readonly (readonly [string, string])[] = [
     ['(', "Missing ')'"],
     ['[a', "Missing ']'"],
@@ -59,7 +59,7 @@ test('what is no expression is told in the words of Redis', () => {
   assert.throws(() => compiled('(a)\\1'), /backreferences are not supported/);
 });
 
-test('expressions that others need endless time for are quick, or give up', () => {
+test('expressions with exponential backtracking are fast, or are aborted', () => {
   const text = latin1Bytes('a'.repeat(5000));
   assert.equal(compiled('^(a*)*(a|aa)+b$').matches(text, 0, text.length), false);
   const effort = new Effort(10_000_000);
@@ -71,7 +71,7 @@ test('expressions that others need endless time for are quick, or give up', () =
   assert(effort.remembered <= rememberedMax);
 });
 
-test('many expressions take no more together than one may', () => {
+test('many expressions share the budget of one', () => {
   const effort = new Effort(100);
   const [first, second] = ['a[ab]{9}c', 'b'].map((source) => compiled(source, false, effort));
   const text = latin1Bytes('abbaababbbaabab');
@@ -81,7 +81,7 @@ test('many expressions take no more together than one may', () => {
   assert.equal(second.matches(text, 0, text.length), false);
 });
 
-test('a text is found wherever it is', () => {
+test('a substring is found at any position', () => {
   const find = (text: string, needle: string, ignoresCase = false) =>
     new TextFinder(latin1Bytes(needle), 0, needle.length, ignoresCase).isIn(
       latin1Bytes(text),

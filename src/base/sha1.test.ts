@@ -39,7 +39,7 @@ test('pieces of any length give the digest of the whole', () => {
   );
 });
 
-test('after reset it begins anew', () => {
+test('reset starts a new digest', () => {
   const digest = new Sha1();
   digest.update(new Uint8Array(100), 0, 100);
   digest.reset();

@@ -25,7 +25,7 @@ test('quotes may continue a plain word and may be empty', () => {
   assert.deepEqual(splitWords('key"" ""'), ['key', '']);
 });
 
-test('a quote that is not closed, or closed inside a word, spoils the line', () => {
+test('an unclosed quote, or one closed inside a word, makes the line invalid', () => {
   for (const line of ['"open', "'open", 'get ""key', 'get "key"x', '"ends with \\']) {
     assert.equal(splitWords(line), undefined, line);
   }

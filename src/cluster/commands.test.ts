@@ -113,7 +113,7 @@ test('a replica of no node becomes the empty primary of a new shard, and logs it
   assert.equal(three.propagated.length, 1);
 });
 
-test('an order that a replica cannot follow does not stop its stream', () => {
+test('a command that a replica cannot apply does not stop its stream', () => {
   const { lab, members } = threeNodes();
   const [, , replica] = members;
   lab.lines.length = 0;
@@ -135,7 +135,7 @@ test('a replica clears its migration state when gossip reports that the slot has
   assert.equal(replica.node.cluster.slots.owners[7]?.id, b);
 });
 
-test('the time to wait for replicas is read where a tool gives one', () => {
+test('the timeout for waiting for replicas is parsed if a tool passes one', () => {
   const { members } = threeNodes();
   const [giver] = members;
   assert.equal(giver.asked('7', 'MIGRATING', b, 'timeout', '500'), 'OK');

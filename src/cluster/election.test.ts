@@ -45,14 +45,14 @@ function awaitLeader(lab: Lab, replicas: readonly LabNode[]): number {
   return lab.nowMs - sinceMs;
 }
 
-test('a replica that was given a vote in vain asks again once its voter may vote', () => {
+test('a replica that got a vote but lost asks again once its voter may vote', () => {
   const { lab, nodes } = found('d');
   wasteVote(lab);
   const waitedMs = awaitLeader(lab, nodes.slice(3));
   assert.ok(waitedMs >= 2 * nodeTimeoutMs && waitedMs < 2.5 * nodeTimeoutMs, `${waitedMs} ms`);
 });
 
-test('a sibling that knows nothing of that vote gets its own when the pause is over', () => {
+test('a sibling that is unaware of that vote gets a vote after the vote pause', () => {
   const { lab, nodes } = found('d', 'e');
   wasteVote(lab);
   lab.kill(lab.get('d'));
@@ -87,7 +87,7 @@ test('a request received during the vote pause is denied once the first candidat
   assert.deepEqual([d.cluster.myself.isPrimary, e.cluster.myself.isPrimary], [true, false]);
 });
 
-test('a replica that is refused for an old epoch asks again before its sibling begins', () => {
+test('a replica refused for an old epoch retries before its sibling starts', () => {
   const { lab, nodes } = found('d', 'e');
   const [a, , , d, e] = nodes;
   lab.cuts.add('ad').add('ae');

@@ -20,14 +20,14 @@ test('a journal continues from the end of its file', () => {
   assert.equal(after.add(record).entryId, 2);
 });
 
-test('it keeps the latest entries only', () => {
+test('only the latest entries are kept', () => {
   const journal = new Journal();
   for (let i = 0; i < 3 * entriesMax; i++) journal.add(record);
   const latest = journal.latest(Number.POSITIVE_INFINITY);
   assert.deepEqual([latest.length, latest[0].entryId], [entriesMax, 3 * entriesMax - 1]);
 });
 
-test('slots that leave one by one do not push out what happened before', () => {
+test('slots that migrate one by one do not push out earlier entries', () => {
   const journal = new Journal();
   let file = '';
   const add = (more: Partial<JournalRecord>): void => {

@@ -19,7 +19,7 @@ const written = [
   'vars currentEpoch 6 lastVoteEpoch 5\n',
 ].join('');
 
-test('a file of Redis is read, and written again', () => {
+test('a Redis nodes.conf round-trips', () => {
   const { cluster } = new Lab().add('c');
   assert.equal(readNodes(cluster, written), true);
   assert.equal(cluster.myself.id, a);
@@ -30,7 +30,7 @@ test('a file of Redis is read, and written again', () => {
   assert.equal(writeNodes(cluster), own);
 });
 
-test('a file of Redis 6 has neither shards nor ports of the bus', () => {
+test('a Redis 6 file has no shard IDs or bus ports', () => {
   const { cluster } = new Lab().add('c');
   const old = [
     `${a} 127.0.0.1:7000 myself,slave ${b} 0 0 1 connected`,
@@ -42,7 +42,7 @@ test('a file of Redis 6 has neither shards nor ports of the bus', () => {
   assert.equal(myself.primary?.address.host, '::1');
 });
 
-test('Redis writes any name for people into its file, and it is read', () => {
+test('any human-readable node name that Redis writes is parsed', () => {
   const names = { 'rack 1': 'rack-1', 'a,b\nc=': 'a-b-c-', 'citt\xc3\xa0': 'citt\xc3\xa0' };
   for (const [name, taken] of Object.entries(names)) {
     const { cluster } = new Lab().add('c');

@@ -12,7 +12,7 @@ test('the last entry counts, if it follows the synced text', () => {
   assert.equal(latestText('synced anew', first + second), 'synced anew');
 });
 
-test('an entry that is cut anywhere does not count', () => {
+test('an entry that is truncated anywhere is ignored', () => {
   for (let length = 0; length < second.length; length++) {
     assert.equal(latestText('synced', first + second.slice(0, length)), 'later\nlater');
   }

@@ -4,7 +4,7 @@ import { slotCount } from '../base/crc16.ts';
 import { Prng } from '../base/prng.ts';
 import { SlotSet } from './slot-set.ts';
 
-test('ranges are all slots that were added, and no others', () => {
+test('the ranges cover exactly the slots that were added', () => {
   const random = new Prng(7);
   for (let round = 0; round < 50; round++) {
     const added = new Set<number>();
@@ -26,7 +26,7 @@ test('ranges are all slots that were added, and no others', () => {
   }
 });
 
-test('neighbours are one range, also at both ends', () => {
+test('adjacent slots form one range, including the first and last slots', () => {
   const slots = new SlotSet();
   for (const slot of [0, 1, 7, 8, 16_382, 16_383]) slots.add(slot);
   assert.deepEqual(slots.ranges(), [

@@ -18,7 +18,7 @@ test('a late tick does not flag a node that it has only just pinged', () => {
   assert.ok(a.cluster.health.isOk);
 });
 
-test('a replica that old news sent to another replica finds the primary in a quiet cluster', () => {
+test('a replica that stale gossip sent to a replica finds the primary in an idle cluster', () => {
   const lab = new Lab();
   const [a, d, e] = ['a', 'd', 'e'].map((name) => lab.add(name));
   const slots = Array.from({ length: 16_384 }, (_, slot) => slot);

@@ -32,7 +32,7 @@ test('a client is given the address for the first network that contains it', () 
   assert.equal(told('/tmp/socket'), '172.18.0.2:6379');
 });
 
-test('a host name is for clients without a view', () => {
+test('the host name is given to clients that match no view', () => {
   const views = parseViews('172.18.0.1/32=127.0.0.1:7001') ?? [];
   const node = new ClusterNode('a'.repeat(40), 'b'.repeat(40), 0, 0);
   node.hostname = 'node1';
@@ -45,7 +45,7 @@ test('a host name is for clients without a view', () => {
   assert.equal(told('172.18.0.1', 'unknown-endpoint'), '');
 });
 
-test('a view that makes no sense is refused', () => {
+test('an invalid view is refused', () => {
   for (const text of [
     'x',
     '10.0.0.0=1.2.3.4',
@@ -57,7 +57,7 @@ test('a view that makes no sense is refused', () => {
   assert.deepEqual(parseViews(''), []);
 });
 
-test('nodes that meet know the addresses of each other for all clients as soon as they are members', () => {
+test("nodes know each other's addresses for all views as soon as the handshake ends", () => {
   const lab = new Lab();
   const [one, two] = ['a', 'b'].map((name) => lab.add(name, { views: `10.0.0.0/8=${name}` }));
   const { busPort, port } = one.cluster.settings;

@@ -29,7 +29,7 @@ function writerWith(pendingBytes: number): ReplyWriter {
   return reply;
 }
 
-test('many entries are replied as each would be, from anywhere, into whatever room there is', () => {
+test('bulk replies match per-entry replies, from any start and with any free space', () => {
   const texts = fc.array(anyText, { minLength: manyEntries, maxLength: 300, size: 'max' });
   fc.assert(
     fc.property(texts, fc.nat(40), fc.nat(60_000), (all, skipped, pendingBytes) => {
@@ -51,7 +51,7 @@ test('many entries are replied as each would be, from anywhere, into whatever ro
   );
 });
 
-test('WebAssembly writes all but strings of 4096 bytes and more, and tells where it stopped', () => {
+test('WebAssembly writes all strings below 4096 bytes, and reports where it stopped', () => {
   const ref = listpackOf(['a', '-1', 'b'.repeat(4095), 'c'.repeat(4096), 'd']);
   const reply = writerWith(0);
   assert.equal(writeMany(reply, arena, ref, headerBytes, 5), 3);

@@ -30,7 +30,7 @@ for (const [encoding, most] of [
   ['small', 10_000],
   ['large', 0],
 ] as const) {
-  test(`LRANGE replies every element of a ${encoding} list, from anywhere`, () => {
+  test(`LRANGE returns every element of a ${encoding} list, from any start`, () => {
     const { keyspace, run } = open();
     keyspace.values.lists.setMaxListpackSize(most === 0 ? 3 : most);
     const all = elements();
@@ -41,7 +41,7 @@ for (const [encoding, most] of [
     }
   });
 
-  test(`HGETALL and SMEMBERS reply every element of a ${encoding} hash and set`, () => {
+  test(`HGETALL and SMEMBERS return every element of a ${encoding} hash and set`, () => {
     const { keyspace, run } = open();
     const { hashes, sets } = keyspace.values;
     hashes.maxListpackEntries = most;
@@ -59,7 +59,7 @@ for (const [encoding, most] of [
     for (const [i, field] of fields.entries()) assert.equal(pairs[2 * i + 1], `${field}!`);
   });
 
-  test(`ZRANGE replies ranges of a ${encoding} sorted set, both ways, over many leaves`, () => {
+  test(`ZRANGE returns ranges of a ${encoding} sorted set, both ways, over many leaves`, () => {
     const { keyspace, run } = open();
     keyspace.values.zsets.maxListpackEntries = most;
     keyspace.values.zsets.maxListpackValueBytes = 100_000;
@@ -79,7 +79,7 @@ for (const [encoding, most] of [
   });
 }
 
-test('HGETALL replies every pair of a hash whose names are those of others', () => {
+test('HGETALL returns every pair of a hash that shares its field names', () => {
   const { keyspace, run } = open();
   keyspace.values.hashes.maxListpackEntries = 10_000;
   keyspace.values.hashes.maxListpackValueBytes = 100_000;

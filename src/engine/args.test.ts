@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Args } from './args.ts';
 
-test('an argument that no string can hold is refused before it is read', () => {
+test('an argument too long for a string is refused before it is read', () => {
   const args = new Args();
   args.set(new Uint8Array(4), Int32Array.of(0, 4, 0, 2 ** 29), 2);
   assert.equal(args.longText(0), '\0\0\0\0');

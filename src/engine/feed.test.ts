@@ -40,7 +40,7 @@ function make(): { feed: ChangeFeed; stream: FeedStream } {
   return { feed, stream };
 }
 
-test('a command is written as a request, after a SELECT where its database is another', () => {
+test('a command is written as a request, after a SELECT if the database changes', () => {
   const { feed, stream } = make();
   feed.verbatim(0, argsOf('set', 'k', 'a value of more than nine bytes'));
   feed.unitEnds(true);
@@ -58,7 +58,7 @@ test('a command is written as a request, after a SELECT where its database is an
   );
 });
 
-test('a request is written as it should have come, whatever stood between its arguments', () => {
+test('a request is written in canonical form, whatever separated its arguments', () => {
   const parser = new RequestParser({ maxBulkBytes: 1000 });
   const lengths = fc.array(fc.nat(120), { minLength: 1, maxLength: 12 });
   const change = fc.option(fc.tuple(fc.nat(), fc.constantFrom(...'\r\n $*019x')));
@@ -99,7 +99,7 @@ test('several commands of a unit are a transaction, with the SELECT inside', () 
   );
 });
 
-test('commands that only chance brought together are no transaction', () => {
+test('unrelated consecutive commands are not wrapped in a transaction', () => {
   const { feed, stream } = make();
   feed.command(0, ['DEL', 'a']);
   feed.command(0, ['DEL', 'b']);
@@ -125,7 +125,7 @@ test('a timestamped stream annotates each second once, never within a transactio
   assert.equal(text.indexOf('#TS', 1), -1);
 });
 
-test('every stream gets the same commands, and selects for itself', () => {
+test('every stream gets the same commands, and tracks its own selected database', () => {
   const { feed, stream } = make();
   feed.verbatim(1, argsOf('set', 'a', 'b'));
   feed.unitEnds(true);
@@ -143,7 +143,7 @@ test('every stream gets the same commands, and selects for itself', () => {
   assert.equal(feed.isEmpty, true);
 });
 
-test('a stream takes requests of any size, and what was taken is gone', () => {
+test('a stream accepts requests of any size, and drops the bytes that were consumed', () => {
   const { feed, stream } = make();
   const long = 'x'.repeat(3_000_000);
   feed.verbatim(0, argsOf('set', 'k', long));

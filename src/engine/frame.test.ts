@@ -89,11 +89,11 @@ test('the error of an inner command is its own reply', () => {
   assert.deepEqual(run('nest', 'broken', 'change,x'), [{ error: 'ERR broken' }, 0, 'nest']);
 });
 
-test('frames stand within frames', () => {
+test('frames can be nested', () => {
   assert.deepEqual(run('nest', 'nest,change', 'change,x'), [[0, 'nest'], 0, 'nest']);
 });
 
-test('nothing waits inside, and what comes after may wait again', () => {
+test('nothing blocks inside a frame, and later commands may block again', () => {
   const { engine, run } = made();
   assert.deepEqual(run('nest', 'take,k'), [null, 'nest']);
   assert.equal(engine.blocking.count, 0);
@@ -101,13 +101,13 @@ test('nothing waits inside, and what comes after may wait again', () => {
   assert.equal(engine.blocking.count, 1);
 });
 
-test('a database that was selected inside is that of the next commands', () => {
+test('a database selected inside a frame applies to the next commands', () => {
   const { run } = made();
   assert.deepEqual(run('nest', 'select,3', 'change,x'), ['OK', 3, 'nest']);
   assert.equal(run('change', 'x'), 3);
 });
 
-test('what is changed inside is one unit, without the outer command', () => {
+test('changes inside a frame form one unit, without the outer command', () => {
   const test = made();
   test.run('nest', 'change,a', 'change,b');
   test.run('change', 'c');

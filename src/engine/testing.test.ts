@@ -38,13 +38,13 @@ test('each session has its own protocol', () => {
   assert.equal(engine.wire('pairs', 'a', 1), '*2\r\n$1\r\na\r\n$1\r\n1\r\n');
 });
 
-test('time is what the test says', () => {
+test('the test controls the time', () => {
   const engine = testEngine([words]);
   engine.nowMs = 42;
   assert.equal(engine.run('clock'), 42);
 });
 
-test('what changes something is propagated as it came', () => {
+test('a command that changes data is propagated verbatim', () => {
   const engine = testEngine([words]);
   engine.run('shout', 'x');
   engine.run('clock');

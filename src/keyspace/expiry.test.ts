@@ -41,7 +41,7 @@ test('a cycle continues while many keys are expired', () => {
   assert.equal(keyspace.activeExpiry.staleShare, 0.05);
 });
 
-test('where few are over, cycles find them one after the other', () => {
+test('if few keys are expired, successive cycles find them', () => {
   const keyspace = keyspaceWith(Array.from({ length: 2000 }, (_, i) => (i % 20 === 0 ? 10 : 1e6)));
   keyspace.setTime(start + 11);
   keyspace.activeExpiry.slowCycle(never);
@@ -52,7 +52,7 @@ test('where few are over, cycles find them one after the other', () => {
   assert.ok(db !== undefined && Math.abs(db.averageTtlMs - 1e6) < 1e4);
 });
 
-test('no key is deleted twice where few are left', () => {
+test('no key is deleted twice when few are left', () => {
   const prng = new Prng(11);
   for (let round = 0; round < 150; round++) {
     const living = prng.below(19);
@@ -72,7 +72,7 @@ test('no key is deleted twice where few are left', () => {
   }
 });
 
-test('a key is not over at its very millisecond', () => {
+test('a key is not expired in the millisecond of its deadline', () => {
   const keyspace = keyspaceWith([10]);
   keyspace.setTime(start + 10);
   keyspace.activeExpiry.slowCycle(never);
@@ -91,7 +91,7 @@ test('each cycle begins with the database after the last one', () => {
   assert.deepEqual(sizes(keyspace, 17), [1, 0]);
 });
 
-test('a cycle that is cut short is continued by fast ones, with pauses', () => {
+test('a cycle that times out is continued by fast cycles, with pauses', () => {
   const keyspace = keyspaceWith(Array.from({ length: 5000 }, () => 10));
   keyspace.setTime(start + 11);
   const { activeExpiry } = keyspace;
@@ -140,7 +140,7 @@ test('hash fields get half of a cycle, and later cycles continue with them', () 
   assert.deepEqual([db.size, db.timedHashes], [600, 100]);
 });
 
-test('nothing is deleted while it is switched off, or not ours to do', () => {
+test('nothing is deleted while active expiry is disabled or left to the primary', () => {
   const keyspace = keyspaceWith([10]);
   keyspace.setTime(start + 11);
   keyspace.activeExpiry.isEnabled = false;

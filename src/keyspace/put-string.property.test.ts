@@ -46,7 +46,7 @@ function holding(keyspace: Keyspace, name: string): Held | undefined {
   return { value: latin1(element.bytes, element.start, element.end), expiryMs };
 }
 
-test('a string put under a key replaces all that was there, and what replaces it leaks nothing', () => {
+test("a string replaces the key's whole old value, and replacing it leaks nothing", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const keyspace = started();

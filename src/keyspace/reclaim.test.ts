@@ -48,7 +48,7 @@ test('SYNC frees before it returns', () => {
   assert.deepEqual([keyspace.reclaimer.pendingObjects, keyspace.reclaimer.isIdle], [0, true]);
 });
 
-test('a slice by time ends when its time is over', () => {
+test('a timed slice ends at its deadline', () => {
   const keyspace = keyspaceWith(keys);
   const [db] = keyspace.databases;
   assert.ok(db !== undefined);

@@ -33,7 +33,7 @@ function namesIn(keyspace: Keyspace, db: Database, slot: number): string[] {
     .sort();
 }
 
-test('each slot has the keys that a walk finds in it, whatever was done to them', () => {
+test('each slot has the keys that a scan finds in it, after any operations', () => {
   const keyspace = clusterKeyspace();
   const [db] = keyspace.databases;
   const random = new Prng(7);

@@ -34,7 +34,7 @@ async function connectedTo({ host, port }: RunningServer): Promise<Socket> {
   return socket;
 }
 
-test('code talks to a server over node:net, by clocks and chance that follow from the seed', async () => {
+test('code reaches a server over node:net, with seeded clocks and randomness', async () => {
   const runs: unknown[][] = [];
   const look: LabTest = async (world) => {
     const socket = await connected(world);
@@ -57,7 +57,7 @@ test('code talks to a server over node:net, by clocks and chance that follow fro
   assert.ok(Date.now() - realMs < 30_000, 'outside of it time goes on as ever');
 });
 
-test('a seed with which a test fails is found, told with its journal, and played again', async () => {
+test('a failing seed is found, reported with its event log, and replayed', async () => {
   const fails: LabTest = async (world) => {
     const socket = await connected(world);
     await ask(socket, 'INCR visits');
@@ -75,7 +75,7 @@ test('a seed with which a test fails is found, told with its journal, and played
   assert.ok(lines.some((line) => line.endsWith('INCR visits')));
 });
 
-test('a test whose runs differ is told where they part', async () => {
+test('a nondeterministic test is shown where its runs diverge', async () => {
   let runs = 0;
   const differs: LabTest = async (world) => {
     await ask(await connected(world), `ECHO ${'x'.repeat(++runs)}`);
@@ -89,7 +89,7 @@ test('a test whose runs differ is told where they part', async () => {
   });
 });
 
-test('a test cuts off, pauses and restarts servers itself', async () => {
+test('a test can partition, pause and restart servers itself', async () => {
   const failOver: LabTest = async ({ startSentinel }) => {
     const group = await startSentinel({ replicas: 2 });
     const [old] = group.nodes;
@@ -114,7 +114,7 @@ test('a test cuts off, pauses and restarts servers itself', async () => {
   await lab.replay(failOver, 1, quiet);
 });
 
-test('every fault may hit a server that is alone, and ends', async () => {
+test('every fault can hit a standalone server, and ends', async () => {
   const told = new Set<string>();
   const wait: LabTest = async (world) => {
     const server = await world.startServer();
@@ -224,7 +224,7 @@ test('a cluster has all its slots when it has started, and a password if it is g
   await lab.explore(look, { ...quiet, seeds: 1 });
 });
 
-test('what is outside of the world is refused, with what to do', async () => {
+test('resources outside the simulation are refused, with advice', async () => {
   const cases: readonly (readonly [LabTest, RegExp])[] = [
     [async () => once(connect(80, '127.0.0.1'), 'connect'), /connects to 127\.0\.0\.1:80, which/],
     [async () => readFile('/dev/null'), /used a file/],

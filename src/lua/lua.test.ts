@@ -134,7 +134,7 @@ function plainAndPausing(program: string): readonly Printed[] {
   return [false, true].map((canPause) => print(program, 'test.lua', { canPause }));
 }
 
-test('programs print what PUC Lua prints, plain and able to pause', () => {
+test('programs print what PUC Lua prints, in plain and pausable mode', () => {
   for (const [program, expected] of programs) {
     for (const { output, stopped } of plainAndPausing(program)) {
       assert.equal(stopped, undefined);
@@ -157,7 +157,7 @@ print(coroutine.status(co))
 for n in coroutine.wrap(function() for i = 1, 3 do coroutine.yield(i) end end) do print(n) end
 `;
 
-test('coroutines switch where scripts can pause; a plain script has to begin anew', () => {
+test('coroutines switch in pausable mode; a plain script has to restart', () => {
   const [plain, pausing] = plainAndPausing(coroutines);
   assert.equal(plain.stopped, 'coroutine');
   const expected = [
@@ -173,7 +173,7 @@ test('coroutines switch where scripts can pause; a plain script has to begin ane
   assert.deepEqual(pausing.output.trim().split('\n'), expected);
 });
 
-test('calls may be as deep as in PUC Lua, and tail calls without end', () => {
+test('calls may be as deep as in PUC Lua, and tail calls are unlimited', () => {
   const deep =
     'local function f(n) if n == 0 then return 0 end return 1 + f(n - 1) end print(f(19000))';
   const [plain, pausing] = plainAndPausing(deep);
@@ -201,7 +201,7 @@ const endless: readonly string[] = [
   'for _ in function() return 1 end do end',
 ];
 
-test('a script can be left at any loop or call, gone on with, and forgotten', () => {
+test('a script can be paused at any loop or call, resumed, and discarded', () => {
   for (const program of endless) {
     const lua = newLua({ canPause: true });
     const run = lua.functionOf(lua.compile(program, '=test'));
@@ -243,7 +243,7 @@ test('random numbers and packed values are those of Redis', () => {
   }
 });
 
-test('a script that is ended at a pause is told at which line it was', () => {
+test('a script that is killed at a pause reports its line', () => {
   const lines: readonly (readonly [program: string, line: number])[] = [
     ['local i = 0\nwhile true do\n  i = i + 1\nend', 2],
     ['\n\nrepeat local a = 1\nuntil false', 3],
@@ -316,7 +316,7 @@ test('a script that is paused again and again computes the same', () => {
   assert.equal(lua.machine.results, 10946 + 250);
 });
 
-test('a script that fills memory is stopped long before there is none', () => {
+test('a script that fills memory is stopped long before it runs out', () => {
   const hungry = [
     'local t = {} while true do t[#t + 1] = {} end',
     'local t = {} for i = 1, 1e9 do t[i] = i end',
@@ -354,7 +354,7 @@ test('joined strings are counted where the engine copies them', () => {
   }
 });
 
-test('errors of syntax name the line and the token', () => {
+test('syntax errors name the line and the token', () => {
   const lua = newLua({});
   const compile = (): unknown => lua.compile('local a = 1\nlocal b = = 2', '@user_script');
   assert.throws(compile, (error: unknown) => {

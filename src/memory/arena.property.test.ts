@@ -76,7 +76,7 @@ class Heap {
   }
 }
 
-test('blocks keep their bytes, and used bytes are the sum of their sizes, after any history', () => {
+test('blocks keep their bytes, and used bytes equal the sum of their sizes', () => {
   fc.assert(
     fc.property(history, (steps) => {
       const heap = new Heap(new Arena());
@@ -92,7 +92,7 @@ test('blocks keep their bytes, and used bytes are the sum of their sizes, after 
   );
 });
 
-test('no misuse is found in a poisoned arena after any history', () => {
+test('a poisoned arena reports no misuse after valid operations', () => {
   fc.assert(
     fc.property(history, (steps) => {
       const arena = new PoisonedArena();
@@ -105,7 +105,7 @@ test('no misuse is found in a poisoned arena after any history', () => {
   );
 });
 
-test('a copy has every block where the original has it, and both go on by themselves', () => {
+test('a copy has every block at the same reference, and is independent', () => {
   fc.assert(
     fc.property(history, history, history, (steps, other, more) => {
       const spares = new SpareChunks(Number.POSITIVE_INFINITY);
@@ -131,7 +131,7 @@ test('a copy has every block where the original has it, and both go on by themse
   );
 });
 
-test('the memory of an arena that is over serves the next one, within a limit', () => {
+test('the memory of an ended arena is reused by the next one, up to a limit', () => {
   const spares = new SpareChunks(4 * mebibyte);
   const first = new Arena(spares);
   const [memory] = first.memory;
@@ -147,7 +147,7 @@ test('the memory of an arena that is over serves the next one, within a limit', 
   assert.equal(spares.bytes, 0);
 });
 
-test('a poisoned arena finds a double free, a write behind a block, one to a freed block, a stale reference', () => {
+test('a poisoned arena detects double frees, overruns, use after free and stale references', () => {
   const arena = new PoisonedArena();
   const twice = arena.alloc(40);
   const neighbour = arena.alloc(40);
@@ -167,7 +167,7 @@ test('a poisoned arena finds a double free, a write behind a block, one to a fre
   assert.throws(() => arena.free(neighbour), /behind its block/);
 });
 
-test('a block of more than 32 MiB takes a chunk of its own and gives it back', () => {
+test('a block of more than 32 MiB gets its own chunk and releases it', () => {
   const arena = new Arena();
   const chunks = (): number => arena.memory.filter((memory) => memory !== undefined).length;
   const before = chunks();
@@ -180,7 +180,7 @@ test('a block of more than 32 MiB takes a chunk of its own and gives it back', (
   assert.equal(arena.usedBytes, 0);
 });
 
-test('memory that nothing lies in is kept, and goes back by halves or at once', () => {
+test('unused memory is retained, and released by halves or all at once', () => {
   const arena = new Arena();
   const chunks = (): number => arena.memory.filter((memory) => memory !== undefined).length;
   const blocks = Array.from({ length: 5 * 3 }, () => arena.alloc(20 * 1024 * 1024));
@@ -199,7 +199,7 @@ test('memory that nothing lies in is kept, and goes back by halves or at once', 
   assert.equal(chunks(), 1);
 });
 
-test('free pages between blocks go back, and every block keeps its bytes and its reference', () => {
+test('free pages between blocks are released, and blocks keep their bytes and references', () => {
   fc.assert(
     fc.property(history, (steps) => {
       const arena = new PoisonedArena();
@@ -221,7 +221,7 @@ test('free pages between blocks go back, and every block keeps its bytes and its
   );
 });
 
-test('memory that was not needed for a while goes back by itself, and what is in use stays', () => {
+test('memory that stays unused is released automatically, and used memory is kept', () => {
   const arena = new Arena();
   const kept = arena.alloc(100);
   arena.free(arena.alloc(20 * mebibyte));
@@ -237,7 +237,7 @@ test('memory that was not needed for a while goes back by itself, and what is in
   assert.equal(arena.droppedBytes, 0);
 });
 
-test('a chunk gets new memory in slices while its blocks come and go', () => {
+test('a chunk is renewed in slices while blocks are allocated and freed', () => {
   fc.assert(
     fc.property(history, fc.boolean(), (steps, hasSnapshot) => {
       const arena = new PoisonedArena();
@@ -267,7 +267,7 @@ test('a chunk gets new memory in slices while its blocks come and go', () => {
   );
 });
 
-test('what is made ready for a chunk is given up when the chunk is needed again', () => {
+test('a renewal is abandoned when the chunk is needed again', () => {
   const arena = new Arena();
   const kept = arena.alloc(10 * mebibyte);
   arena.free(arena.alloc(20 * mebibyte));
@@ -283,7 +283,7 @@ test('what is made ready for a chunk is given up when the chunk is needed again'
   arena.free(kept);
 });
 
-test('what goes back during a snapshot can be collected at once, unless the snapshot needs it', () => {
+test('memory released during a snapshot is collectable unless the snapshot needs it', () => {
   const arena = new Arena();
   const copies = new PageCopies(arena);
   const old = arena.alloc(40 * mebibyte);
@@ -297,7 +297,7 @@ test('what goes back during a snapshot can be collected at once, unless the snap
   assert.equal(arena.droppedBytes, 90 * mebibyte + copies.copiedBytes);
 });
 
-test('where no fine chunk is left, blocks are multiples of 16 bytes', () => {
+test('when no fine chunk is left, blocks are multiples of 16 bytes', () => {
   const arena = new Arena();
   const fine = arena.alloc(24);
   assert.equal(arena.sizeOf(fine), 24);

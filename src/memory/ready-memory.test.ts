@@ -5,7 +5,7 @@ import { ReadyMemory } from './ready-memory.ts';
 
 const size = 40 * 1024 * 1024;
 
-test('memory is made ready as its content arrives, for one block at a time', () => {
+test('memory is pre-faulted as its content arrives, for one block at a time', () => {
   const ready = new ReadyMemory();
   ready.expect(size, 10_000);
   assert.equal(ready.touchedBytes, 12_288);
@@ -16,7 +16,7 @@ test('memory is made ready as its content arrives, for one block at a time', () 
   assert.equal(ready.take(size), undefined);
 });
 
-test('what does not arrive any more is forgotten', () => {
+test('a block whose content stops arriving is dropped', () => {
   const ready = new ReadyMemory();
   ready.expect(size, 10_000);
   ready.decay();
@@ -25,7 +25,7 @@ test('what does not arrive any more is forgotten', () => {
   assert.equal(ready.touchedBytes, 0);
 });
 
-test('a block that was expected is empty and of its own size', () => {
+test('a pre-faulted block is empty and has the requested size', () => {
   const arena = new Arena();
   arena.expect(size, size);
   const before = arena.residentBytes;

@@ -89,7 +89,7 @@ function check(view: SnapshotView, block: Sized, random: Prng): void {
   assert.equal(view.u8(ref, at), expected[at]);
 }
 
-test('a snapshot reads the instant at which it began, whatever is written, freed and made since', () => {
+test('a snapshot reads the state at its start, despite later writes, frees and allocations', () => {
   fc.assert(
     fc.property(history, history, fc.nat(), (before, after, seed) => {
       const heap = new Heap();
@@ -110,7 +110,7 @@ test('a snapshot reads the instant at which it began, whatever is written, freed
   );
 });
 
-test('one snapshot after the other reads its own instant, through the same areas', () => {
+test('consecutive snapshots reuse the same areas, and each reads its own state', () => {
   fc.assert(
     fc.property(fc.array(history, { minLength: 2, maxLength: 5 }), fc.nat(), (histories, seed) => {
       const heap = new Heap();
@@ -129,7 +129,7 @@ test('one snapshot after the other reads its own instant, through the same areas
   );
 });
 
-test('a chunk that is given back stays in the snapshot, and the one that takes its place is not', () => {
+test('a released chunk stays in the snapshot, and its replacement is not in it', () => {
   const length = 40 * 1024 * 1024;
   const arena = new Arena();
   const copies = new PageCopies(arena);
@@ -155,7 +155,7 @@ test('a chunk that is given back stays in the snapshot, and the one that takes i
   copies.end();
 });
 
-test('bytes of a block hold while all other slots are filled', () => {
+test("a block's bytes stay valid while all other slots are filled", () => {
   const arena = new Arena();
   const refs = Array.from({ length: slotCount + 1 }, (_, i) => {
     const ref = arena.alloc(100);
@@ -208,7 +208,7 @@ test('every writer of the arena copies the page before it changes it, and only o
   }
 });
 
-test('a block in memory that the arena was offered is read like any other', () => {
+test('a block in memory supplied to the arena is read like any other', () => {
   const arena = new Arena();
   const length = 33 * 2 ** 20;
   const offered = new Uint8Array(new SharedArrayBuffer(length + 4096));

@@ -41,7 +41,7 @@ function change(arena: Arena, blocks: SeededBlock[], random: Prng): void {
 
 export function snapshotConformance(name: string, make: MakeTrial): void {
   test(
-    `${name}: another thread reads the instant at which a snapshot began, while this one writes`,
+    `${name}: another thread reads a consistent snapshot while this one writes`,
     on(make, async (trial) => {
       const random = new Prng(20_240_101);
       const arena = new Arena();

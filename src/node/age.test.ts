@@ -19,7 +19,7 @@ const written = Buffer.from(
   'base64',
 );
 
-test('a file of age itself is read with either key', () => {
+test('a file written by age is decrypted with either key', () => {
   for (const secret of secretKeys) {
     const decryptor = nodeEncryption.decrypt([secret], written);
     assert(!(decryptor instanceof Failure));
@@ -28,7 +28,7 @@ test('a file of age itself is read with either key', () => {
   }
 });
 
-test('pieces are encrypted in their order, and what was changed or cut is refused', () => {
+test('pieces are encrypted in order, and modified or truncated data is refused', () => {
   const encryptor = nodeEncryption.encrypt(publicKeys);
   assert(!(encryptor instanceof Failure));
   const first = Buffer.alloc(2 * encryptedPieceBytes, 'a');
@@ -46,7 +46,7 @@ test('pieces are encrypted in their order, and what was changed or cut is refuse
   assert.equal(decryptor.open(ciphertext, 0, true), undefined);
 });
 
-test('what is no key, no file, or not for this key is a Failure', () => {
+test('an invalid key, an invalid file or the wrong key gives a Failure', () => {
   const [key] = publicKeys;
   for (const wrong of ['', 'age1', `${key}q`, key.replace(/.$/, 'b')]) {
     assert(nodeEncryption.encrypt([wrong]) instanceof Failure, wrong);

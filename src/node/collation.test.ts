@@ -16,7 +16,7 @@ function setLocale(t: TestContext, names: Readonly<Record<string, string>>): voi
   process.env = { ...before, LC_ALL: '', LC_COLLATE: '', LANG: '', ...names };
 }
 
-test('a locale orders words as its people do', () => {
+test('a locale sorts words by its collation rules', () => {
   const words = ['Zoo', 'öl', 'apfel', 'Apfel', 'oben'];
   assert.deepEqual(sorted('de_DE.UTF-8', ...words), ['apfel', 'Apfel', 'oben', 'öl', 'Zoo']);
   assert.deepEqual(sorted('sv_SE@x', 'öl', 'zoo'), ['zoo', 'öl']);
@@ -27,7 +27,7 @@ test('a locale orders words as its people do', () => {
     assert.equal(collation(name), undefined, name);
 });
 
-test('without a name the environment decides', (t) => {
+test('without a name the locale comes from the environment', (t) => {
   setLocale(t, { LANG: 'C', LC_COLLATE: 'en_US.UTF-8' });
   assert.deepEqual(sorted('', 'a', 'B'), ['a', 'B']);
   process.env.LC_ALL = 'nonsense';

@@ -30,7 +30,7 @@ function syncsFail(t: TestContext, code: string): void {
 }
 
 for (const code of ['EINVAL', 'EBADF', 'EISDIR', 'EPERM']) {
-  test(`a folder that cannot be synced (${code}) is left as it is`, async (t) => {
+  test(`a directory that does not support fsync (${code}) is skipped`, async (t) => {
     syncsFail(t, code);
     const trial = nodeTrial({});
     t.after(() => trial.close());
@@ -41,7 +41,7 @@ for (const code of ['EINVAL', 'EBADF', 'EISDIR', 'EPERM']) {
   });
 }
 
-test('a disk that fails to sync a folder says so', (t) => {
+test('a failed fsync of a directory is reported', (t) => {
   syncsFail(t, 'EIO');
   assert.equal(codeOf(nodeDisk().syncDirectoryNow('/')), 'EIO');
 });

@@ -12,7 +12,7 @@ function scratch(t: TestContext): string {
   return folder;
 }
 
-test('the process enters folders whose names are not ASCII, or no Unicode at all', (t) => {
+test('the process can enter directories with non-ASCII or invalid UTF-8 names', (t) => {
   const before = process.cwd();
   // Registered first, because Windows cannot remove a process's working directory.
   t.after(() => process.chdir(before));
@@ -26,7 +26,7 @@ test('the process enters folders whose names are not ASCII, or no Unicode at all
   }
 });
 
-test('a folder that was removed below the process has no name', {
+test('a removed working directory has no name', {
   skip: onWindows && 'it cannot be removed there',
 }, (t) => {
   const before = process.cwd();
@@ -38,7 +38,7 @@ test('a folder that was removed below the process has no name', {
   assert.equal(processFolder.path, '');
 });
 
-test('a guest changes its own folder, and not that of the process', (t) => {
+test('a guest changes its own working directory, not that of the process', (t) => {
   const scratchPath = scratch(t);
   const before = process.cwd();
   mkdirSync(join(scratchPath, 'été'));

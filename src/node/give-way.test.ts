@@ -16,7 +16,7 @@ test('a thread sleeps between its steps while the rest of the process is busy', 
   assert.equal(way.sleepUs(200), 0, 'the others had 40 of 100 ms');
 });
 
-test('where the kernel does not tell how busy a thread is, it just works on', (t) => {
+test('a thread keeps working if the kernel does not report its CPU time', (t) => {
   t.mock.method(os, 'availableParallelism', () => 1);
   t.mock.method(fs, 'readFileSync', () => {
     throw Object.assign(new Error('no such file'), { code: 'ENOENT' });

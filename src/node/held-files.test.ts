@@ -40,7 +40,7 @@ function outcome(file: ReturnType<typeof held>): Promise<Failure | undefined> {
   });
 }
 
-test('a file that somebody holds for a moment is replaced after it', async () => {
+test('a briefly locked file is replaced once it is released', async () => {
   for (const code of ['EPERM', 'EACCES', 'EBUSY']) {
     const file = held(code, 3);
     assert.equal(await outcome(file), undefined);
@@ -54,7 +54,7 @@ test('a file that somebody holds for a moment is replaced after it', async () =>
   }
 });
 
-test('patience with held files ends, and there is none for other failures', async () => {
+test('retries for locked files time out, and other failures are not retried', async () => {
   const kept = Number.POSITIVE_INFINITY;
   assert.equal(codeOf(await outcome(held('EBUSY', kept))), 'EBUSY');
   const full = held('ENOSPC', 1);

@@ -5,7 +5,7 @@ import { Failure } from '../platform/failure.ts';
 import { codeOf } from '../platform/trial.conformance.ts';
 import { nodeHost } from './host.ts';
 
-test('the process and the machine describe themselves', () => {
+test('information about the process and the machine is available', () => {
   const host = nodeHost();
   assert.equal(host.pid, process.pid);
   assert.match(host.osName, /^\S+ \S+ \S+$/);
@@ -21,7 +21,7 @@ test('memory is resident, and the heap lies within its limit', () => {
   assert.ok(heapTotalBytes <= heapLimitBytes);
 });
 
-test('a shared buffer that nothing refers to is collected when memory is released', async () => {
+test('an unreferenced shared buffer is collected when memory is released', async () => {
   const host = nodeHost();
   const buffers = Array.from({ length: 8 }, () => new WeakRef(new SharedArrayBuffer(1 << 20)));
   // The target of a WeakRef stays alive until the end of the current turn.
@@ -30,7 +30,7 @@ test('a shared buffer that nothing refers to is collected when memory is release
   assert.ok(buffers.every((buffer) => buffer.deref() === undefined));
 });
 
-test('a shared buffer is collected by itself after memory was to be released soon', async () => {
+test('a shared buffer is collected automatically after a deferred release', async () => {
   // The host's own timer does not keep the process alive.
   const alive = setInterval(() => {}, 1000);
   const host = nodeHost();
@@ -47,7 +47,7 @@ test('a shared buffer is collected by itself after memory was to be released soo
   assert.equal(registry?.unregister(host), false);
 });
 
-test('processor time is counted in seconds and grows with work', () => {
+test('CPU time is counted in seconds and grows with work', () => {
   const host = nodeHost();
   const before = host.cpu();
   let work = 0;
@@ -57,11 +57,11 @@ test('processor time is counted in seconds and grows with work', () => {
   assert.ok(before.mainThreadUserSeconds <= before.userSeconds + 0.05);
 });
 
-test('a folder that does not exist cannot become the current one', () => {
+test('a missing directory cannot become the working directory', () => {
   assert.equal(codeOf(nodeHost().changeFolder('/no/such/folder')), 'ENOENT');
 });
 
-test('a program that cannot even be begun has ended with a failure', async () => {
+test('a program that cannot be started ends with a failure', async () => {
   const end = await new Promise((ended) => {
     nodeHost().runProgram(['a\0b'], ended);
   });

@@ -10,7 +10,7 @@ import { nodeLog } from './log.ts';
 import { nodeTrial } from './trial.conformance.ts';
 
 test(
-  'lines go to the end of a file, which may be moved away meanwhile',
+  'lines are appended to a file, which may be rotated meanwhile',
   on(
     () => nodeTrial({}),
     async ({ folder }) => {
@@ -27,7 +27,7 @@ test(
 );
 
 test(
-  'a file that cannot be opened is a failure, and lines go where they went',
+  'a file that cannot be opened is a failure, and the old destination stays',
   on(
     () => nodeTrial({}),
     async ({ folder }) => {
@@ -40,7 +40,7 @@ test(
   ),
 );
 
-test('without a file lines go to standard output, all of them before the process ends', () => {
+test('without a file all lines go to standard output before the process exits', () => {
   const module = new URL('./log.js', import.meta.url).href;
   const program = `
     import { nodeLog } from '${module}';

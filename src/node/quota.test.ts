@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { quota } from './quota.ts';
 
-test('the quota of a container is read from both versions of control groups', () => {
+test("a container's quota is read from cgroup v1 and v2", () => {
   const files = (of: Readonly<Record<string, string>>) => (path: string) =>
     of[path.replace('/sys/fs/cgroup/', '')];
   assert.equal(quota(files({ 'cpu.max': '250000 100000\n' })), 3);

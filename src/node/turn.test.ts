@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
-test('a call that throws at the end of a turn keeps the others from nothing', () => {
+test('a callback that throws at the end of a turn does not prevent the others', () => {
   const program = `
     import { Turn } from '${new URL('./turn.js', import.meta.url).href}';
     process.on('uncaughtException', ({ message }) => console.log(message));

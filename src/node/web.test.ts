@@ -20,7 +20,7 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   return text;
 }
 
-test('a request gets its whole answer, and a Failure where there is none', async (t) => {
+test('a request gets its whole response, or a Failure', async (t) => {
   const server = createServer(async (request, response) => {
     const { headers, method, url } = request;
     const text = [method, url, headers['x-a'], await bodyOf(request)].join(' ');

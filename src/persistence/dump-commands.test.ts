@@ -29,7 +29,7 @@ function payload(tested: TestEngine, type: number, bytes: string): string {
   return `${String.fromCharCode(type)}${bytes}\x0b\x00${'\x00'.repeat(8)}`;
 }
 
-test('a payload is that of Redis to the byte, and becomes the value again', () => {
+test("a payload matches Redis's byte for byte, and restores the value", () => {
   const tested = engineWithKey();
   assert.equal(tested.run('DUMP', 'k'), hello);
   assert.equal(tested.run('DUMP', 'none'), null);
@@ -39,7 +39,7 @@ test('a payload is that of Redis to the byte, and becomes the value again', () =
   assert.deepEqual(tested.feed(), [`RESTORE copy 0 ${hello}`]);
 });
 
-test('strings are compressed as far as the configuration asks for it', () => {
+test('strings are compressed as configured', () => {
   const tested = engineWithKey();
   // The type, a 2-byte length and the string precede the footer.
   const plain = `\x00\x40\x64${'x'.repeat(100)}`;
@@ -51,7 +51,7 @@ test('strings are compressed as far as the configuration asks for it', () => {
   assert.equal(dumped().slice(0, -10), '\x00\xc3\x09\x40\x64\x01xx\xe0\x57\x00\x01xx');
 });
 
-test('a key that is there stays unless it is to be replaced', () => {
+test('an existing key is kept without REPLACE', () => {
   const tested = engineWithKey();
   const busy = { error: 'BUSYKEY Target key name already exists.' };
   assert.deepEqual(tested.run('RESTORE', 'k', 0, hello), busy);
@@ -59,7 +59,7 @@ test('a key that is there stays unless it is to be replaced', () => {
   assert.equal(tested.run('RESTORE', 'k', 0, hello, 'replace'), 'OK');
 });
 
-test('a time to live goes to replicas as a point in time', () => {
+test('a TTL is propagated as an absolute time', () => {
   const tested = engineWithKey();
   const { nowMs } = tested;
   assert.equal(tested.run('RESTORE', 'a', 5000, hello), 'OK');
@@ -72,7 +72,7 @@ test('a time to live goes to replicas as a point in time', () => {
   assert.equal(expiryOf(tested.keyspace.arena, recordOf(tested, 'b')), nowMs + 7);
 });
 
-test('a key whose time is over is not made, and takes with it the one that it replaces', () => {
+test('an already expired key is not created, and deletes the key that it replaces', () => {
   const tested = engineWithKey();
   assert.equal(tested.run('RESTORE', 'a', 1, hello, 'ABSTTL'), 'OK');
   assert.deepEqual(tested.events(), []);
@@ -82,7 +82,7 @@ test('a key whose time is over is not made, and takes with it the one that it re
   assert.equal(recordOf(tested, 'k'), 0);
 });
 
-test('a key whose time is over is replaced without a word about it', () => {
+test('an expired key is replaced silently', () => {
   const tested = engineWithKey();
   assert.equal(tested.run('RESTORE', 'a', 10, hello), 'OK');
   tested.events();
@@ -93,7 +93,7 @@ test('a key whose time is over is replaced without a word about it', () => {
   assert.equal(expiryOf(tested.keyspace.arena, recordOf(tested, 'a')), -1);
 });
 
-test('the access clock is restored as far as the policy has use of it', () => {
+test('the access clock is restored if the eviction policy uses it', () => {
   const tested = engineWithKey();
   const { keyspace } = tested;
   tested.run('RESTORE', 'a', 0, hello, 'IDLETIME', 1000);
@@ -105,7 +105,7 @@ test('the access clock is restored as far as the policy has use of it', () => {
   assert.equal(accessClock(keyspace.arena, recordOf(tested, 'c')) & 255, 99);
 });
 
-test('arguments that make no sense are refused before anything is read', () => {
+test('invalid arguments are refused before the payload is read', () => {
   const { run } = engineWithKey();
   const syntax = { error: 'ERR syntax error' };
   assert.deepEqual(run('RESTORE', 'a', 0, hello, 'IDLETIME', 1, 'FREQ', 1), syntax);
@@ -121,14 +121,14 @@ test('arguments that make no sense are refused before anything is read', () => {
   });
 });
 
-test('a payload with a wrong foot is refused', () => {
+test('a payload with an invalid footer is refused', () => {
   const { run } = engineWithKey();
   assert.deepEqual(run('RESTORE', 'a', 0, ''), wrongFoot);
   assert.deepEqual(run('RESTORE', 'a', 0, `\x01${hello.slice(1)}`), wrongFoot);
   assert.deepEqual(run('RESTORE', 'a', 0, `${hello.slice(0, 7)}\x0c${hello.slice(8)}`), wrongFoot);
 });
 
-test('broken values are refused', () => {
+test('corrupt values are refused', () => {
   const tested = engineWithKey();
   assert.deepEqual(tested.run('RESTORE', 'a', 0, payload(tested, 11, '\x01x')), badFormat);
   assert.deepEqual(tested.run('RESTORE', 'a', 0, payload(tested, 2, '\x02\x01a\x01a')), badFormat);
@@ -138,7 +138,7 @@ test('broken values are refused', () => {
   assert.deepEqual(tested.run('RESTORE', 'a', 0, payload(tested, 4, '\x00')), badFormat);
 });
 
-test('duplicates in a listpack are refused where payloads are sanitized', () => {
+test('duplicates in a listpack are refused if payloads are sanitized', () => {
   const tested = engineWithKey();
   const listpack = '\x0d\x00\x00\x00\x02\x00\x81a\x02\x81a\x02\xff';
   const twice = payload(tested, 20, `${String.fromCharCode(listpack.length)}${listpack}`);

@@ -20,7 +20,7 @@ test('a turn continues while each round brings new events, up to a limit', () =>
   assert(!gathering.goesOn(events, 10, 0));
 });
 
-test('it waits for clients that the last turn has answered, for an eighth of a sync', () => {
+test('it waits for the clients of the last turn, for an eighth of the fsync time', () => {
   const gathering = afterTen();
   assert(gathering.goesOn(1, 4, 1000));
   assert(gathering.goesOn(1, 4, 1010));
@@ -31,7 +31,7 @@ test('it waits for clients that the last turn has answered, for an eighth of a s
   assert(!gathering.goesOn(2, 9, 1260));
 });
 
-test('it does not wait where all of them have come, nor long after a sync that took long', () => {
+test('it does not wait if all of them have arrived, nor long after a slow fsync', () => {
   const all = afterTen();
   assert(all.goesOn(1, 10, 0));
   assert(!all.goesOn(1, 10, 0));

@@ -5,7 +5,7 @@ import { type MakeTrial, on } from './trial.conformance.ts';
 
 export function clockConformance(name: string, make: MakeTrial): void {
   test(
-    `${name}: both clocks are whole numbers, and the monotonic one never goes back`,
+    `${name}: both clocks are integers, and the monotonic one never goes back`,
     on(make, async ({ platform: { clock }, until }) => {
       let last = clock.monotonicUs();
       let turns = 0;
@@ -39,7 +39,7 @@ export function clockConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: timers run in the order of their due times, equal ones in that of their start`,
+    `${name}: timers run in order of due time, then in order of creation`,
     on(make, async ({ platform: { clock }, until }) => {
       const ran: string[] = [];
       clock.after(8, () => ran.push('late'));
@@ -51,7 +51,7 @@ export function clockConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a timer that was cancelled does not run, and cancelling again does no harm`,
+    `${name}: a cancelled timer does not run, and cancelling again is harmless`,
     on(make, async ({ platform: { clock }, until }) => {
       const ran: string[] = [];
       const cancelled = clock.after(1, () => ran.push('cancelled'));
@@ -94,7 +94,7 @@ export function clockConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: time goes on however often a program asks for another turn`,
+    `${name}: time advances however often a program schedules another turn`,
     on(make, async ({ platform: { clock }, until }) => {
       let isLater = false;
       clock.after(2, () => {

@@ -74,7 +74,7 @@ export function diskConformance(name: string, make: MakeTrial): void {
 
 function filesByCallback(name: string, make: MakeTrial): void {
   test(
-    `${name}: what is written is read back, whole and in parts`,
+    `${name}: written data is read back, whole and in parts`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
       const path = `${trial.folder}/file`;
@@ -92,7 +92,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: writing empties a file, appending keeps it, both make it`,
+    `${name}: writing truncates a file, appending keeps it, and both create it`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
       const path = `${trial.folder}/file`;
@@ -105,7 +105,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: calls on one file are done in their order (2)`,
+    `${name}: calls on one file complete in order (2)`,
     on(make, async (trial) => {
       const file = await open(trial, `${trial.folder}/file`, 'append');
       const ends: string[] = [];
@@ -126,7 +126,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a part of a buffer is written, and bytes of shared memory too`,
+    `${name}: a part of a buffer can be written, also from shared memory`,
     on(make, async (trial) => {
       const path = `${trial.folder}/file`;
       const file = await open(trial, path, 'write');
@@ -142,7 +142,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
 
 function filesNow(name: string, make: MakeTrial): void {
   test(
-    `${name}: every call on a file has a form that finishes at once`,
+    `${name}: every call on a file has a synchronous form`,
     on(make, async ({ platform: { disk }, folder }) => {
       for (const how of ['append', 'write'] as const) {
         const path = `${folder}/${how}`;
@@ -179,7 +179,7 @@ function filesNow(name: string, make: MakeTrial): void {
 
 function folders(name: string, make: MakeTrial): void {
   test(
-    `${name}: files are renamed over others and removed`,
+    `${name}: files can be renamed over others, and removed`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
       const [from, to] = [`${trial.folder}/from`, `${trial.folder}/to`];
@@ -195,7 +195,7 @@ function folders(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a file that is open outlives its name`,
+    `${name}: an open file stays usable after it is unlinked`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
       const [path, other] = [`${trial.folder}/file`, `${trial.folder}/other`];
@@ -212,7 +212,7 @@ function folders(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: folders are made, listed and synced`,
+    `${name}: directories are created, listed and synced`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
       const folder = `${trial.folder}/appendonlydir`;
@@ -228,7 +228,7 @@ function folders(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: stat tells kind, size and time`,
+    `${name}: stat reports the kind, size and time`,
     on(make, async (trial) => {
       const { disk, clock } = trial.platform;
       const path = `${trial.folder}/file`;
@@ -246,7 +246,7 @@ function folders(name: string, make: MakeTrial): void {
 function failing(name: string, make: MakeTrial): void {
   for (const [call, [start, now]] of Object.entries(pathCalls)) {
     test(
-      `${name}: ${call} of what does not exist fails, in both forms`,
+      `${name}: ${call} of a missing path fails, in both forms`,
       on(make, async (trial) => {
         const { disk } = trial.platform;
         const path = `${trial.folder}/nothing`;
@@ -257,7 +257,7 @@ function failing(name: string, make: MakeTrial): void {
   }
 
   test(
-    `${name}: a file is no folder, and what exists is not made again`,
+    `${name}: a file is not a directory, and an existing path is not created again`,
     on(make, async (trial) => {
       const { isWindows = false, platform } = trial;
       const { disk } = platform;

@@ -141,7 +141,7 @@ export function networkConformance(name: string, make: MakeTrial): void {
 
 function exchanging(name: string, make: MakeTrial): void {
   test(
-    `${name}: what one side writes the other receives, in both directions`,
+    `${name}: data is delivered in both directions`,
     onPair(make, async ({ client, server }, trial) => {
       assert.equal(send(client.connection, 'ping'), true);
       await trial.until(() => server.witness.text === 'ping');
@@ -166,7 +166,7 @@ function exchanging(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: bytes come in their order, however they are cut`,
+    `${name}: bytes arrive in order, however they are split`,
     onPair(make, async ({ client, server }, trial) => {
       const all = pattern(300_000);
       const seen = expectPattern(server.witness);
@@ -193,7 +193,7 @@ function exchanging(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: many connections at once keep their bytes apart`,
+    `${name}: many concurrent connections do not mix their bytes`,
     on(make, async (trial) => {
       const servers: Side[] = [];
       const listening = await listen(trial, servers);
@@ -237,7 +237,7 @@ function exchanging(name: string, make: MakeTrial): void {
 
 function writing(name: string, make: MakeTrial): void {
   test(
-    `${name}: after a write that answered true the buffer may be used again (2)`,
+    `${name}: after a write that returned true the buffer may be reused (2)`,
     onPair(make, async ({ client, server }, trial) => {
       const buffer = new Uint8Array(4);
       let taken = 0;
@@ -257,7 +257,7 @@ function writing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: what a slow reader leaves is pending, and drained tells once that it is gone (3)`,
+    `${name}: output to a slow reader is pending, and drained is called once (3)`,
     onPair(make, async ({ client, server }, trial) => {
       const half = 12 << 20;
       const all = pattern(2 * half);
@@ -280,7 +280,7 @@ function writing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: an empty write is taken`,
+    `${name}: an empty write is accepted`,
     onPair(make, async ({ client }) => {
       assert.equal(client.connection.write(new Uint8Array(8), 3, 3), true);
       assert.equal(client.connection.pendingBytes, 0);
@@ -332,7 +332,7 @@ class PatternWriter {
 
 function writingTogether(name: string, make: MakeTrial): void {
   test(
-    `${name}: writes made together arrive, in their order on each of many connections`,
+    `${name}: batched writes arrive in order on each of many connections`,
     on(make, async (trial) => {
       const servers: Side[] = [];
       const listening = await listen(trial, servers);
@@ -358,7 +358,7 @@ function writingTogether(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: before a slow reader they are cut, which is told, and drained follows (7)`,
+    `${name}: a short batched write to a slow reader is reported, and drained follows (7)`,
     onPair(make, async ({ client, server }, trial) => {
       const { witness } = server;
       const seen = expectPattern(client.witness);
@@ -380,7 +380,7 @@ function writingTogether(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: what was written together with an end arrives before it`,
+    `${name}: data written in the same batch as an end arrives before it`,
     onPair(make, async ({ client, server }, trial) => {
       trial.platform.network.together(() => {
         send(server.connection, 'good');
@@ -393,7 +393,7 @@ function writingTogether(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: who is destroyed among others that write ends alone`,
+    `${name}: destroying one connection in a batch affects no other`,
     on(make, async (trial) => {
       const both = [await pair(trial), await pair(trial)];
       trial.platform.network.together(() => {
@@ -428,7 +428,7 @@ function closing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a reply that was taken arrives although the connection is ended at once`,
+    `${name}: an accepted write arrives even if the connection is ended immediately`,
     onPair(make, async ({ client, server }, trial) => {
       send(client.connection, 'quit');
       await trial.until(() => server.witness.text === 'quit');
@@ -493,7 +493,7 @@ function closing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: writing to a side that is gone ends in closed, never in an error thrown (6)`,
+    `${name}: writing to a closed peer ends in closed, and never throws (6)`,
     onPair(make, async ({ client, server }, trial) => {
       server.connection.pause();
       client.connection.destroy();
@@ -510,7 +510,7 @@ function closing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: who stops listening keeps the connections that exist and gets no new ones`,
+    `${name}: closing a listener keeps existing connections and accepts no new ones`,
     onPair(make, async ({ listening, client, server }, trial) => {
       listening.close();
       send(client.connection, 'still here');
@@ -540,7 +540,7 @@ function failing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: connecting where nobody listens fails`,
+    `${name}: connecting to a port without a listener fails`,
     on(make, async (trial) => {
       const { network } = trial.platform;
       const nowhere = `${trial.folder}/nobody`;
@@ -552,7 +552,7 @@ function failing(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a connection that is given up fails as cancelled`,
+    `${name}: an aborted connection attempt fails as cancelled`,
     on(make, async (trial) => {
       const listening = await listen(trial, []);
       const { network } = trial.platform;

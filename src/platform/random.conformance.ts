@@ -28,7 +28,7 @@ function assertEven(counts: readonly number[]): void {
 
 export function randomConformance(name: string, make: MakeTrial): void {
   test(
-    `${name}: next32 is a whole number of 32 bits, each bit as often 0 as 1`,
+    `${name}: next32 is a 32-bit integer with unbiased bits`,
     onRandom(make, (random) => {
       const ones = new Array<number>(32).fill(0);
       for (let i = 0; i < 4000; i++) {
@@ -41,7 +41,7 @@ export function randomConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: below gives all numbers under its limit alike, also where the limit is no power of 2`,
+    `${name}: below is uniform, even if the limit is not a power of 2`,
     onRandom(make, (random) => {
       assertEven(tally(7, 7000, () => random.below(7)));
       assert.equal(random.below(1), 0);
@@ -53,14 +53,14 @@ export function randomConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: float lies in 0 … 1, evenly`,
+    `${name}: float is uniform between 0 and 1`,
     onRandom(make, (random) => {
       assertEven(tally(5, 5000, () => Math.floor(random.float() * 5)));
     }),
   );
 
   test(
-    `${name}: bytes are as many as asked for, and not the same twice`,
+    `${name}: bytes returns the requested length, and differs each time`,
     onRandom(make, (random) => {
       assert.equal(random.bytes(0).length, 0);
       const first = random.bytes(20);

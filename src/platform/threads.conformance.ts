@@ -46,7 +46,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a job hears its owner while it works`,
+    `${name}: a running job receives its owner's messages`,
     on(make, async (trial) => {
       const { job, reports, results } = start(trial, {});
       const bytes = Uint8Array.of(1, 2, 3);
@@ -64,7 +64,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a job that is cancelled fails as cancelled and works no more (2)`,
+    `${name}: a cancelled job fails as cancelled and stops working (2)`,
     on(make, async (trial) => {
       const { job, results, counter } = start(trial, {});
       await trial.until(() => Atomics.load(counter, 0) > 0);
@@ -78,7 +78,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: what a job throws is why it failed`,
+    `${name}: an error thrown by a job is its failure reason`,
     on(make, async (trial) => {
       const { results } = start(trial, { throwAt: 100 });
       await trial.until(() => results.length > 0);
@@ -88,7 +88,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: jobs run side by side`,
+    `${name}: jobs run concurrently`,
     on(make, async (trial) => {
       const endless = start(trial, {});
       const short = start(trial, { until: 1000 });
@@ -100,7 +100,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: a job writes files, and lets time pass`,
+    `${name}: a job can write files and sleep`,
     on(make, async (trial) => {
       const { clock, disk, threads } = trial.platform;
       const path = `${trial.folder}/file`;
@@ -120,7 +120,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
   );
 
   test(
-    `${name}: what a cancelled job has left behind on the disk stays as it is (5)`,
+    `${name}: a cancelled job makes no further changes on disk (5)`,
     on(make, async (trial) => {
       const { disk, threads } = trial.platform;
       const path = `${trial.folder}/file`;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { choose, programNames, usage } from './joint-program.ts';
 
-test('the first argument says which program it is', () => {
+test('the first argument selects the program', () => {
   assert.deepEqual(choose(['/bin/starling', 'server', '--port', '1']), {
     name: 'server',
     args: ['--port', '1'],
@@ -12,7 +12,7 @@ test('the first argument says which program it is', () => {
   assert.equal(choose(['starling', '--port', '1']), undefined);
 });
 
-test('so does its own name, and then all arguments are those of the program', () => {
+test("the executable's name selects the program, which then gets all arguments", () => {
   const own = 'C:\\Program Files\\redis-server.EXE';
   assert.deepEqual(choose([own, 'server']), { name: 'server', args: ['server'], calledAs: own });
   assert.deepEqual(choose(['valkey-check-rdb']), {

@@ -4,7 +4,7 @@ import { Backlog, bytesFrom } from './backlog.ts';
 
 const mebibyte = 1024 * 1024;
 
-test('what piled up for a slow replica is intact, and is dropped once it has been read', () => {
+test('data retained for a slow replica is intact, and is freed once it has been read', () => {
   const backlog = new Backlog(0, mebibyte);
   const stream = new Uint8Array(48 * mebibyte);
   for (let at = 0; at < stream.length; at += 1000) stream[at] = at % 251;

@@ -19,7 +19,7 @@ function begun(plan: Partial<FailoverPlan>): Failover {
   return failover;
 }
 
-test('whichever replica has everything first takes over', () => {
+test('the first replica to catch up takes over', () => {
   const failover = begun({});
   assert.equal(failover.look([one], 100, 1_000_000_000), undefined);
   assert.equal(failover.shownState, 'waiting-for-sync');
@@ -33,7 +33,7 @@ test('whichever replica has everything first takes over', () => {
   assert.equal(failover.look([one, two], 100, 1_000_000_002), undefined);
 });
 
-test('the one that was named takes over, and no other', () => {
+test('only the named replica takes over', () => {
   const failover = begun({ target });
   const eager = { ...one, ackOffset: 100 };
   assert.equal(failover.look([eager, { ...two, ackOffset: 99 }], 100, 1001), undefined);

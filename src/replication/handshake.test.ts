@@ -29,7 +29,7 @@ const capabilities = ['eof', 'psync2', 'rdb11', 'rdb12', ...ofTypes].flatMap((na
   name,
 ]);
 
-test('without a history the replica asks for everything', () => {
+test('without a history the replica requests a full sync', () => {
   const handshake = new Handshake(plan);
   assert.deepEqual(handshake.begin().sends, [['PING']]);
   assert.deepEqual(handshake.line('+PONG').sends, [
@@ -48,7 +48,7 @@ test('without a history the replica asks for everything', () => {
   });
 });
 
-test('with one it asks for the next byte, after it has given its password and its address', () => {
+test('with a history it authenticates, announces its address and requests the next byte', () => {
   const known = { id, offset: 99 };
   const full = { ...plan, user: 'me', password: 'pw', address: 'h', known, asksLineage: true };
   const handshake = new Handshake(full);
@@ -61,12 +61,12 @@ test('with one it asks for the next byte, after it has given its password and it
   assert.deepEqual(handshake.line('+CONTINUE').outcome, { is: 'continue', id: '' });
 });
 
-test('a new name of the stream comes with the answer', () => {
+test('+CONTINUE can carry a new replication ID', () => {
   const { outcome } = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', `+CONTINUE ${id}`);
   assert.deepEqual(outcome, { is: 'continue', id });
 });
 
-test('a wrong password, an odd greeting and a primary that is not ready end the attempt', () => {
+test('a wrong password, an unexpected PING reply or an unready primary ends the attempt', () => {
   assert.deepEqual(said(new Handshake(plan), '-LOADING x').outcome, { is: 'failed' });
   const secret = { ...plan, password: 'pw' };
   const step = said(new Handshake(secret), '+PONG', '-WRONGPASS no');
@@ -78,13 +78,13 @@ test('a wrong password, an odd greeting and a primary that is not ready end the 
   }
 });
 
-test('a primary that knows no PSYNC is asked by SYNC', () => {
+test('the replica falls back to SYNC if the primary lacks PSYNC', () => {
   const step = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', '-ERR unknown command');
   assert.deepEqual(step.sends, [['SYNC']]);
   assert.deepEqual(step.outcome, { is: 'full', id: '', offset: -1 });
 });
 
-test('of a full resync that names nothing sensible nothing can be gone on with', () => {
+test('a full resync with an invalid ID or offset cannot be resumed later', () => {
   for (const text of ['+FULLRESYNC', '+FULLRESYNC x 1', `+FULLRESYNC ${id} -1`]) {
     const { outcome } = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', text);
     assert.deepEqual(outcome, { is: 'full', id: '', offset: -1 });
@@ -107,7 +107,7 @@ test('a primary that hands over announces it, and is accepted or refused', () =>
   }
 });
 
-test('who has lost the link says everything at once', () => {
+test('a reconnecting replica pipelines the whole handshake', () => {
   const known = { id, offset: 99 };
   const handshake = new Handshake({ ...plan, password: 'pw', known, isPipelined: true });
   assert.deepEqual(handshake.begin().sends, [

@@ -25,7 +25,7 @@ test('a replica can resume from any byte in the backlog, or from the next one', 
   assert.equal(history.continuation('?', -1), 'askedForAll');
 });
 
-test('after a promotion the old name is good up to where it was left', () => {
+test('after a promotion the old replication ID is valid up to the promotion offset', () => {
   const history = historyOf(100);
   history.continueWithNewId(second);
   history.backlog?.append(new Uint8Array(10), 0, 10);
@@ -36,7 +36,7 @@ test('after a promotion the old name is good up to where it was left', () => {
   assert.equal(history.continuation(second, 111), 'continue');
 });
 
-test('a second promotion forgets the name before the last', () => {
+test('a second promotion drops the oldest replication ID', () => {
   const history = historyOf(100);
   history.continueWithNewId(second);
   history.continueWithNewId(third);
@@ -53,7 +53,7 @@ test('without a backlog there is no partial resync, and the replication ID is dr
   assert.equal(history.continuation(first, 101), 'unknownId');
 });
 
-test('the history of a primary is taken over with its offset, and nothing before it', () => {
+test("a replica adopts its primary's history from the sync offset on", () => {
   const history = historyOf(100);
   history.adopt(second, 5000, 1024);
   assert.equal(history.offset, 5000);

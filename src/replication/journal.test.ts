@@ -52,7 +52,7 @@ test('the journal records by how many bytes a request missed the backlog', () =>
   assert.equal(missingBytes(history, 'unknownId', 5), 0);
 });
 
-test('a full copy is explained by numbers that help', () => {
+test('the reason for a full sync includes the relevant numbers', () => {
   const told = explain({ ...resync, reason: 'behindBacklog', missingBytes: 12 });
   assert.match(told, /offset 5 .* by 12 bytes/);
 });

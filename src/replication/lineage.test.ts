@@ -10,7 +10,7 @@ function lineage(id: string, offset: number, secondId = noId, secondOffset = -1)
   return { id, offset, secondId, secondOffset };
 }
 
-test('histories share what has a common name, as far as both have it', () => {
+test('histories with a common replication ID share data up to the lower offset', () => {
   const promoted = lineage(b, 900, a, 701);
   assert.equal(sharedOffset(lineage(a, 800), promoted), 700);
   assert.equal(sharedOffset(lineage(a, 600), promoted), 600);

@@ -32,14 +32,14 @@ function attemptsAtOnce(course: LinkStateMachine): number {
   }
 }
 
-test('a link that is lost is made again at once, so often a second', () => {
+test('a lost link reconnects immediately, a limited number of times per second', () => {
   const course = connected();
   assert.equal(attemptsAtOnce(course), 100);
   assert.equal(course.downSinceMs, nowMs);
   assert.deepEqual(acts(course.second(nowMs, timeoutMs)), ['connect']);
 });
 
-test('a copy that breaks off is asked for again at once, once a second', () => {
+test('an interrupted full sync is retried immediately, once per second', () => {
   const course = connected();
   for (const wanted of [['giveUp', 'connect'], ['giveUp']]) {
     course.state = 'transfer';
@@ -48,7 +48,7 @@ test('a copy that breaks off is asked for again at once, once a second', () => {
   }
 });
 
-test('a primary whose stream makes no sense is asked for everything, once a second', () => {
+test('a protocol error in the stream forces a full sync, once per second', () => {
   const course = connected();
   assert.deepEqual(acts(course.nonsense()), ['giveUp', 'connect']);
   assert.equal(course.known, false);
@@ -66,7 +66,7 @@ test('an unreachable primary is retried on each tick, silently', () => {
   assert.equal(said.do === 'log' && said.level, 'debug');
 });
 
-test('silence ends every state but that of loading', () => {
+test('the timeout applies in every state except loading', () => {
   const lateMs = nowMs + timeoutMs + 1;
   for (const state of ['connecting', 'handshake', 'transfer', 'connected'] as const) {
     const course = connected();
@@ -79,7 +79,7 @@ test('silence ends every state but that of loading', () => {
   assert.deepEqual(acts(course.second(lateMs, timeoutMs)), []);
 });
 
-test('a clock that is set back does not keep a silent link', () => {
+test('setting the clock back does not keep a silent link open', () => {
   const course = connected();
   course.state = 'connecting';
   const backMs = nowMs - 3_600_000;
@@ -91,7 +91,7 @@ test('a clock that is set back does not keep a silent link', () => {
   assert.deepEqual(acts(course.second(backMs, timeoutMs)), ['connect']);
 });
 
-test('a data set that is no use is asked for again, later each time', () => {
+test('an unusable RDB payload is requested again with backoff', () => {
   const course = connected();
   assert.deepEqual(acts(course.fullSyncFailed('strange', nowMs)), ['giveUp', 'connect']);
   course.gaveUp(nowMs);
@@ -100,7 +100,7 @@ test('a data set that is no use is asked for again, later each time', () => {
   assert.deepEqual(acts(course.second(nowMs + 1000, timeoutMs)), ['connect']);
 });
 
-test('a command that cannot be run ends all attempts', () => {
+test('a command that cannot be run stops all reconnection attempts', () => {
   const course = connected();
   const refusal = { isTorn: true, command: undefined, text: 'ERR unknown command' };
   assert.deepEqual(acts(course.refused(refusal, 5)), ['forget', 'giveUp']);

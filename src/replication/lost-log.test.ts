@@ -80,7 +80,7 @@ test('the result has the commands after any divergence offset, in their database
   );
 });
 
-test('it says from where on it knows, and is silent about the history of others', () => {
+test('the result gives its first known offset, and excludes other histories', () => {
   const feeding = new Feeding();
   feeding.unit(0, ['SET', 'a', '1']);
   const lost = lostInLog(registry, feeding.tail(), partedAt(3000));

@@ -12,7 +12,7 @@ const range = fc
   .map(([from, length]) => ({ from, to: from + length }));
 const replays = fc.array(fc.tuple(fc.constantFrom(first, second), fc.array(range)));
 
-test('a write is known as replayed if it was, also after it was saved and read', () => {
+test('replayed writes are recognized, also after saving and loading', () => {
   fc.assert(
     fc.property(replays, range, (added, asked) => {
       const replayed = new ReplayedWrites();
@@ -43,7 +43,7 @@ test('a write is known as replayed if it was, also after it was saved and read',
   );
 });
 
-test('the memory has a limit, beyond which the stream replayed first is forgotten', () => {
+test('at the size limit, the stream that was replayed first is forgotten', () => {
   const replayed = new ReplayedWrites();
   const scattered = Array.from({ length: 10_000 }, (_, i) => ({ from: 2 * i, to: 2 * i + 1 }));
   replayed.add(first, scattered);
@@ -56,7 +56,7 @@ test('the memory has a limit, beyond which the stream replayed first is forgotte
   }
 });
 
-test('a key that was changed since a parting is found, whatever was saved and merged meanwhile', () => {
+test('a key changed since a divergence is found, across saves and merges', () => {
   const partings = [1, 2, 3, 4, 5].map((number) => ({ id: first, offset: 100 * number }));
   for (const keysEach of [10, 40_000]) {
     let changed = new ChangedKeys();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SyncFailures } from './setbacks.ts';
 
-test('copies that fail are asked for after ever longer pauses, until one succeeds', () => {
+test('failed full syncs are retried with backoff until one succeeds', () => {
   const setbacks = new SyncFailures();
   const pauses: number[] = [];
   let nowMs = 5000;

@@ -36,7 +36,7 @@ function take(text: string, cuts: readonly number[]): Taken {
 const cuts = fc.array(fc.nat(400), { maxLength: 12 });
 const data = fc.string({ unit: fc.constantFrom('m', 'x', '\r', '\n'), maxLength: 200 });
 
-test('a payload of known length ends there, and what follows is left', () => {
+test('a payload of known length ends there, and the following bytes are not consumed', () => {
   fc.assert(
     fc.property(
       data,
@@ -53,7 +53,7 @@ test('a payload of known length ends there, and what follows is left', () => {
   );
 });
 
-test('a payload with a marked end is whole, and the mark is no part of it', () => {
+test('a payload with an EOF mark is complete, and excludes the mark', () => {
   fc.assert(
     fc.property(data, cuts, (text, at) => {
       const body = text.replaceAll('m', 'n');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { ReplyBuffer, ReplyBuffers } from './reply-buffers.ts';
 
-test('the buffer that was given back last is lent first', () => {
+test('the most recently returned buffer is lent first', () => {
   const buffers = new ReplyBuffers();
   const [one, other] = [buffers.takeSmall(), buffers.takeSmall()];
   buffers.give(one);
@@ -12,7 +12,7 @@ test('the buffer that was given back last is lent first', () => {
   assert.equal(buffers.takeSmall(), one);
 });
 
-test('what is given back while it may be read is lent again afterwards, but for what was lost', () => {
+test('a buffer returned while still being read is reused later, unless it was lost', () => {
   const buffers = new ReplyBuffers();
   const [read, lost] = [buffers.takeSmall(), buffers.takeSmall()];
   buffers.rest();
@@ -26,7 +26,7 @@ test('what is given back while it may be read is lent again afterwards, but for 
   assert.notEqual(buffers.takeSmall(), lost);
 });
 
-test('a buffer shows its beginning up to where it was asked for, whatever was asked before', () => {
+test("a buffer's view has the requested length, whatever was requested before", () => {
   const ends = fc.array(fc.oneof(fc.nat(600), fc.constantFrom(5, 72, 517)), { minLength: 1 });
   fc.assert(
     fc.property(ends, (all) => {
@@ -40,7 +40,7 @@ test('a buffer shows its beginning up to where it was asked for, whatever was as
   );
 });
 
-test('views of a few lengths in turn are made once', () => {
+test('views of a few alternating lengths are created once', () => {
   const buffer = new ReplyBuffer(600);
   const lengths = [5, 72, 9];
   for (const end of lengths) buffer.until(end);

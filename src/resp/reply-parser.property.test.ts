@@ -125,7 +125,7 @@ function parsed(input: Uint8Array, cuts: readonly number[]): (Reply | Broken)[] 
   return replies;
 }
 
-test('replies in any pieces come out as they were written', () => {
+test('replies round-trip, however they are split', () => {
   fc.assert(
     fc.property(
       fc.array(reply, { minLength: 1, maxLength: 4 }),
@@ -142,7 +142,7 @@ test('replies in any pieces come out as they were written', () => {
   );
 });
 
-test('junk gives the same in any pieces, and never throws', () => {
+test('junk gives the same result however it is split, and never throws', () => {
   const token = fc.constantFrom(
     '+',
     '-',

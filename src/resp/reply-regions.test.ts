@@ -63,7 +63,7 @@ test('slow clients get every byte, and blocks that the network keeps are not reu
   assert.ok(buffers.decay() + buffers.decay() > mebibyte);
 });
 
-test('a block that the network cuts is told apart from its neighbours', () => {
+test('a block that the network splits is distinguished from its neighbours', () => {
   const buffers = new ReplyBuffers();
   const [read, lost] = [buffers.takeForBacklog(), buffers.takeForBacklog()];
   buffers.rest();

@@ -119,7 +119,7 @@ class Twins {
   }
 }
 
-test('the writer sends exactly what a string would have gathered', () => {
+test('the writer sends exactly what string concatenation would give', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const twins = new Twins();

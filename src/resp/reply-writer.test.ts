@@ -127,7 +127,7 @@ const replies: readonly (readonly [string, Write, string, string])[] = [
 ];
 
 for (const [name, write, inResp2, inResp3] of replies) {
-  test(`${name} is encoded as the protocol version wants it`, () => {
+  test(`${name} is encoded according to the protocol version`, () => {
     for (const [resp, expected] of [
       [2, inResp2],
       [3, inResp3],
@@ -166,7 +166,7 @@ test('without anything pending the writer holds no buffer', () => {
   assert.ok(writer.send({ write: () => assert.fail('there is nothing to send') }));
 });
 
-test('what fits a large buffer leaves in one write, however it grew', () => {
+test('output that fits a large buffer is sent in one write, however it grew', () => {
   const buffers = new CountedBuffers();
   const writer = new ReplyWriter(buffers);
   const writes: number[] = [];
@@ -238,7 +238,7 @@ test('bulks and raw bytes of every short length arrive, from small and from larg
   }
 });
 
-test('the pool keeps a bounded number of buffers, and few that nobody needs', () => {
+test('the pool keeps a bounded number of buffers, and few idle ones', () => {
   const buffers = new ReplyBuffers();
   const lent = Array.from({ length: 2 * replyBuffersBusy }, () => buffers.takeSmall());
   const kept = (): number => {
@@ -284,7 +284,7 @@ test('closing an array moves one chunk, and what follows stays whole', () => {
   assert.equal(taken(writer), expected);
 });
 
-test('a reply is taken back to its mark, over chunks and open gaps', () => {
+test('a reply is rolled back to its mark, across chunks and open gaps', () => {
   const writer = writerOf(2);
   writer.simple('kept');
   const mark = writer.mark();
@@ -303,7 +303,7 @@ test('a mark beyond what is pending and a gap that is gone are bugs', () => {
   assert.throws(() => writer.closeArray(gap, 0), { name: 'Bug' });
 });
 
-test('room for many pieces continues what is pending, and opens a chunk where it must', () => {
+test('space for many pieces extends the pending output, and opens a chunk if needed', () => {
   const writer = writerOf(2);
   writer.ok();
   for (let piece = 0; piece < 100; piece++) {
@@ -325,7 +325,7 @@ describe('a writer with a guard', () => {
     return { writer, buffers };
   }
 
-  test('drops everything once it is too much, and takes what follows for nothing', () => {
+  test('drops all output past the limit, and discards what follows', () => {
     const { writer, buffers } = guarded(100_000);
     const mark = writer.mark();
     const gap = writer.deferArray();
@@ -345,7 +345,7 @@ describe('a writer with a guard', () => {
     assert.equal(taken(writer), '+OK\r\n');
   });
 
-  test('asks before a long piece, and never for a short first one', () => {
+  test('checks before a long piece, and never for a short first one', () => {
     const { writer } = guarded(0);
     writer.bulkText('x'.repeat(10_000));
     assert.equal(taken(writer).length, 10_010);
@@ -354,7 +354,7 @@ describe('a writer with a guard', () => {
     assert.equal(writer.isOverflown, true);
   });
 
-  test('forgets what is pending when it is told to', () => {
+  test('discards pending output on request', () => {
     const { writer, buffers } = guarded(1_000_000);
     for (let i = 0; i < 100; i++) writer.bulkText('x'.repeat(1000));
     writer.reset();

@@ -39,7 +39,7 @@ function parsed(bytes: Uint8Array, cuts: readonly number[]): { words: string[][]
   return { words, error: '' };
 }
 
-test('requests in any pieces come out as they were encoded', () => {
+test('requests round-trip, however they are split', () => {
   fc.assert(
     fc.property(
       fc.array(request, { minLength: 1, maxLength: 5 }),
@@ -53,7 +53,7 @@ test('requests in any pieces come out as they were encoded', () => {
   );
 });
 
-test('junk gives the same in any pieces', () => {
+test('junk gives the same result however it is split', () => {
   const token = fc.constantFrom(
     '*1\r\n',
     '*2\r\n',

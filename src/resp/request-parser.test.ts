@@ -10,7 +10,7 @@ function argument(parser: RequestParser, i: number): string {
   return latin1(parser.source, parser.bounds[2 * i], parser.bounds[2 * i + 1]);
 }
 
-test('bounds are positions in the receive buffer, and the position is behind the request', () => {
+test('bounds are positions in the receive buffer, and the position is after the request', () => {
   const parser = new RequestParser(limits);
   const bytes = latin1Bytes('xx*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\nvalue\r\nPING');
   assert.equal(parser.next(bytes, 2, bytes.length), 3);
@@ -28,7 +28,7 @@ test('an inline request refers to a buffer of its own', () => {
   assert.equal(parser.position, bytes.length);
 });
 
-test('nothing beyond the end is looked at', () => {
+test('nothing beyond the end is read', () => {
   const parser = new RequestParser(limits);
   const bytes = latin1Bytes('*1\r\n$4\r\nPING\r\n');
   for (let end = 0; end < bytes.length; end++) {
@@ -37,7 +37,7 @@ test('nothing beyond the end is looked at', () => {
   assert.equal(parser.next(bytes, 0, bytes.length), 1);
 });
 
-test('parsers that share a scratch do not disturb a request that waits for more', () => {
+test('parsers that share scratch space do not disturb an incomplete request', () => {
   const scratch = new RequestScratch();
   const slow = new RequestParser(limits, scratch);
   const quick = new RequestParser(limits, scratch);
@@ -52,7 +52,7 @@ test('parsers that share a scratch do not disturb a request that waits for more'
   assert.equal(scratch.bounds, slow.bounds);
 });
 
-test('room for arguments grows with those that have come, not with those announced', () => {
+test('space for arguments grows with those received, not with those announced', () => {
   const scratch = new RequestScratch();
   const parser = new RequestParser(limits, scratch);
   const bytes = latin1Bytes('*2000000000\r\n$1\r\nx\r\n');
@@ -60,7 +60,7 @@ test('room for arguments grows with those that have come, not with those announc
   assert.equal(scratch.bounds.length, 2 * boundsArgumentsInitial);
 });
 
-test('room for very many arguments is not kept', () => {
+test('space for very many arguments is not retained', () => {
   const scratch = new RequestScratch();
   const parser = new RequestParser(limits, scratch);
   const count = 2 * boundsArgumentsKept;
@@ -104,7 +104,7 @@ test('a line of junk that arrives byte by byte is searched once', () => {
   }
 });
 
-test('limits hold from the next request on, as configuration and authentication change', () => {
+test('limits apply from the next request on, as configuration and authentication change', () => {
   const changing = { maxBulkBytes: 5 };
   const parser = new RequestParser(changing);
   const bytes = latin1Bytes('*1\r\n$5\r\nhello\r\n');
@@ -114,7 +114,7 @@ test('limits hold from the next request on, as configuration and authentication 
   assert.equal(parser.error, 'Protocol error: invalid bulk length');
 });
 
-test('a request that could not be addressed is refused, however high the limit is', () => {
+test('a request too large to address is refused, however high the limit is', () => {
   const parser = new RequestParser({ maxBulkBytes: Number.POSITIVE_INFINITY });
   const bytes = latin1Bytes('*1\r\n$2147483640\r\n');
   assert.equal(parser.next(bytes, 0, bytes.length), protocolError);

@@ -42,20 +42,20 @@ const file = [
   'sentinel announce-ip 1.2.3.4',
 ];
 
-test('what is written is what was read', () => {
+test('the configuration round-trips', () => {
   const state = load(file);
   assert.ok(typeof state !== 'string', String(state));
   assert.deepEqual(linesOf(state).map(lineText), file);
   assert.equal(state.primaries.get('one')?.authPass, 'a b\n"c"');
 });
 
-test('lines may stand in any order', () => {
+test('lines may be in any order', () => {
   const state = load([...file].reverse());
   assert.ok(typeof state !== 'string', String(state));
   assert.deepEqual(linesOf(state).map(lineText), file);
 });
 
-test("a setting under Valkey's name is read, and written under that of Redis", () => {
+test("a setting is read under Valkey's name and written under Redis's", () => {
   const line = 'sentinel primary-reboot-down-after-period one 5000';
   const state = load(['sentinel monitor one 10.0.0.1 6379 2', line]);
   assert.ok(typeof state !== 'string', String(state));
@@ -64,14 +64,14 @@ test("a setting under Valkey's name is read, and written under that of Redis", (
   assert.ok(ownedLines.includes('primary-reboot-down-after-period'));
 });
 
-test('a file may let no replica follow before the failover ends', () => {
+test('a file may allow no replica to be reconfigured before the failover ends', () => {
   const line = 'sentinel parallel-syncs one 0';
   const state = load(['sentinel monitor one 10.0.0.1 6379 2', line]);
   assert.ok(typeof state !== 'string', String(state));
   assert.ok(linesOf(state).map(lineText).includes(line));
 });
 
-test('in the middle of a switch the old primary is written as the replica', () => {
+test('during a switch the old primary is written as a replica', () => {
   const state = load(file);
   assert.ok(typeof state !== 'string');
   const primary = state.primaries.get('one');
@@ -83,7 +83,7 @@ test('in the middle of a switch the old primary is written as the replica', () =
   assert.ok(lines.includes('sentinel known-replica one 10.0.0.1 6379'));
 });
 
-test('bad lines get the words of Redis', () => {
+test("invalid lines get Redis's error messages", () => {
   const cases: readonly (readonly [line: string, complaint: string])[] = [
     ['sentinel monitor one 10.0.0.1 6379 0', 'Quorum must be 1 or greater.'],
     ['sentinel monitor one some-host 6379 1', "Can't resolve instance hostname."],

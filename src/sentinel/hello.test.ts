@@ -31,7 +31,7 @@ test('a primary announced by hostname is adopted once the name is resolved', () 
   assert.equal(primary.replicas.size, 1);
 });
 
-test('who stands where we are is no other Sentinel', () => {
+test('a Sentinel with our own address is not added as a peer', () => {
   const state = new State({ resolve: () => undefined, isExecutable: () => true, below: () => 0 });
   state.port = 26_379;
   for (const line of ['announce-ip 10.0.0.9', 'monitor one 10.0.0.1 6379 2']) {
@@ -46,7 +46,7 @@ test('who stands where we are is no other Sentinel', () => {
   assert.equal(primary.peers.size, 1);
 });
 
-test('a replica whose name turns out to be that of the primary is none', () => {
+test("a replica whose name resolves to the primary's address is removed", () => {
   const names = new Map<string, string>();
   const resolve = (host: string): string | undefined => names.get(host);
   const state = new State({ resolve, isExecutable: () => true, below: () => 0 });

@@ -223,7 +223,7 @@ function field(client: TestClient, name: string): number {
   return Number(new RegExp(`\\n${name}:(\\d+)`).exec(client.ask('INFO', 'memory', 'stats'))?.[1]);
 }
 
-test('a snapshot keeps its instant while blocks move', () => {
+test('a snapshot stays consistent while blocks move', () => {
   const { keyspace } = fragmented({}).server.server.engine;
   const { arena, defragmenter } = keyspace;
   const keys = keysIn(arena, keyspace);

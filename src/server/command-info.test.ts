@@ -88,12 +88,12 @@ function told(what: 'info' | 'docs'): Readonly<Record<string, Facts>> {
   return { ...golden(`command-${what}-7.2.json`), ...golden(`command-${what}-newer.json`) };
 }
 
-test('every row says of its command what Redis says', () => {
+test("every row matches Redis's COMMAND INFO", () => {
   const facts = told('info');
   for (const command of commands) assert.deepEqual(infoFacts(command), facts[command.name]);
 });
 
-test('rules of users may name every subcommand that Redis 7.2 has', () => {
+test('ACL rules may name every subcommand of Redis 7.2', () => {
   const known = new Set(commands.map(({ name }) => name));
   const missing = Object.keys(golden('command-info-7.2.json')).filter(
     (name) => known.has(name.replace(/\|.*/, '')) && !known.has(name),
@@ -116,7 +116,7 @@ function docFacts(command: Command): Facts {
   };
 }
 
-test('commands that Redis does not have take none of its names', () => {
+test("Starling's own commands use none of Redis's names", () => {
   const facts = told('info');
   assert.deepEqual(
     Object.keys(ownReplicationRows).filter((name) => name in facts),
@@ -138,7 +138,7 @@ test('every argument that is a key names a key spec of its command', () => {
   }
 });
 
-test('the entries of subcommands stand last in that of their container', () => {
+test("subcommand entries come last in their container's entry", () => {
   const container = commands.find((command) => command.name === 'object');
   assert.ok(container !== undefined);
   const info = plain(commandInfo(container)) as unknown[][];

@@ -33,7 +33,7 @@ test('a large reply is found among small ones of the same command', () => {
   assert.match(client.ask('COMMANDLOG', 'GET', '-1', 'large-reply'), /^\*1\r\n.*\$1\r\nb\r\n/s);
 });
 
-test('the names of Valkey set the slow log', () => {
+test("Valkey's directive names configure the slow log", () => {
   const client = new TestServer({ 'commandlog-execution-slower-than': '0' }).connect();
   client.ask('SET', 'k', 'v');
   assert.match(client.ask('SLOWLOG', 'GET', '-1'), /SET\r\n/);

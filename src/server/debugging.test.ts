@@ -69,7 +69,7 @@ test('changes of a debugged script are invisible to other clients, except in SYN
   assert.equal(other.ask('GET', 'k'), '$5\r\nnewer\r\n');
 });
 
-test('keys that a script makes or deletes are as before when it has stopped', () => {
+test('keys that a script creates or deletes are rolled back when it stops', () => {
   const text = "redis.call('DEL', 'a')\nredis.call('COPY', 'b', 'c', 'DB', 1)\nreturn 1";
   const debugged = new Debugged('YES', text);
   const other = debugged.server.connect();
@@ -86,7 +86,7 @@ test('keys that a script makes or deletes are as before when it has stopped', ()
   assert.equal(other.ask('DBSIZE'), ':0\r\n');
 });
 
-test('what cannot be taken back is refused', () => {
+test('commands that cannot be rolled back are refused', () => {
   const debugged = new Debugged('YES', "return redis.pcall('FLUSHALL')");
   debugged.says();
   assert.match(debugged.says('c'), /-ERR This command cannot be rolled back after debugging/);
@@ -103,7 +103,7 @@ test('debug output and changes beyond the limits are dropped, and the script con
   assert.ok(heard.includes(`+<endsession>\r\n${error}`));
 });
 
-test('others wait while a script is debugged in sync, and its changes stay', () => {
+test('other clients wait during SYNC debugging, and the changes are kept', () => {
   const debugged = new Debugged('SYNC', `${script}, redis.breakpoint(),\n1`, '1', 'k');
   const other = debugged.server.connect();
   debugged.says('s');
@@ -123,7 +123,7 @@ test('a script that has changed nothing can be killed', () => {
   assert.match(debugged.says(), /-ERR Script killed by user with SCRIPT KILL\.\.\. script: /);
 });
 
-test('several commands at once are obeyed one by one, and a broken one ends the script', () => {
+test('pipelined debugger commands run one by one, and a malformed one ends the script', () => {
   const debugged = new Debugged('YES', 'return 1');
   debugged.says();
   debugged.client.send(requestOf('p') + requestOf('m', '0') + requestOf('p').slice(0, 6));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TestServer } from './testing.ts';
 
-test('keys that expire together are deleted in short pieces that follow each other', () => {
+test('keys that expire together are deleted in consecutive short slices', () => {
   const server = new TestServer();
   const client = server.connect();
   const { activeExpiry, databases } = server.server.engine.keyspace;

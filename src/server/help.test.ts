@@ -31,7 +31,7 @@ function digestOf(lines: readonly string[]): string {
   return sha1Hex(bytes, 0, bytes.length);
 }
 
-test('HELP says what it says in Redis', () => {
+test('HELP matches Redis', () => {
   const server = new TestServer();
   server.server.config.decide('enable-debug-command', 'yes');
   const client = server.connect();
@@ -44,7 +44,7 @@ test('HELP says what it says in Redis', () => {
   }
 });
 
-test('the HELP of clusters and Sentinels is that of Redis, and then names JOURNAL', () => {
+test('CLUSTER HELP and SENTINEL HELP match Redis, plus JOURNAL', () => {
   const own = (lines: readonly string[]): number => lines.indexOf('JOURNAL [<count>]');
   const [cluster, sentinel] = [helpLines, sentinelHelp].map((lines) => lines.slice(0, own(lines)));
   assert.equal(digestOf(cluster), '3d55a56cd9021ff8376de722ac75306704d0f39b');

@@ -74,7 +74,7 @@ class BrowserSession {
   }
 }
 
-test('a session ends after a while without the page, whatever `timeout` says', () => {
+test('a session expires without requests from the page, regardless of `timeout`', () => {
   const visit = new BrowserSession();
   visit.test.configure({ timeout: '1' });
   assert.equal(visit.logIn(), 200);
@@ -97,7 +97,7 @@ test('a session ends when its client is killed', () => {
   assert.ok(!visit.isIn);
 });
 
-test('guesses have to wait, twice as long each time, and the right password ends that', () => {
+test('failed logins back off exponentially, until the right password is given', () => {
   const visit = new BrowserSession();
   visit.client.ask('ACL', 'SETUSER', 'ann', 'on', '>secret', '+@all');
   for (let i = 0; i < 5; i++) assert.equal(visit.logIn('ann', 'x'), 401);
@@ -112,7 +112,7 @@ test('guesses have to wait, twice as long each time, and the right password ends
   assert.equal(visit.logIn('ann', 'secret'), 200);
 });
 
-test('each request begins in the middle of nothing', () => {
+test('each request starts with a clean connection state', () => {
   const visit = new BrowserSession();
   visit.logIn();
   visit.run(['SELECT', '3'], ['WATCH', 'k'], ['MULTI'], ['SET', 'k', 'v']);
@@ -131,7 +131,7 @@ test('every byte of a key and a value arrives, in both directions', () => {
   ]);
 });
 
-test('the person who was away longest makes room for the next one', () => {
+test('the least recently active session is evicted for a new one', () => {
   const visit = new BrowserSession();
   let made = 0;
   visit.test.server.platform.random.bytes = (count) => new Uint8Array(count).fill(++made);
@@ -171,7 +171,7 @@ test('commands that never end or take over the connection are refused', () => {
   assert.deepEqual(visit.run(['XREAD', 'STREAMS', 's', '0'], ['PING']), [null, { status: 'PONG' }]);
 });
 
-test('only the page itself is listened to', () => {
+test('only same-origin requests are accepted', () => {
   const visit = new BrowserSession();
   const login = { user: 'default', password: '' };
   const strange = [
@@ -187,7 +187,7 @@ test('only the page itself is listened to', () => {
   assert.equal(visit.ask('/api/login', login, own).status, 200);
 });
 
-test('what a user may not ask by commands the console does not show either', () => {
+test("the console shows nothing that the user's ACL forbids", () => {
   const visit = new BrowserSession();
   visit.client.ask('ACL', 'SETUSER', 'ann', 'on', '>secret', '+get', '~*');
   assert.equal(visit.logIn('ann', 'secret'), 200);
@@ -197,7 +197,7 @@ test('what a user may not ask by commands the console does not show either', () 
   assert.equal(visit.ask('/api/watch', { seconds: 5 }).status, 403);
 });
 
-test('whatever is sent instead of a request gets an answer', () => {
+test('any malformed request gets a response', () => {
   const visit = new BrowserSession();
   visit.logIn();
   const odd = [null, 1, [], {}, { commands: 1 }, { commands: [[]] }, { commands: [['GET', 'é€']] }];

@@ -43,7 +43,7 @@ test('a Valkey 8 file starts a server, which logs the settings without effect', 
   assert.doesNotMatch(String(server.ask('INFO', 'server')), /availability_zone/);
 });
 
-test('every command of Redis 7.2 can be hidden, whether it is there or not', () => {
+test('every command of Redis 7.2 can be disabled, implemented or not', () => {
   const golden = new URL('../../../test/golden/command-info-7.2.json', import.meta.url);
   const commands = Object.keys(JSON.parse(readFileSync(golden, 'utf8')));
   const names = commands.filter((name) => !name.includes('|') && name !== 'ping');

@@ -82,7 +82,7 @@ test('functions, scripts, settings and users are part of an image', () => {
   assert.match(other.ask('AUTH', 'ada', 'secret'), /WRONGPASS/);
 });
 
-test('replicas get another data set by commands', () => {
+test('replicas receive a replaced data set as commands', () => {
   const { test: original } = filled();
   const primary = new TestServer();
   const client = primary.connect();

@@ -5,7 +5,7 @@ import type { Host } from '../platform/host.ts';
 import type { LogLines } from './log-lines.ts';
 import { OomScore } from './oom-score.ts';
 
-test('the score is that of the role, relative to what it was, and comes back', () => {
+test('the OOM score depends on the role, is relative to the initial one, and is restored', () => {
   const directories = { directory: '/', changeDirectory: (path: string) => ({ path }) };
   const config = new Config({ ...directories, log: () => {} });
   let score = 5;

@@ -32,7 +32,7 @@ function loaded(): TestServer {
   return server;
 }
 
-test('requests reply the same alone and together, loaded ahead', () => {
+test('requests get the same replies singly and in a prefetched batch', () => {
   fc.assert(
     fc.property(fc.array(request, { minLength: 2, maxLength: 90 }), (requests) => {
       const alone = loaded().connect();
@@ -46,7 +46,7 @@ test('requests reply the same alone and together, loaded ahead', () => {
   );
 });
 
-test('a hash that is known holds for its range in its bytes, until it is forgotten', () => {
+test('a cached hash is valid only for its byte range, until it is cleared', () => {
   const hasher = new Hasher(1, 2);
   const random = new Prng(3);
   const bytes = Uint8Array.from({ length: 64 }, () => random.below(256));
@@ -64,7 +64,7 @@ test('a hash that is known holds for its range in its bytes, until it is forgott
   assert.notEqual(hasher.hash(latin1Bytes('x'), 0, 1), 5);
 });
 
-test('the key of a client that waits is not taken for that of the next one', () => {
+test("a blocked client's key is not mistaken for that of the next client", () => {
   const server = new TestServer();
   const [waiting, next] = [server.connect(), server.connect()];
   // Reuse one receive buffer, as the real platform does. Short reads would be copied.
@@ -89,7 +89,7 @@ const anyRun = fc.record({
   others: fc.nat(10),
 });
 
-test('requests that are alike are answered, counted and kept as if each came alone', () => {
+test('a batch of similar requests has the same replies, counts and data as single ones', () => {
   fc.assert(
     fc.property(fc.array(anyRun, { maxLength: 25 }), (runs) => {
       const requests = runs.flatMap(({ name, key, value, times, others }) => {
@@ -143,7 +143,7 @@ const rowOfOneCommand = fc.record({
 
 const withoutValue = new Set(['INCR', 'GET', 'LPOP', 'TYPE']);
 
-test('requests of one command for many keys are answered and counted as if each came alone', () => {
+test('a batch of one command on many keys has the same replies and counts as single ones', () => {
   fc.assert(
     fc.property(fc.array(rowOfOneCommand, { minLength: 1, maxLength: 8 }), (rows) => {
       const requests = rows.flatMap(({ name, keys, value, strange }) =>
@@ -173,7 +173,7 @@ function run(sent: readonly string[]): readonly unknown[] {
   return [...heard, told, content];
 }
 
-test('who cannot take more replies does not take elements away with them', () => {
+test('a client at its output limit pops no elements that it cannot receive', () => {
   const server = new TestServer({ 'client-output-buffer-limit': 'normal 100000 0 0' });
   const other = server.connect();
   const elements = Array.from({ length: 9 }, (_, i) => `${i}`.repeat(60_000));

@@ -38,7 +38,7 @@ test('command and Lua errors are reported with their location', () => {
   }
 });
 
-test('of a script only what it reads is tracked', () => {
+test('only the keys that a script reads are tracked', () => {
   const server = new TestServer();
   const client = server.connect();
   client.ask('HELLO', '3');
@@ -70,7 +70,7 @@ test('a restarted script keeps the protocol that it selected', () => {
   assert.equal(evaluate(client, script), '$1\r\nv\r\n');
 });
 
-test('a map comes in the order in which a table has it that has grown', () => {
+test('a map has the iteration order of an incrementally built table', () => {
   const client = new TestServer().connect();
   client.ask('HSET', 'h', 'f0', '0', 'f41', '1', 'f82', '2', 'f22', '3', 'f63', '4');
   const script = "redis.setresp(3) return cjson.encode(redis.call('HGETALL', 'h').map)";
@@ -78,7 +78,7 @@ test('a map comes in the order in which a table has it that has grown', () => {
   assert.equal(heard, '$50\r\n{"f22":"3","f41":"1","f82":"2","f63":"4","f0":"0"}\r\n');
 });
 
-test('what a script sets for cjson is forgotten with the scripts', () => {
+test('cjson settings are reset with the script cache', () => {
   const client = new TestServer().connect();
   const encode = 'return cjson.encode(1 / 3)';
   evaluate(client, 'cjson.encode_number_precision(3)');
@@ -91,7 +91,7 @@ test('what a script sets for cjson is forgotten with the scripts', () => {
   assert.equal(evaluate(client, encode), exact);
 });
 
-test('a verbatim text has a format of three characters', () => {
+test('a verbatim string has a three-character format', () => {
   const client = new TestServer().connect();
   client.ask('HELLO', '3');
   const script = "return {verbatim_string = {format = 'x', string = 'a'}}";
@@ -107,7 +107,7 @@ test('the slow log names no client for the commands of a script', () => {
   assert.match(heard, /\r\n\*1\r\n\$4\r\nPING\r\n\$0\r\n\r\n\$0\r\n\r\n/);
 });
 
-test('redis.acl_check_cmd says what is wrong with its arguments', () => {
+test('redis.acl_check_cmd reports invalid arguments', () => {
   const client = new TestServer().connect();
   const heard = evaluate(client, "return redis.acl_check_cmd('GET', {})");
   assert.match(heard, /^-ERR Lua redis lib command arguments must be strings or integers /);
@@ -125,7 +125,7 @@ test('scripts are found by their SHA-1 until the cache is emptied', () => {
   assert.equal(client.heard(), `:1\r\n+OK\r\n${gone}`);
 });
 
-test('nothing of a script stays for the next one', () => {
+test('no state of a script is visible to the next one', () => {
   const client = new TestServer().connect();
   for (const script of ['x = 1', '_G.x = 1', 'string.x = 1', 'redis.call = 1', 'KEYS = 1']) {
     assert.match(evaluate(client, script), /Attempt to modify a readonly table/, script);
@@ -141,7 +141,7 @@ redis.register_function{
   flags = {'no-writes'},
 }`;
 
-test('functions of a library share their variables, and are gone with it', () => {
+test('functions of a library share variables, which are deleted with it', () => {
   const client = new TestServer().connect();
   client.say('FUNCTION', 'LOAD', library);
   client.say('FCALL', 'count', '1', 'k');
@@ -159,7 +159,7 @@ test('functions of a library share their variables, and are gone with it', () =>
   assert.equal(client.heard(), '+OK\r\n-ERR Function not found\r\n');
 });
 
-test('a library that cannot be loaded leaves the one that there is', () => {
+test('a library that fails to load leaves the existing one', () => {
   const client = new TestServer().connect();
   client.say('FUNCTION', 'LOAD', library);
   client.heard();
@@ -170,7 +170,7 @@ test('a library that cannot be loaded leaves the one that there is', () => {
   assert.equal(client.heard(), '*1\r\n:1\r\n');
 });
 
-test('libraries whose functions have names of others leave all as it was, in its order', () => {
+test('libraries with conflicting function names change nothing, not even the order', () => {
   const client = new TestServer().connect();
   const one = (name: string, own: string): string =>
     `#!lua name=${name}\nredis.register_function('${own}', function() end)`;
@@ -188,7 +188,7 @@ test('libraries whose functions have names of others leave all as it was, in its
   assert.equal(client.ask('FUNCTION', 'DUMP'), before);
 });
 
-test('a script sees one time, and sets in order', () => {
+test('a script sees a frozen time, and sets in sorted order', () => {
   const client = new TestServer().connect();
   const script = `
     redis.call('SADD', 's', 'b', 'a', 'c')
@@ -200,7 +200,7 @@ test('a script sees one time, and sets in order', () => {
   assert.equal(evaluate(client, script), `*2\r\n:1\r\n${sorted}`);
 });
 
-test('a script that waits for a time sees it come once the server is busy', () => {
+test('a script that polls the time sees it advance once the server is busy', () => {
   const server = new TestServer({ 'busy-reply-threshold': '100' });
   const client = server.connect();
   const wait = `
@@ -233,7 +233,7 @@ test('a script that waits for a time sees it come once the server is busy', () =
   assert.equal(client.ask('GET', 'n'), '$1\r\n4\r\n');
 });
 
-test('one string of a script may take half of what the heap has left', () => {
+test('one string in a script may use half of the remaining heap', () => {
   const server = new TestServer();
   const client = server.connect();
   const lengthOf = (bytes: number): string => evaluate(client, `return #string.rep('x', ${bytes})`);
@@ -253,7 +253,7 @@ test('a script trims a stream as a client does, up to the limit', () => {
   assert.equal(client.ask('XLEN', 's'), ':7\r\n');
 });
 
-test('a command that would wait does not in a script', () => {
+test('blocking commands do not block in a script', () => {
   const client = new TestServer().connect();
   const waits = [
     "'XREAD', 'BLOCK', 0, 'STREAMS', 's', '$'",
@@ -271,7 +271,7 @@ test('scripts can measure how long a part of them takes', () => {
   assert.equal(evaluate(client, script), '*3\r\n$6\r\nnumber\r\n:1\r\n$3\r\nnil\r\n');
 });
 
-test('an error that a script has caught is that of the command', () => {
+test("an error that a script catches is the command's error", () => {
   const client = new TestServer().connect();
   const failures = (name: string): string => {
     client.say('INFO', 'commandstats');
@@ -288,7 +288,7 @@ test('an error that a script has caught is that of the command', () => {
   assert.equal(evaluate(client, noCommand), ':1\r\n');
 });
 
-test('a transaction knows what its scripts may do', () => {
+test('a transaction takes the flags of its scripts into account', () => {
   const server = new TestServer();
   const client = server.connect();
   const other = server.connect();
@@ -341,14 +341,14 @@ test('INFO counts scripts and functions', () => {
   }
 });
 
-test('a library of a file replaces another one only where that is asked for', () => {
+test('a library from a file replaces an existing one only on request', () => {
   const { loading } = new TestServer().server;
   assert.equal(loading.library(library), undefined);
   assert.equal(loading.library(library), "ERR Library 'counting' already exists");
   assert.equal(loading.library(library, true), undefined);
 });
 
-test('scripts and libraries of Valkey 8 find the table of commands under its name there', () => {
+test("Valkey 8 scripts and libraries find the API under Valkey's name", () => {
   const client = new TestServer().connect();
   assert.equal(evaluate(client, "return server.call('SET', KEYS[1], '1')", '1', 'k'), '+OK\r\n');
   const body =

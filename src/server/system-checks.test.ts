@@ -7,7 +7,7 @@ function hostWith(runtimeVersion: string): Host {
   return { runtimeVersion, kernelSetting: () => undefined } as unknown as Host;
 }
 
-test('a Node that crafted names can stall is warned of', () => {
+test('a Node version that is open to hash flooding causes a warning', () => {
   for (const version of ['v20.20.1', 'v20.9.5', 'v21.7.3', 'v22.22.1', 'v23.11.1', 'v24.14.0']) {
     const warnings: string[] = [];
     warnOfSystem(hostWith(version), (text) => warnings.push(text));

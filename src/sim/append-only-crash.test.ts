@@ -69,7 +69,7 @@ test('with appendfsync everysec a crash leaves a whole number of units, two seco
   }
 });
 
-test('a killed server loses nothing that it has answered', () => {
+test('a killed server loses no acknowledged write', () => {
   for (const policy of ['everysec', 'no']) {
     const server = new SimServer(5);
     const args = [...on, '--appendfsync', policy];
@@ -119,7 +119,7 @@ function startOnDiskThatFills(server: SimServer): { isFull: boolean } {
   return disk;
 }
 
-test('while the disk is full nothing is written, and it is said why', () => {
+test('while the disk is full, writes are refused with the reason', () => {
   const server = new SimServer(11);
   const disk = startOnDiskThatFills(server);
   assert(server.isReady());
@@ -153,7 +153,7 @@ test('a log that is switched off because its disk is full refuses no writes', ()
   assert.equal(server.ask('SET', 'a', '4'), 'OK');
 });
 
-test('after a sync that failed writes go on as soon as the disk is well, and nothing is lost', () => {
+test('after a failed fsync, writes resume when the disk recovers, and nothing is lost', () => {
   const server = new SimServer(14);
   let isBroken = false;
   startOn(server, on, (call) => {
@@ -178,7 +178,7 @@ test('after a sync that failed writes go on as soon as the disk is well, and not
   assert.deepEqual(server.ask('MGET', 'a', 'b'), ['1', '3']);
 });
 
-test('a file that could not be synced when the next one began is replaced by a base', () => {
+test('a file whose fsync failed when the next one was opened is replaced by a base', () => {
   const server = new SimServer(15);
   let failures = 1;
   startOn(server, [...on, '--appendfsync', 'no'], (call, path) => {
@@ -194,7 +194,7 @@ test('a file that could not be synced when the next one began is replaced by a b
   assert.match(String(server.ask('INFO', 'persistence')), /aof_last_write_status:ok/);
 });
 
-test('a log that is to be rewritten while the disk is full has each change once', () => {
+test('an AOF rewritten while the disk is full contains each change once', () => {
   const server = new SimServer(12);
   let isFull = false;
   let writes = 0;
@@ -223,7 +223,7 @@ test('a log that is to be rewritten while the disk is full has each change once'
   assert.equal(server.ask('GET', 'n'), count);
 });
 
-test('whichever call of the disk fails, nothing that was acknowledged is lost', () => {
+test('no acknowledged write is lost, whichever disk call fails', () => {
   const args = [...on, '--appendfsync', 'always'];
   for (let failing = 0, wasReached = true; wasReached; failing++) {
     const server = new SimServer(400 + failing);
@@ -260,7 +260,7 @@ test('whichever call of the disk fails, nothing that was acknowledged is lost', 
   }
 });
 
-test('whichever call of the disk fails in a start, the next one finds all data', () => {
+test('whichever disk call fails during start-up, the next start finds all data', () => {
   const args = [...on, '--appendfsync', 'always'];
   for (let failing = 0, wasReached = true; wasReached; failing++) {
     const server = new SimServer(500 + failing);

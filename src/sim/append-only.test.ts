@@ -82,7 +82,7 @@ function withCommands(...requests: readonly string[]): Uint8Array {
   return latin1Bytes(latin1(recorded.log, 0, recorded.log.length) + commands.join(''));
 }
 
-test('a command of a log that fails prevents start-up, and the log names the override', () => {
+test('a failing command in the AOF prevents start-up, and the log names the override', () => {
   for (const requests of [
     ['SET,s,x', 'LPUSH,s,y'],
     ['MULTI', 'SELECT,99', 'SET,s,x', 'EXEC'],
@@ -97,13 +97,13 @@ test('a command of a log that fails prevents start-up, and the log names the ove
   }
 });
 
-test('a log loads that an earlier release wrote without the IDMP entries of its primary', () => {
+test("an AOF that an earlier release wrote without its primary's IDMP entries loads", () => {
   const log = withCommands('PING,starling:produced m2:xs1:p1:m3:5-1', 'XGROUP,CREATE,xs,g,0');
   assert(startWith(recorded, log).isReady());
   assert(!startWith(recorded, withCommands('XGROUP,CREATE,xs,g,0')).isReady());
 });
 
-test('propagation-error-behavior may skip commands of a log that fail, or panic', () => {
+test('propagation-error-behavior can skip failing AOF commands, or panic', () => {
   const log = withCommands('SET,s,x', 'LPUSH,s,y');
   const server = startWith(recorded, log, [...on, '--propagation-error-behavior', 'ignore']);
   assert(server.isReady());
@@ -137,7 +137,7 @@ function assertGoesOn(server: SimServer, where: string): void {
   assert.equal(digestOf(server), digest, `${where}, second start`);
 }
 
-test('wherever a log is cut, a whole number of units is left, and more can be appended', () => {
+test('an AOF truncated anywhere loads its complete units, and can be appended to', () => {
   const random = new Prng(3);
   for (const history of [recorded, record(8, 40, '--aof-timestamp-enabled', 'yes')]) {
     const { digests, log } = history;
@@ -150,7 +150,7 @@ test('wherever a log is cut, a whole number of units is left, and more can be ap
   }
 });
 
-test('zeros that a crash left at the end are cut off', () => {
+test('zeros that a crash left at the end are truncated', () => {
   const random = new Prng(4);
   const { digests, log } = recorded;
   for (let cut = 1; cut < log.length; cut += 1 + random.below(2 * cutStep - 1)) {
@@ -163,7 +163,7 @@ test('zeros that a crash left at the end are cut off', () => {
   }
 });
 
-test('a log that is not whole keeps the server from starting where that is wanted', () => {
+test('a truncated AOF prevents start-up with aof-load-truncated no', () => {
   const { lengths, log } = recorded;
   const cut = lengths[20] + 3;
   const args = [...on, '--aof-load-truncated', 'no'];
@@ -173,7 +173,7 @@ test('a log that is not whole keeps the server from starting where that is wante
   assert.equal(server.content(incrementPath).length, cut);
 });
 
-test('what is no command keeps the server from starting, and the log as it is', () => {
+test('invalid data prevents start-up, and the AOF is left unchanged', () => {
   const { lengths, log } = recorded;
   const broken = log.slice();
   broken[lengths[20]] = '!'.charCodeAt(0);
@@ -185,7 +185,7 @@ test('what is no command keeps the server from starting, and the log as it is', 
   assert.deepEqual(server.content(incrementPath), broken);
 });
 
-test('a log whose line ends became LF is left as it is, all of it or its end', () => {
+test('an AOF whose line endings became LF, wholly or at its end, is left unchanged', () => {
   const { lengths, log } = recorded;
   const text = latin1(log, 0, log.length);
   const asText = (from: string): string => from.replaceAll('\r\n', '\n');
@@ -200,7 +200,7 @@ test('a log whose line ends became LF is left as it is, all of it or its end', (
   }
 });
 
-test('an old log that cannot be loaded stays where it is, as it is', () => {
+test('an old-format AOF that cannot be loaded is neither moved nor changed', () => {
   const text = '*2\n$6\nSELECT\n$1\n0\n*3\n$3\nSET\n$4\nuser\n$3\nann\n';
   const zeros = '\0'.repeat(100);
   for (const changed of [text, zeros]) {
@@ -214,13 +214,13 @@ test('an old log that cannot be loaded stays where it is, as it is', () => {
   }
 });
 
-test('an unknown command keeps the server from starting', () => {
+test('an unknown command prevents start-up', () => {
   const server = startWith(recorded, latin1Bytes('*1\r\n$5\r\nbla\r\n\r\n'));
   assert.equal(server.isReady(), false);
   assert(server.machine.lines.some((line) => line.includes("Unknown command 'bla")));
 });
 
-test('annotations are skipped, and one that is cut off is cut off', () => {
+test('annotations are skipped, and an incomplete one is truncated', () => {
   const text = '#TS:1700000000\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n#TS:17';
   const server = startWith(recorded, latin1Bytes(text));
   assert(server.isReady());
@@ -229,13 +229,13 @@ test('annotations are skipped, and one that is cut off is cut off', () => {
   assert.equal(latin1(left, 0, left.length), text.slice(0, -6));
 });
 
-test('who comes while a short log is loaded waits for the data', () => {
+test('a client that connects while a short AOF loads waits for the data', () => {
   const text = '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n'.repeat(3);
   const server = startWith(recorded, latin1Bytes(text), [...on, '--key-load-delay', '20000']);
   assert.equal(server.ask('GET', 'a'), '1');
 });
 
-test('clients are told to wait while a log is loaded', () => {
+test('clients get -LOADING while an AOF loads', () => {
   const server = startWith(recorded, recorded.log, [...on, '--key-load-delay', '20000']);
   assert.equal(server.ask('GET', 'x'), '-LOADING Redis is loading the dataset in memory');
   assert.match(
@@ -247,7 +247,7 @@ test('clients are told to wait while a log is loaded', () => {
   assert.equal(digestOf(server), recorded.digests.at(-1));
 });
 
-test('an old log of a single file moves into the folder', () => {
+test('a single-file AOF is moved into the AOF directory', () => {
   const server = new SimServer(1);
   server.start(on, (platform) => putFile(platform, '/appendonly.aof', recorded.log));
   assert(server.isReady());
@@ -260,7 +260,7 @@ test('an old log of a single file moves into the folder', () => {
   assert.deepEqual(server.content('/appendonlydir/appendonly.aof'), recorded.log);
 });
 
-test('a file that the manifest names and the disk has not keeps the server from starting', () => {
+test('a missing file that the manifest lists prevents start-up', () => {
   const server = new SimServer(1);
   server.start(on, (platform) => {
     putFile(platform, basePath, recorded.base);
@@ -270,7 +270,7 @@ test('a file that the manifest names and the disk has not keeps the server from 
   assert(server.machine.lines.some((line) => line.includes('Unable to obtain the AOF file')));
 });
 
-test('a rewrite, in either form, and what came after it are the data set', () => {
+test('a rewritten base in either format and the later increments restore the data set', () => {
   for (const form of ['yes', 'no']) {
     const server = new SimServer(8);
     const random = new Prng(8);
@@ -308,7 +308,7 @@ test('a rewrite, in either form, and what came after it are the data set', () =>
   }
 });
 
-test('a log that is switched on while the server runs begins with all there is', () => {
+test('an AOF enabled at run time starts with the whole data set', () => {
   const server = new SimServer(9);
   const random = new Prng(9);
   server.start([...on, '--appendonly', 'no']);
@@ -335,7 +335,7 @@ test('a log that is switched on while the server runs begins with all there is',
   assert.equal(digestOf(server), digest, 'what changed while the log was off is not in it');
 });
 
-test('a log that has grown enough is rewritten by itself', () => {
+test('an AOF that has grown enough is rewritten automatically', () => {
   const server = new SimServer(10);
   server.start([...on, '--auto-aof-rewrite-min-size', '2000']);
   assert(server.isReady());
@@ -347,7 +347,7 @@ test('a log that has grown enough is rewritten by itself', () => {
   assert.match(manifestOf(server), /base\.rdb seq 2 type b/);
 });
 
-test('a rewrite that runs begins again when the log is switched on, and when all is flushed', () => {
+test('a running rewrite restarts when the AOF is enabled, and on FLUSHALL', () => {
   const server = new SimServer(13);
   const slow = ['--enable-debug-command', 'yes', '--rdb-key-save-delay', '1000'];
   server.start(slow);

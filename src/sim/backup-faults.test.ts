@@ -40,10 +40,10 @@ function liveThrough(seed: number, isHurried: boolean): string {
   return `seed ${seed}: ${group.digests.size} seconds, none is missing`;
 }
 
-test('no second is missing after accidents', (t) => {
+test('the backup has no gap after a fault', (t) => {
   for (let seed = 1; seed <= seeds; seed++) t.diagnostic(liveThrough(seed, false));
 });
 
-test('no second is missing where accidents come one upon the other', (t) => {
+test('the backup has no gap after consecutive faults', (t) => {
   for (let seed = 1; seed <= seeds; seed++) t.diagnostic(liveThrough(seed, true));
 });

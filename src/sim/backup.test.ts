@@ -51,7 +51,7 @@ function restored(from: SimServer, to: string, ...args: string[]): SimServer {
   return server;
 }
 
-test('a snapshot is made at once, then as the schedule says, and once for all that were missed', () => {
+test('snapshots are taken at start, on schedule, and once for all missed times', () => {
   const server = new SimServer(1);
   server.start([...on, '--backup-schedule', '5m'], prepareFolder);
   assert(server.isReady());
@@ -71,7 +71,7 @@ test('a snapshot is made at once, then as the schedule says, and once for all th
   assert.match(String(server.ask('INFO', 'persistence')), /backup_last_status:ok\r\n/);
 });
 
-test('a server starts from a backup, with and without a log, and keeps what it got', () => {
+test('a server starts from a backup, with and without an AOF, and persists the data', () => {
   const server = new SimServer(2);
   server.start(on, prepareFolder);
   assert(server.isReady());
@@ -93,7 +93,7 @@ test('a server starts from a backup, with and without a log, and keeps what it g
   }
 });
 
-test('every second that the backup promises can be restored, whenever the machine is lost', () => {
+test('every second that the backup covers can be restored, whenever the machine is lost', () => {
   for (let seed = 1; seed <= 4; seed++) {
     const random = new Prng(seed);
     const server = new SimServer(seed);
@@ -137,7 +137,7 @@ test('every second that the backup promises can be restored, whenever the machin
   }
 });
 
-test('the last FLUSHALL is found, also where there are later snapshots', () => {
+test('the last FLUSHALL is found, even if there are later snapshots', () => {
   const server = new SimServer(1);
   server.start([...on, '--backup-changes-every', '1', '--backup-schedule', '10s'], prepareFolder);
   assert(server.isReady());
@@ -186,7 +186,7 @@ function startWith(server: SimServer, bucket: SimBucket, ...args: string[]): voi
   assert(server.isReady(), server.machine.lines.slice(-3).join('\n'));
 }
 
-test('a bucket that fails, is slow and has another time gets all that was promised', () => {
+test('a failing, slow bucket with a skewed clock still receives the whole backup', () => {
   for (let seed = 1; seed <= 3; seed++) {
     const random = new Prng(seed);
     const bucket = new SimBucket(seed);
@@ -218,7 +218,7 @@ test('a bucket that fails, is slow and has another time gets all that was promis
   }
 });
 
-test('a bucket that refuses is told of, and the server goes on', () => {
+test('a bucket that denies access is reported, and the server continues', () => {
   const bucket = new SimBucket(1);
   bucket.token = 'another';
   const server = new SimServer(1);
@@ -231,7 +231,7 @@ test('a bucket that refuses is told of, and the server goes on', () => {
   assert.match(String(server.ask('INFO', 'persistence')), /backup_last_status:ok\r\n/);
 });
 
-test('a bucket that does not list its files is not taken for one without backups', () => {
+test('a bucket that cannot be listed is not treated as empty', () => {
   const bucket = new SimBucket(1);
   const server = new SimServer(1);
   startWith(server, bucket, '--backup-to', 's3://bucket');
@@ -269,7 +269,7 @@ test('changes are kept for about a minute once they are in the store', () => {
   assert(seconds > 50 && seconds < 90, `the changes of ${seconds} seconds`);
 });
 
-test('a place that is full is told of, and used again once it has room', () => {
+test('a full destination is reported, and used again once it has space', () => {
   const bucket = new SimBucket(2);
   const server = new SimServer(2);
   startWith(server, bucket, '--backup-to', 's3://bucket', '--backup-changes-every', '1');
@@ -298,7 +298,7 @@ test('a place that is full is told of, and used again once it has room', () => {
   assert.equal(digestOf(other), digest);
 });
 
-test('a role gives keys for the bucket, again and again, and only where it is named', () => {
+test("a role's credentials are renewed repeatedly, and used only if it is configured", () => {
   const bucket = new SimBucket(1);
   const server = new SimServer(1);
   const asked: string[] = [];
@@ -352,7 +352,7 @@ test('a role gives keys for the bucket, again and again, and only where it is na
   assert.match(String(server.ask('INFO', 'persistence')), /backup_last_status:ok\r/);
 });
 
-test('a backup that the store has damaged is found out, removed and made again', () => {
+test('a backup damaged in the store is detected, removed and replaced', () => {
   const bucket = new SimBucket(1);
   const server = new SimServer(1);
   startWith(server, bucket, '--backup-to', 's3://bucket');
@@ -366,7 +366,7 @@ test('a backup that the store has damaged is found out, removed and made again',
   assert.match(String(server.ask('INFO', 'persistence')), /backup_last_verified_time:[1-9]/);
 });
 
-test('where the clock is set back changes begin anew, and seconds behind that are right', () => {
+test('setting the clock back starts a new change log, and later seconds restore correctly', () => {
   const server = new SimServer(3);
   server.start([...on, '--backup-changes-every', '1'], prepareFolder);
   assert(server.isReady());
@@ -389,7 +389,7 @@ test('where the clock is set back changes begin anew, and seconds behind that ar
   assert.equal(digestOf(other), digest);
 });
 
-test('a place that is left gets the changes up to that moment', () => {
+test('the old destination gets all changes up to the moment it is replaced', () => {
   const server = new SimServer(1);
   const args = [...on, '--backup-changes-every', '30', '--enable-protected-configs', 'yes'];
   server.start(args, prepareFolder);

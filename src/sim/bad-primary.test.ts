@@ -159,7 +159,7 @@ for (const load of ['disabled', 'swapdb']) {
   }
 }
 
-test('the log says where a copy broke off that was loaded as it came', () => {
+test('the log says where a diskless load was interrupted', () => {
   const [misdeed] = misdeeds.filter(({ what }) => what === 'hangs up half way');
   const { server } = new BadPrimary(misdeed);
   server.start(['--repl-diskless-load', 'swapdb']);
@@ -184,7 +184,7 @@ function copy(): string {
 }
 
 for (const load of ['disabled', 'on-empty-db', 'swapdb', 'flushdb']) {
-  test(`the stream may begin in one piece with the end of the data set (${load})`, () => {
+  test(`the stream may start in the same read as the end of the RDB payload (${load})`, () => {
     const data = `${full}${copy()}`;
     const stream = latin1Bytes('*3\r\n$3\r\nSET\r\n$6\r\nbehind\r\n$2\r\nit\r\n');
     const sends = [data + latin1(stream, 0, stream.length)];
@@ -201,7 +201,7 @@ for (const load of ['disabled', 'on-empty-db', 'swapdb', 'flushdb']) {
   });
 }
 
-test('an earlier state of the same history is served while a copy comes, and stays as it is', () => {
+test('an earlier state of the same history is served unchanged during a full sync', () => {
   const primary = new BadPrimary({
     what: '',
     sends: [full + copy()],
@@ -231,7 +231,7 @@ function infoOf(server: SimServer): string {
 }
 
 for (const load of ['disabled', 'swapdb']) {
-  test(`data that cannot be loaded are asked for ever more seldom (${load})`, () => {
+  test(`a payload that cannot be loaded is requested again with backoff (${load})`, () => {
     const sends = [`${full}$${strangeFile.length}\r\n${strangeFile}`];
     const primary = new BadPrimary({ what: '', sends, log: /./ });
     const { server } = primary;
@@ -256,7 +256,7 @@ for (const load of ['disabled', 'swapdb']) {
   });
 }
 
-test('a copy that cannot be loaded leaves the file of the replica, which a restart loads', () => {
+test("a payload that cannot be loaded leaves the replica's file, which a restart loads", () => {
   const sends = [`${full}$${strangeFile.length}\r\n${strangeFile}`];
   const primary = new BadPrimary({ what: '', sends, log: /./ });
   const { server } = primary;
@@ -288,7 +288,7 @@ for (const [what, request] of [
   ['a subcommand that is not known', requestOf('OBJECT', 'NO-SUCH', 'x')],
   ['a database that there is not', requestOf('SELECT', '77')],
 ]) {
-  test(`a replica stops in front of ${what}`, () => {
+  test(`a replica stops before ${what}`, () => {
     const sends = [goOn, before + request + after];
     // On reconnecting, the replica also asks for the primary's history, which it refuses.
     const sendsAgain = [`${handshake}-ERR no\r\n+CONTINUE ${id}\r\n${request}${after}`];
@@ -317,7 +317,7 @@ for (const [what, request] of [
   });
 }
 
-test('a replica that is told to panic does so, unless clients may write to it', () => {
+test('a replica configured to panic does so, unless it is writable', () => {
   for (const isReadOnly of [true, false]) {
     const sends = [goOn, strange];
     const { server } = new BadPrimary({ what: '', sends, log: /./ });

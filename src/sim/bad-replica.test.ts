@@ -64,7 +64,7 @@ function started(args: readonly string[]): { server: SimServer; platform: Platfo
   return { server, platform: server.world.addMachine('rogue').boot() };
 }
 
-test('whatever it asks for that is not there, it gets everything', () => {
+test('a replica that requests unavailable data gets a full sync', () => {
   const { platform, server } = started([]);
   const asked: readonly (readonly [string, string])[] = [
     ['?', '-1'],
@@ -100,7 +100,7 @@ test('whatever it asks for that is not there, it gets everything', () => {
   assert.ok(server.machine.lines.every((line) => line.length < 1000));
 });
 
-test('who leaves at any point of a handshake leaves nothing behind', () => {
+test('a replica that disconnects at any point of the handshake leaks nothing', () => {
   const { platform, server } = started([]);
   const random = new Prng(4);
   const words = [
@@ -128,7 +128,7 @@ test('who leaves at any point of a handshake leaves nothing behind', () => {
   assert.match(good.heard, /\$\d+\r\nREDIS/);
 });
 
-test('one that never reads is dropped when it has cost enough', () => {
+test('a replica that never reads is dropped at its output limit', () => {
   const { platform, server } = started(['--client-output-buffer-limit', 'replica 2mb 1mb 10']);
   const rogue = new Rogue(server, platform);
   rogue.says('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
@@ -147,7 +147,7 @@ test('one that never reads is dropped when it has cost enough', () => {
   assert.ok(lines.some((line) => /overcoming of output buffer limits/.test(line)));
 });
 
-test('one that sends requests with replies is closed, and gets none of them', () => {
+test('a replica that sends commands with replies is closed, and gets none of them', () => {
   for (const [request, name] of [
     [['PING'], 'ping'],
     [['GET', 'key'], 'get'],
@@ -169,7 +169,7 @@ test('one that sends requests with replies is closed, and gets none of them', ()
   }
 });
 
-test('a file that only replicas wanted is given up when the last of them has gone', () => {
+test('a save that only replicas need is cancelled when the last of them disconnects', () => {
   for (const save of ['', '3600 1']) {
     const { platform, server } = started(['--repl-diskless-sync', 'no']);
     server.ask('CONFIG', 'SET', 'save', save, 'rdb-key-save-delay', 10_000_000);
@@ -187,7 +187,7 @@ test('a file that only replicas wanted is given up when the last of them has gon
   }
 });
 
-test('FLUSHALL ends a copy that is being made', () => {
+test('FLUSHALL aborts a full sync', () => {
   const { platform, server } = started([]);
   server.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
   const rogue = new Rogue(server, platform);
@@ -230,7 +230,7 @@ for (const diskless of ['yes', 'no']) {
 }
 
 for (const diskless of ['yes', 'no']) {
-  test(`a replica that cannot load the times of fields is refused (diskless: ${diskless})`, () => {
+  test(`a replica that cannot load field expiry times is refused (diskless: ${diskless})`, () => {
     const { platform, server } = started(['--repl-diskless-sync', diskless]);
     server.ask('HSET', 'h', 'f', 'v');
     server.ask('HPEXPIRE', 'h', 10_000_000, 'FIELDS', 1, 'f');
@@ -261,7 +261,7 @@ for (const [what, ...made] of [
   ['vector sets', ['VADD', 'k', 'VALUES', 1, 1, 'e']],
   ['arrays', ['ARSET', 'k', 0, 'v']],
 ] as const) {
-  test(`a replica that fails to load ${what} is refused for ever longer`, () => {
+  test(`a replica that fails to load ${what} is refused with backoff`, () => {
     const { platform, server } = started(['--repl-diskless-sync-delay', '0']);
     for (const words of made) server.ask(...words);
     const heard = (listensAt: number): string => {
@@ -300,7 +300,7 @@ const newerTypes = [
 ] as const;
 
 for (const [what, type, made, unable] of newerTypes) {
-  test(`a replica that says what it is, and lacks ${what}, is never sent any`, () => {
+  test(`a replica whose capabilities lack ${what} is never sent any`, () => {
     const { platform, server } = started(['--repl-diskless-sync-delay', '0']);
     server.ask(...made);
     const heard = (...said: string[]): string => {
@@ -324,7 +324,7 @@ for (const [what, type, made, unable] of newerTypes) {
   });
 }
 
-test('who wants functions alone gets no keys, whatever else is being copied', () => {
+test('a replica that requests only functions gets no keys, despite concurrent syncs', () => {
   const { platform, server } = started(['--repl-diskless-sync', 'no']);
   server.ask('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
   const whole = new Rogue(server, platform);
@@ -347,7 +347,7 @@ test('who wants functions alone gets no keys, whatever else is being copied', ()
   assert.match(unable.heard, /-ERR Filtered replica requires EOF capability\r\n$/);
 });
 
-test('a synchronization has succeeded when the replica says that it has the data', () => {
+test('a sync counts as successful when the replica acknowledges the data', () => {
   for (const diskless of ['yes', 'no']) {
     const { platform, server } = started(['--repl-diskless-sync', diskless]);
     const isTold = (what: string): boolean =>
@@ -384,7 +384,7 @@ test('a synchronization has succeeded when the replica says that it has the data
   }
 });
 
-test('what several replicas wait for is in memory once, and counted once', () => {
+test('data pending for several replicas is stored and counted once', () => {
   const { platform, server } = started(['--repl-backlog-size', '16384']);
   server.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
   for (let i = 0; i < 5; i++) new Rogue(server, platform).says('SYNC');

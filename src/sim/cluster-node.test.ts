@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimServer } from './testing.ts';
 
-test('a node that starts again tells at once where it is now, and what it is', () => {
+test('a restarted node immediately announces its address and role', () => {
   const server = new SimServer(1);
   const startAt = (port: string, name: string, refuses: string): string => {
     const announced = ['--cluster-announce-port', port, '--cluster-announce-hostname', name];

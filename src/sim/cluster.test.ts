@@ -5,7 +5,7 @@ import { clusterProfiles } from './cluster/scenario.ts';
 
 const seedsEach = Number(process.env.SEEDS ?? 2);
 
-describe('a cluster comes to one view whatever happens, and keeps its promises', () => {
+describe('a cluster converges under any faults, and its invariants hold', () => {
   for (const profile of clusterProfiles) {
     test(profile, () => {
       for (let seed = 1; seed <= seedsEach; seed++) {
@@ -16,36 +16,36 @@ describe('a cluster comes to one view whatever happens, and keeps its promises',
   }
 });
 
-test('slots that move in one step stay whole, whatever happens to the two ends at any step', () => {
+test('atomically migrated slots stay complete, whichever side fails at any step', () => {
   for (let seed = 1; seed <= 2 * seedsEach; seed++) {
     const { violations } = playCluster(drawCluster(seed, 'handovers'));
     assert.deepEqual(violations, [], `seed ${seed}`);
   }
 });
 
-test('replicas that are told to take over at once lose no write, also while the primary hangs', () => {
+test('simultaneous manual failovers lose no write, even while the primary hangs', () => {
   for (let seed = 1; seed <= 2 * seedsEach; seed++) {
     const { violations } = playCluster(drawCluster(seed, 'rushes'));
     assert.deepEqual(violations, [], `seed ${seed}`);
   }
 });
 
-test('keys whose slots went elsewhere while their node was cut off are in its ledger', () => {
+test('keys whose slots moved while their node was partitioned are in its ledger', () => {
   for (const seed of [4, 11, ...Array.from({ length: seedsEach }, (_, i) => i + 1)]) {
     const { violations } = playCluster(drawCluster(seed, 'losses'));
     assert.deepEqual(violations, [], `seed ${seed}`);
   }
 });
 
-test('a replica whose primary had a later epoch than it knew does not wait for a second election', () => {
+test('a replica with an outdated epoch for its primary needs no second election', () => {
   assert.deepEqual(playCluster(drawCluster(5)).violations, []);
 });
 
-test('a failover that was asked for in vain does not hold up the next one', () => {
+test('a failed manual failover does not delay the next one', () => {
   assert.deepEqual(playCluster(drawCluster(125)).violations, []);
 });
 
-test('a node that lost its power for a moment is asked for its vote in the next election', () => {
+test('a node that briefly lost power is asked for its vote in the next election', () => {
   assert.deepEqual(playCluster(drawCluster(1_000_512, 'all')).violations, []);
 });
 
@@ -54,15 +54,15 @@ test('the same seed gives the same run', () => {
   assert.equal(hashes[0], hashes[1]);
 });
 
-test('two replicas that ask for votes in the same moment split them, and one wins later', () => {
+test('two simultaneous candidates split the vote, and one wins later', () => {
   assert.deepEqual(playCluster(drawCluster(1_006_444, 'failovers')).violations, []);
 });
 
-test('a replica waits for a new primary whose vote came before it was known to have one', () => {
+test('a replica waits for a new primary whose vote arrived before it was known as a voter', () => {
   assert.deepEqual(playCluster(drawCluster(1_011_001, 'moves')).violations, []);
 });
 
-test('a node that slept through its replacement and is flushed follows its successor', () => {
+test('a node suspended during its replacement and then flushed follows its successor', () => {
   assert.deepEqual(playCluster(drawCluster(1_017_477, 'handovers')).violations, []);
 });
 
@@ -72,19 +72,19 @@ test('no semi-synchronous write is lost', () => {
   }
 });
 
-test('the only replica with the data of an empty shard stays when another one has just come', () => {
+test("the only replica with an empty shard's data stays when another has just joined", () => {
   assert.deepEqual(playCluster(drawCluster(3_000_063, 'losses')).violations, []);
 });
 
-test('votes that are on their way count, although the time of a manual failover is over', () => {
+test('votes in flight count even after a manual failover has timed out', () => {
   assert.deepEqual(playCluster(drawCluster(3_002_919, 'rushes')).violations, []);
 });
 
-test('a packet that a cut has held back for long does not make a primary a replica again', () => {
+test('a packet long delayed by a partition does not demote a primary', () => {
   assert.deepEqual(playCluster(drawCluster(3_021_379, 'losses')).violations, []);
 });
 
-test('slots have an owner where the target of a migration crashes and the source takes an epoch', () => {
+test('slots keep an owner if the migration target crashes and the source takes an epoch', () => {
   assert.deepEqual(playCluster(drawCluster(3_024_014, 'handovers')).violations, []);
 });
 
@@ -93,7 +93,7 @@ test('siblings that ask for votes in turn do not keep each other from a majority
   assert.deepEqual(playCluster(drawCluster(3_033_166, 'failovers')).violations, []);
 });
 
-test('what a primary doubted while it was a replica does not count as its vote', () => {
+test('failure reports that a primary made as a replica do not count', () => {
   assert.deepEqual(playCluster(drawCluster(3_043_321, 'losses')).violations, []);
 });
 
@@ -103,18 +103,18 @@ test('a primary that only its replicas reach gets no write confirmed that its su
   }
 });
 
-test('the offset of an earlier pause does not hold up a failover that is asked for', () => {
+test('the offset of an earlier pause does not block a manual failover', () => {
   assert.deepEqual(playCluster(drawCluster(4_004_140, 'failovers')).violations, []);
 });
 
-test('a node that imports a slot learns who has it now, though the former owner has a later epoch', () => {
+test("an importing node learns the slot's new owner, though the old one has a later epoch", () => {
   assert.deepEqual(playCluster(drawCluster(4_024_726, 'losses')).violations, []);
 });
 
-test('three replicas that are refused for an old epoch do not share the votes', () => {
+test('three replicas refused for an old epoch do not split the vote', () => {
   assert.deepEqual(playCluster(drawCluster(5_013_628, 'losses')).violations, []);
 });
 
-test('a replica that hears of a failover late follows the winner, and does not replace it', () => {
+test('a replica that learns of a failover late follows the winner instead of replacing it', () => {
   assert.deepEqual(playCluster(drawCluster(7_003_079, 'confirmed')).violations, []);
 });

@@ -320,7 +320,7 @@ class Trial {
   }
 }
 
-test(`${seeds} seeds do what the model does, from files and on a replica too`, () => {
+test(`${seeds} seeds match the model, also after loading files and on a replica`, () => {
   for (let seed = 1; seed <= seeds; seed++) {
     try {
       new Trial(seed).run();

@@ -22,7 +22,7 @@ function arenaOf({ server }: SimServer): Arena {
   return server.engine.keyspace.arena;
 }
 
-test('commands that need room are refused before the arena is full, others go on', () => {
+test('commands that allocate are refused before the arena is full, and others still run', () => {
   const server = started();
   const answers: unknown[] = [];
   for (let i = 0; i < 2 * chunksMax; i++) {
@@ -37,7 +37,7 @@ test('commands that need room are refused before the arena is full, others go on
   assert.equal(server.ask('SET', 'small', 'x'), 'OK');
 });
 
-test('a transaction is refused what would not fit any more', () => {
+test('commands of a transaction that would no longer fit are refused', () => {
   const server = started();
   server.ask('SETRANGE', 'big', bigBytes, 'x');
   const copies = Array.from({ length: 2 * chunksMax }, (_, i) => ['COPY', 'big', `copy:${i}`]);

@@ -21,7 +21,7 @@ function run(seed: number): SimulationEnd & { readonly readsByThreads: number } 
   return { ...end, readsByThreads: threads.reduce((sum, { reads }) => sum + reads, 0) };
 }
 
-test('every request is answered in its order, whatever the seed', () => {
+test('every request is answered in order, whatever the seed', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { answered, readsByThreads, violations } = run(seed);
     assert.deepEqual([answered, violations], [480, []], `seed ${seed}`);
@@ -33,7 +33,7 @@ test('the same seed gives the same run', () => {
   for (const seed of [1, 2, 3]) assert.deepEqual(run(seed), run(seed));
 });
 
-test('a thread that dies takes its clients with it, and the server goes on without it', () => {
+test('a dying thread closes its clients, and the server continues without it', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const server = new SimServer(seed);
     server.start(['--io-threads', '3']);

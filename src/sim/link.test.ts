@@ -57,7 +57,7 @@ function textOf(reply: Reply): string {
   return reply.is === 'array' ? reply.items.map(textOf).join(' ') : reply.is;
 }
 
-test('requests sent before there is a connection are answered in order behind AUTH', () => {
+test('requests sent before the connection opens are answered in order, after AUTH', () => {
   const line = new Line({ password: 'secret', greeting: [['CLIENT', 'SETNAME', 'me']] });
   line.boot('--requirepass', 'secret');
   line.link.open();
@@ -69,7 +69,7 @@ test('requests sent before there is a connection are answered in order behind AU
   assert.equal(line.link.pendingCount, 0);
 });
 
-test('requests that are sent together are answered in order, before and after it is open', () => {
+test('batched requests are answered in order, before and after the connection opens', () => {
   const line = new Line();
   line.boot();
   line.link.open();
@@ -85,7 +85,7 @@ test('requests that are sent together are answered in order, before and after it
   }
 });
 
-test('a server without a password refuses AUTH, and the link goes on', () => {
+test('a server without a password refuses AUTH, and the link continues', () => {
   const line = new Line({ password: 'secret' });
   line.boot();
   line.link.open();
@@ -95,7 +95,7 @@ test('a server without a password refuses AUTH, and the link goes on', () => {
   assert.equal(line.told[2], 'PONG');
 });
 
-test('messages of a subscription are no replies, whatever it is called', () => {
+test('subscription messages are not taken for replies, whatever the channel name', () => {
   const line = new Line();
   line.boot('--rename-command', 'SUBSCRIBE', 'hear');
   const other = new Link({ platform: line.platform, to: addressOf(line), listener: {} });
@@ -109,7 +109,7 @@ test('messages of a subscription are no replies, whatever it is called', () => {
   assert.deepEqual(line.told.slice(1).sort(), ['heard', 'message news hello', 'pong ']);
 });
 
-test('a request that gets no reply in time ends the connection, which comes back', () => {
+test('a request timeout closes the connection, which is then reopened', () => {
   const line = new Line({ replyMsMax: 1000, retry: { firstMs: 100, maxMs: 400 } });
   line.boot();
   line.link.open();
@@ -127,7 +127,7 @@ test('a request that gets no reply in time ends the connection, which comes back
   line.until(() => line.told.at(-1) === 'PONG');
 });
 
-test('while the server is away the tries become rarer', () => {
+test('reconnection attempts back off while the server is down', () => {
   const line = new Line({ retry: { firstMs: 100, maxMs: 400 } });
   const atMs: number[] = [];
   line.machine.boot();
@@ -142,7 +142,7 @@ test('while the server is away the tries become rarer', () => {
   assert.ok(rests.every((rest) => rest < 420));
 });
 
-test('a closed link answers what is pending, and takes nothing more', () => {
+test('a closed link fails pending requests, and accepts no new ones', () => {
   const line = new Line();
   line.boot();
   line.link.open();

@@ -109,7 +109,7 @@ test('the ledger of a former primary has the writes that the new one lacks, and 
   assert.ok(lost > 10 * seeds, `${lost} writes were lost`);
 });
 
-test('a former primary that starts again knows them from its append-only file', () => {
+test('a restarted former primary finds its lost writes in its AOF', () => {
   let lost = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const shard = new Shard(seed, ['one', 'two'], [['appendonly', 'yes']]);
@@ -128,7 +128,7 @@ test('a former primary that starts again knows them from its append-only file', 
   assert.ok(lost > 10 * seeds, `${lost} writes were lost`);
 });
 
-test('a former primary that was shut down knows them without an append-only file', () => {
+test('a former primary that was shut down knows its lost writes without an AOF', () => {
   let lost = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const shard = new Shard(seed, ['one', 'two'], [['save', '3600 1000000']]);
@@ -156,7 +156,7 @@ test('a former primary that was shut down knows them without an append-only file
   assert.ok(lost > 10 * seeds, `${lost} writes were lost`);
 });
 
-test('a former primary that was killed says what its RDB file does not tell', () => {
+test('a killed former primary reports that its RDB file cannot show all lost writes', () => {
   const shard = new Shard(8, ['one', 'two'], [['save', '3600 1000000']]);
   const [former, promoted] = shard.machines;
   const client = shard.connect(former);
@@ -176,7 +176,7 @@ test('a former primary that was killed says what its RDB file does not tell', ()
   assert.match(told[1], /\d+ bytes of .*, starting at offset \d+, are no longer in the backlog/);
 });
 
-test('a replica that starts again from its append-only file has lost nothing', () => {
+test('a replica that restarts from its AOF has lost nothing', () => {
   for (let seed = 1; seed <= seeds; seed++) {
     const shard = new Shard(seed, ['one', 'two', 'three'], [['appendonly', 'yes']]);
     const [former, promoted, sibling] = shard.machines;
@@ -199,7 +199,7 @@ test('a replica that starts again from its append-only file has lost nothing', (
   }
 });
 
-test('where the backlog does not reach back, it is said how many bytes are not known', () => {
+test('the number of lost bytes beyond the backlog is reported', () => {
   const shard = new Shard(5, ['one', 'two'], [['repl-backlog-size', '16384']]);
   const [former, promoted] = shard.machines;
   const client = shard.connect(former);
@@ -233,7 +233,7 @@ test('a primary that lost nothing, and a replica that changes its primary, leave
   }
 });
 
-test('data stay until their lost writes are saved, on a disk with room for the copy alone', () => {
+test('data is kept until its lost writes are saved, on a disk that fits only the payload', () => {
   for (const load of ['disabled', 'on-empty-db', 'swapdb', 'flushdb']) {
     for (const restarts of [false, true]) {
       const settings = [
@@ -268,7 +268,7 @@ test('data stay until their lost writes are saved, on a disk with room for the c
   }
 });
 
-test('whatever fits on a disk, a write is in the data or in the ledger', () => {
+test('with any free disk space, each write is in the data set or in the ledger', () => {
   let refusals = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const random = new Prng(seed);
@@ -302,7 +302,7 @@ test('whatever fits on a disk, a write is in the data or in the ledger', () => {
   assert.ok(refusals > seeds / 4, `${refusals} times the data had to stay`);
 });
 
-test('servers whose folder nobody may write follow a new primary, and hold lost writes', () => {
+test('servers with a read-only directory follow a new primary, and keep lost writes', () => {
   const shard = new Shard(9, ['one', 'two', 'three'], []);
   const [former, promoted, sibling] = shard.machines;
   for (const machine of [former, sibling]) {

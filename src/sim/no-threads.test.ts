@@ -34,7 +34,7 @@ class Poor extends SimServer {
   }
 }
 
-test('what needs a thread answers with an error, and the server goes on', () => {
+test('commands that need a thread return an error, and the server continues', () => {
   const server = new Poor(['--appendonly', 'yes']);
   server.ask('SET', 'key', 'value');
   assert.match(String(server.ask('BGSAVE')), /^-ERR Can't save in the background/);
@@ -52,7 +52,7 @@ test('what needs a thread answers with an error, and the server goes on', () => 
   assert.equal(server.ask('GET', 'key'), 'value');
 });
 
-test('automatic rewrites are tried less and less often, each leaves a file behind', () => {
+test('automatic rewrites back off, and each attempt leaves a file behind', () => {
   const server = new Poor(['--appendonly', 'yes', '--auto-aof-rewrite-min-size', '1']);
   server.ask('SET', 'key', 'x'.repeat(1000));
   server.advance(600_000);
@@ -60,7 +60,7 @@ test('automatic rewrites are tried less and less often, each leaves a file behin
   assert.ok(attempts.length > 3 && attempts.length < 12, `${attempts.length} attempts`);
 });
 
-test('replicas are turned away, and get their data once there are threads', () => {
+test('replicas are refused, and sync once threads are available', () => {
   for (const diskless of ['yes', 'no']) {
     const settings = ['--repl-diskless-sync', diskless, '--repl-diskless-sync-delay', '0'];
     const server = new Poor(settings);
@@ -72,7 +72,7 @@ test('replicas are turned away, and get their data once there are threads', () =
   }
 });
 
-test('the log says why a thread has ended that made a copy for replicas', () => {
+test('the log says why the thread of a full sync exited', () => {
   const server = new Poor(['--repl-diskless-sync', 'yes', '--repl-diskless-sync-delay', '0']);
   server.fault = new Failure('EJOB', 'ENOENT: no such file or directory, uv_cwd');
   start({
@@ -86,7 +86,7 @@ test('the log says why a thread has ended that made a copy for replicas', () => 
   assert.ok(server.tells('Background transfer error'));
 });
 
-test('the save before the end needs no thread', () => {
+test('the save at shutdown needs no thread', () => {
   const server = new Poor(['--save', '900 1']);
   server.ask('SET', 'key', 'x'.repeat(8_000_000));
   server.send(['SHUTDOWN']);

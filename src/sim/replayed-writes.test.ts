@@ -54,7 +54,7 @@ function part(shard: Shard, write: (primary: Machine) => void, meanwhile: () => 
   join(shard, promoted, former, sibling);
 }
 
-test('a write that two ledgers have is replayed once, also after restarts and failovers', () => {
+test('a write that is in two ledgers is replayed once, across restarts and failovers', () => {
   for (const settings of [logged, [...logged, ['aof-use-rdb-preamble', 'no'] as const], []]) {
     const shard = new Shard(1, ['one', 'two', 'three'], settings);
     const [former, sibling, promoted] = shard.machines;
@@ -86,7 +86,7 @@ test('a write that two ledgers have is replayed once, also after restarts and fa
   }
 });
 
-test('the rest of a stream is replayed behind its beginning', () => {
+test('the rest of a stream is replayed after its beginning', () => {
   const shard = new Shard(2, ['one', 'two', 'three'], []);
   const [former, sibling, promoted] = shard.machines;
   part(
@@ -104,7 +104,7 @@ test('the rest of a stream is replayed behind its beginning', () => {
   assert.deepEqual(run(shard, promoted, 'GET n'), ['3']);
 });
 
-test('what was changed since is not overwritten, with all that was written together with it', () => {
+test('a key changed since is not overwritten, nor are the keys written together with it', () => {
   const shard = new Shard(3, ['one', 'two', 'three'], []);
   const [former, , promoted] = shard.machines;
   run(shard, former, 'MSET balance 40 gone 1 other 1');
@@ -135,7 +135,7 @@ test('what was changed since is not overwritten, with all that was written toget
   assert.deepEqual(run(shard, promoted, 'MGET balance gone x y'), [['95', '2', '1', '1']]);
 });
 
-test('a server that knows nothing of the time since takes only keys that it does not have', () => {
+test('a server without history since the divergence replays only keys that it lacks', () => {
   const shard = new Shard(4, ['one'], []);
   const [machine] = shard.machines;
   // A ledger file from an older version, whose writes have no IDs.
@@ -231,7 +231,7 @@ function struggle(seed: number): { readonly lost: number; readonly findings: str
   return { lost, findings: wrong.map((text) => `seed ${seed}: ${text}`) };
 }
 
-test(`every write has happened once in the end, in ${seeds} struggles`, () => {
+test(`every write is eventually applied exactly once, in ${seeds} random scenarios`, () => {
   let lost = 0;
   const findings: string[] = [];
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
@@ -243,7 +243,7 @@ test(`every write has happened once in the end, in ${seeds} struggles`, () => {
   assert.ok(lost > seeds, `${lost} ledgers`);
 });
 
-test('what is no ledger changes nothing, and runs only what its user may do', () => {
+test('an invalid ledger changes nothing, and a replay runs only permitted commands', () => {
   const shard = new Shard(5, ['one'], []);
   const client = shard.connect(shard.machines[0]);
   const say = (...words: readonly string[]): Answer => asked(shard, client, ...words);

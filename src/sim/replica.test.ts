@@ -59,7 +59,7 @@ class Pair {
   }
 }
 
-test('keys that clients of a writable replica made go when their time is over', () => {
+test('keys created by clients of a writable replica expire', () => {
   const pair = new Pair();
   const { primary, replica } = pair;
   const { keyspace } = replica.server.engine;
@@ -80,7 +80,7 @@ test('keys that clients of a writable replica made go when their time is over', 
   assert.equal(replica.client.ask('GET', 'renamed'), 'x');
 });
 
-test('a replica that is paused takes the stream, and applies it when the pause is over', () => {
+test('a paused replica buffers the stream, and applies it when the pause ends', () => {
   const pair = new Pair();
   const { primary, replica } = pair;
   primary.client.ask('SET', 'k', 'before');
@@ -101,7 +101,7 @@ test('a replica that is paused takes the stream, and applies it when the pause i
   assert.ok(replicationBytesOut > 20_000_000, 'what replicas are sent is counted');
 });
 
-test('a link that is cut again and again is made again at once', () => {
+test('a link that is closed repeatedly reconnects immediately', () => {
   const pair = new Pair();
   const { stats } = pair.primary.server.engine;
   const { world } = pair;
@@ -114,7 +114,7 @@ test('a link that is cut again and again is made again at once', () => {
   }
 });
 
-test('a primary that is back is found within two ticks', () => {
+test('a primary that returns is reconnected within two ticks', () => {
   const pair = new Pair();
   const { machine } = pair.primary;
   const { link } = pair.replica.server.replication;
@@ -132,7 +132,7 @@ test('a primary that is back is found within two ticks', () => {
   }
 });
 
-test('a hidden key gives way to a command of a client of a writable replica, and to no other', () => {
+test('only a client of a writable replica can overwrite a hidden key', () => {
   const pair = new Pair();
   const { primary, replica } = pair;
   const [db] = replica.server.engine.keyspace.databases;
@@ -152,7 +152,7 @@ function stateOf({ client }: Node): string {
   return /master_failover_state:(\S+)/.exec(client.ask('INFO', 'replication'))?.[1] ?? '';
 }
 
-test('a forced failover to a replica that has died waits for it until it is called off', () => {
+test('a forced failover to a dead replica waits until it is aborted', () => {
   const pair = new Pair();
   const { primary, replica } = pair;
   const { address } = replica.machine;
@@ -173,7 +173,7 @@ test('a forced failover to a replica that has died waits for it until it is call
   assert.equal(primary.client.ask('FAILOVER', 'ABORT'), '-ERR No failover in progress.');
 });
 
-test('a write that waits for a failover is refused when it has happened, or done when it has not', () => {
+test('a write blocked by a failover is refused if it succeeds, and runs if it is aborted', () => {
   for (const isAborted of [true, false]) {
     const pair = new Pair();
     const { primary, replica } = pair;
@@ -208,7 +208,7 @@ test('WAIT in a script counts only replicas that have the writes of its caller',
   assert.equal(primary.client.ask(...script), '0');
 });
 
-test('a WAIT that was ended by somebody else does not end what its client waits for later', () => {
+test("a WAIT ended by another client does not end the client's next blocking command", () => {
   const pair = new Pair();
   const { primary, replica } = pair;
   const writer = pair.connect(primary);
@@ -228,7 +228,7 @@ test('a WAIT that was ended by somebody else does not end what its client waits 
   assert.equal(writer.next(), 'array');
 });
 
-test('who asked for a shutdown that waits for replicas is blocked, and no other may end that', () => {
+test('a client whose SHUTDOWN waits for replicas is blocked, and cannot be unblocked', () => {
   const pair = new Pair();
   const { primary, replica } = pair;
   const operator = pair.connect(primary);
@@ -245,7 +245,7 @@ test('who asked for a shutdown that waits for replicas is blocked, and no other 
   assert.equal(operator.next(), 'PONG');
 });
 
-test('a client that can follow is sent to the primary, until it reads from replicas', () => {
+test('a client with the redirect capability is sent to the primary, until READONLY', () => {
   const pair = new Pair();
   const { client, server } = pair.replica;
   const other = pair.connect(pair.replica);

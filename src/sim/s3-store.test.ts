@@ -126,7 +126,7 @@ test('an object that is missing or has the wrong size is a failure, whatever S3 
   assert.equal(fixture.bucket.files.size, 0);
 });
 
-test('a web server that answers everything with 200 is not taken for a bucket', () => {
+test('a web server that responds 200 to everything is not mistaken for a bucket', () => {
   const fixture = new Fixture(keys);
   fixture.intercept = () => response('<html>Please log in</html>');
   assert.match(fixture.list(), /without ListBucketResult/);

@@ -25,7 +25,7 @@ test('every client gets exactly its replies, whatever the seed', () => {
   }
 });
 
-test('a member that a payload brought twice is once in unions and differences', () => {
+test('a member duplicated in a payload appears once in unions and differences', () => {
   const server = new SimServer(1);
   server.start(['--sanitize-dump-payload', 'no', '--enable-debug-command', 'yes']);
   assert(server.isReady());
@@ -38,7 +38,7 @@ test('a member that a payload brought twice is once in unions and differences', 
   assert.deepEqual(server.ask('SUNION', 'set'), ['a', 'b']);
 });
 
-test('the save before the end has its file before a thread has started', () => {
+test('the save at shutdown opens its file before any thread starts', () => {
   const server = new SimServer(1);
   server.start(['--save', '900 1', '--rdb-key-save-delay', '1000']);
   assert(server.isReady());
@@ -53,7 +53,7 @@ test('the save before the end has its file before a thread has started', () => {
   assert.equal(disk.kindOf(`/temp-${server.platform?.host.pid}.rdb`), undefined);
 });
 
-test('no more clients come in than the system lets the process open files', () => {
+test('the number of clients is limited by the open file limit', () => {
   const server = new SimServer(1);
   server.start([], (platform) => {
     platform.host.openFilesMax = () => 49;
@@ -69,7 +69,7 @@ test('no more clients come in than the system lets the process open files', () =
   assert.equal(server.ask('PING'), 'PONG');
 });
 
-test('who sees the process id in the log can connect', () => {
+test('the server accepts connections once its process ID is in the log', () => {
   const server = new SimServer(1);
   const seen: boolean[] = [];
   const isNamed = (): boolean => server.machine.lines.some((line) => line.includes(' PID: '));
@@ -88,7 +88,7 @@ test('who sees the process id in the log can connect', () => {
   assert.deepEqual([seen, isNamed()], [[false], true]);
 });
 
-test('save points and syncs keep their time when the wall clock is set back', () => {
+test('save points and fsyncs keep their schedule when the wall clock is set back', () => {
   const server = new SimServer(21);
   server.start(['--save', '5 1', '--appendonly', 'yes']);
   assert(server.isReady());
@@ -102,7 +102,7 @@ test('save points and syncs keep their time when the wall clock is set back', ()
   assert.equal(server.ask('GET', 'a'), '1');
 });
 
-test('SORT ALPHA follows locale-collate, but for what it stores', () => {
+test('SORT ALPHA follows locale-collate, except with STORE', () => {
   const server = new SimServer(1);
   server.start(['--locale-collate', 'en_US.UTF-8']);
   assert(server.isReady());
@@ -142,7 +142,7 @@ test('CONFIG REWRITE keeps a file that it cannot read', () => {
   assert(latin1(left, 0, left.length).startsWith(text));
 });
 
-test('jobs that wait for each key go on when the delay is set to 0', () => {
+test('jobs with a per-key delay continue when the delay is set to 0', () => {
   for (const request of ['BGSAVE', 'BGREWRITEAOF']) {
     const server = new SimServer(1);
     server.start([]);
@@ -160,7 +160,7 @@ test('jobs that wait for each key go on when the delay is set to 0', () => {
   }
 });
 
-test('memory goes back to the system soon after a flush, and INFO tells so', () => {
+test('memory is returned to the system soon after a flush, and INFO shows it', () => {
   const server = new SimServer(1);
   server.start(['--enable-debug-command', 'yes']);
   assert(server.isReady());
@@ -187,7 +187,7 @@ test('memory goes back to the system soon after a flush, and INFO tells so', () 
   assert.equal(releases(), beforePurge + 1);
 });
 
-test('a server that has become quiet gives memory back twice, and then no more', () => {
+test('an idle server returns memory twice, and then stops', () => {
   const server = new SimServer(1);
   server.start([]);
   assert(server.isReady());
@@ -203,7 +203,7 @@ test('a server that has become quiet gives memory back twice, and then no more',
   assert.equal(machine.releases, 4);
 });
 
-test('the buffer of a long request goes back soon after it', () => {
+test('the buffer of a long request is released soon afterwards', () => {
   const server = new SimServer(1);
   server.start([]);
   assert(server.isReady());
@@ -215,7 +215,7 @@ test('the buffer of a long request goes back soon after it', () => {
   assert.equal(server.ask('STRLEN', 'key'), 8 * 1024 * 1024);
 });
 
-test('the few pages that a snapshot has copied go back only when the server is quiet', () => {
+test('the few pages that a snapshot copied are released only when the server is idle', () => {
   const server = new SimServer(1);
   server.start(['--enable-debug-command', 'yes']);
   assert(server.isReady());

@@ -6,7 +6,7 @@ import type { Connection } from '../platform/network.ts';
 import { start } from '../server/startup.ts';
 import { World } from './world.ts';
 
-test('a service saves and ends once somebody writes to its pipe, and not before', () => {
+test('a service saves and exits only when its pipe is written to', () => {
   const world = new World(1);
   const machine = world.addMachine('server');
   const platform = machine.boot();
@@ -27,7 +27,7 @@ test('a service saves and ends once somebody writes to its pipe, and not before'
   assert.equal(machine.disk.kindOf('/dump.rdb'), 'file');
 });
 
-test('services are refused elsewhere than on Windows', () => {
+test('services are refused on systems other than Windows', () => {
   const world = new World(1);
   const machine = world.addMachine('server');
   let said = '';

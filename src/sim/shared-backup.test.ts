@@ -30,7 +30,7 @@ function liveStreams(bucket: SimBucket, nowMs: number): string[] {
   return [...new Set(live.map(({ stream }) => stream))];
 }
 
-test('one replica makes the backups of all, and another one goes on when it dies', () => {
+test("one replica takes the group's backups, and another continues when it dies", () => {
   for (let seed = 1; seed <= 2; seed++) {
     const bucket = new SimBucket(seed);
     const primary = new SimServer(seed);
@@ -79,7 +79,7 @@ test('one replica makes the backups of all, and another one goes on when it dies
   }
 });
 
-test('every second is there after a failover, too', () => {
+test('the backup has no gap after a failover', () => {
   for (let seed = 1; seed <= 3; seed++) {
     const bucket = new SimBucket(seed);
     const random = new Prng(seed);

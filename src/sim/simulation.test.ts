@@ -80,12 +80,12 @@ test('one effect that differs changes the hash', () => {
   assert.notEqual(oneOff.hash, run(5).hash);
 });
 
-test('chance that does not come from the seed is found out', () => {
+test('randomness that does not come from the seed is detected', () => {
   const chancy = (): number => Math.floor(Math.random() * 1000);
   assert.notEqual(run(6, chancy).hash, run(6, chancy).hash);
 });
 
-test('a server that answers what nobody asked is found out', () => {
+test('an unsolicited reply is detected', () => {
   const { violations } = simulate({
     seed: 7,
     clients: 1,

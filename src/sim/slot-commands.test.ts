@@ -25,7 +25,7 @@ function scan(server: SimServer, ...options: readonly string[]): readonly string
   return assert.fail('the scan has no end');
 }
 
-test('CLUSTERSCAN finds every key once, all of a slot, and those of a type', () => {
+test('CLUSTERSCAN returns every key once, and filters by slot and type', () => {
   const server = nodeWithAll();
   const names = Array.from({ length: 200 }, (_, i) => `{${i % 40}}${i}`).sort();
   for (const name of names) server.ask('SET', name, 'v');
@@ -77,7 +77,7 @@ test('a cluster has as many databases as cluster-databases says', () => {
   assert.match(String(nodeWithAll().ask('SELECT', '1')), /SELECT is not allowed in cluster mode/);
 });
 
-test('MIGRATESLOTS is understood as valkey-cli writes it, with a NUL behind a word', () => {
+test("MIGRATESLOTS accepts valkey-cli's form, with a NUL after an argument", () => {
   const order = ['SLOTSRANGE\0', '0', '1', 'NODE', 'x'];
   assert.match(
     String(nodeWithAll().ask('CLUSTER', 'MIGRATESLOTS', ...order)),
@@ -99,7 +99,7 @@ test('SLOT-STATS has the metrics that cluster-slot-stats-enabled selects', () =>
   assert.deepEqual(names(), ['key-count', 'network-bytes-in', 'network-bytes-out']);
 });
 
-test('SLOT-STATS tells the load of slots, until they leave or statistics are reset', () => {
+test('SLOT-STATS reports the load of slots until they migrate or statistics are reset', () => {
   const server = nodeWithAll('--cluster-slot-stats-enabled', 'yes');
   const bytesOf = (...words: readonly string[]): unknown[] => {
     const [[slot, fields]] = server.ask('CLUSTER', 'SLOT-STATS', ...words) as [number, unknown[]][];

@@ -160,7 +160,7 @@ class Scene {
   }
 }
 
-test('a snapshot holds the instant at which it was begun, whatever is written meanwhile', (context) => {
+test('a snapshot contains the state at its start, despite concurrent writes', (context) => {
   const made = { file: 0, commands: 0, stream: 0 };
   let cancelled = 0;
   let copied = 0;
@@ -200,7 +200,7 @@ test('a snapshot holds the instant at which it was begun, whatever is written me
   );
 });
 
-test('what is flushed during a rewrite of the log is freed behind it, and copies few pages', () => {
+test('data flushed during an AOF rewrite is freed afterwards, and few pages are copied', () => {
   const scene = new Scene(1, 0);
   const { program, talker, watch } = scene;
   talker.ask('DEBUG', 'POPULATE', 20_000, 'key', 100);
@@ -238,7 +238,7 @@ test('a crash in the middle of a save leaves the old file or the new one, and th
   if (seeds >= 8) assert.ok(found.old > 0 && found.new > 0, JSON.stringify(found));
 });
 
-test('a server that ends keeps all that it has answered, while others go on asking', () => {
+test('a server that shuts down under load keeps every acknowledged write', () => {
   for (let seed = 1; seed <= seeds; seed++) {
     const scene = new Scene(seed, 0);
     const other = scene.talk('other');
@@ -263,7 +263,7 @@ test('a server that ends keeps all that it has answered, while others go on aski
   }
 });
 
-test('BGSAVE CANCEL gives up the file that is being written', () => {
+test('BGSAVE CANCEL discards the file that is being written', () => {
   const server = new SimServer(1);
   server.start(['--rdb-key-save-delay', '1000000']);
   assert(server.isReady());

@@ -24,7 +24,7 @@ function deafShard(seed: number): Shard {
   return shard;
 }
 
-test('replies to a pipeline wait together, in their order; whoever only reads does not', () => {
+test('replies to a pipeline wait together and in order, and read-only clients do not wait', () => {
   const shard = deafShard(1);
   const [primary, replica] = shard.machines;
   const writer = shard.connect(primary);
@@ -46,7 +46,7 @@ test('replies to a pipeline wait together, in their order; whoever only reads do
   ]);
 });
 
-test('a client that waits for a key is told when replicas know that it was taken', () => {
+test('a blocked client gets its reply once replicas have confirmed the pop', () => {
   const shard = deafShard(2);
   const [primary, replica] = shard.machines;
   const waiting = shard.connect(primary);
@@ -77,7 +77,7 @@ test('a write that has waited for the end of a pause waits for replicas too', ()
   assert.deepEqual(writer.heard(), ['OK']);
 });
 
-test('replies that were switched off are not waited for in vain, and what follows them waits', () => {
+test('suppressed replies do not cause a timeout, and later replies wait', () => {
   const shard = deafShard(3);
   const [primary, replica] = shard.machines;
   const client = shard.connect(primary);
@@ -89,7 +89,7 @@ test('replies that were switched off are not waited for in vain, and what follow
   assert.deepEqual(client.heard(), ['OK', '1']);
 });
 
-test('a client that goes meanwhile, or is sent away, leaves nothing behind', () => {
+test('a waiting client that disconnects or is killed leaks nothing', () => {
   const shard = deafShard(4);
   const [primary] = shard.machines;
   const { engine, replication } = shard.server(primary);
@@ -105,7 +105,7 @@ test('a client that goes meanwhile, or is sent away, leaves nothing behind', () 
   assert.equal(engine.sessions.size, before - 1);
 });
 
-test('in vain: the replies of writes, and no others, become errors', () => {
+test('on timeout, only the replies of writes become errors', () => {
   const shard = deafShard(5);
   const [primary] = shard.machines;
   const client = shard.connect(primary);
@@ -138,7 +138,7 @@ test('the journal of a cluster says that writes are not confirmed, and why', () 
   assert.match(entries[1], /replicas=0 repl-sync-replicas=1/);
 });
 
-test('in vain, with fallback: replies leave, and wait again once replicas keep up', () => {
+test('on timeout with fallback, replies are sent, and wait again once replicas catch up', () => {
   const shard = deafShard(6);
   const [primary, replica] = shard.machines;
   const client = shard.connect(primary);
@@ -157,7 +157,7 @@ test('in vain, with fallback: replies leave, and wait again once replicas keep u
   assert.deepEqual(client.heard(), []);
 });
 
-test('a primary that becomes a replica confirms nothing any more', () => {
+test('a primary that becomes a replica confirms no more writes', () => {
   const shard = deafShard(7);
   const [primary, replica] = shard.machines;
   const client = shard.connect(primary);
@@ -170,7 +170,7 @@ test('a primary that becomes a replica confirms nothing any more', () => {
   ]);
 });
 
-test('a failover that was asked for confirms what was written before it', () => {
+test('a manual failover confirms the writes before it', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const shard = new Shard(seed, ['primary', 'replica', 'other'], sync);
     const [primary] = shard.machines;
@@ -233,7 +233,7 @@ function furthest(shard: Shard): Machine {
 
 const seeds = Number(process.env.SEEDS ?? 10);
 
-test('when the primary is killed, the furthest replica has every write that was replied to', () => {
+test('when the primary is killed, the furthest replica has every acknowledged write', () => {
   let confirmed = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const shard = new Shard(seed, ['one', 'two', 'three'], sync);
@@ -256,7 +256,7 @@ test('when the primary is killed, the furthest replica has every write that was 
   assert.ok(confirmed > 100 * seeds, `${confirmed} writes were confirmed`);
 });
 
-test('a fenced replica has writes and confirms none, until its time is over or it is told', () => {
+test('a fenced replica applies writes but confirms none until the fence ends', () => {
   const shard = new Shard(20, ['primary', 'replica'], sync);
   const [primary, replica] = shard.machines;
   shard.advance(2000);
@@ -281,7 +281,7 @@ test('a fenced replica has writes and confirms none, until its time is over or i
   }
 });
 
-test('a fence has a limit, and is nothing to a primary', () => {
+test('a fence has a time limit, and does not affect a primary', () => {
   const shard = new Shard(21, ['primary', 'replica'], sync);
   const client = shard.connect(shard.machines[0]);
   shard.advance(2000);

@@ -7,7 +7,7 @@ import { digestOf, SimServer, someUnit, startBeside } from './testing.ts';
 
 const logged = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];
 
-test('what WAITAOF tells of is there after a power cut, here and on the replica', () => {
+test('writes that WAITAOF confirms survive a power failure, locally and on the replica', () => {
   const policies = ['everysec', 'always'];
   for (let seed = 1; seed <= 12; seed++) {
     const random = new Prng(seed);
@@ -37,7 +37,7 @@ test('what WAITAOF tells of is there after a power cut, here and on the replica'
   }
 });
 
-test('nobody is told of a disk that has not got it, and a log that ends is an error', () => {
+test('WAITAOF never confirms unsynced data, and fails if the AOF is disabled', () => {
   const server = new SimServer(3);
   server.start([...logged, '--appendfsync', 'no']);
   assert.ok(server.isReady());

@@ -78,7 +78,7 @@ function contentOf(machine: Machine, path: string): string | undefined {
   return bytes === undefined ? undefined : latin1(bytes, 0, bytes.length);
 }
 
-test('a cut way holds bytes back, the other way stays open, and healing delivers in order', () => {
+test('a one-way partition holds bytes back in one direction, and healing delivers in order', () => {
   const { world, a, b, near, far } = joined(1);
   world.wire.cut(a, b);
   send(near, 'one ');
@@ -92,7 +92,7 @@ test('a cut way holds bytes back, the other way stays open, and healing delivers
   assert.equal(far.text, 'one two three');
 });
 
-test('bytes keep their order whatever is cut and healed', () => {
+test('bytes stay in order across any partitions', () => {
   fc.assert(
     fc.property(
       fc.nat(),
@@ -133,7 +133,7 @@ test('a program that is stopped closes its connections, and runs nothing more', 
   assert.deepEqual([near.reason, far.reason], [undefined, '']);
 });
 
-test('a machine without power says nothing, and once it is back it resets what it forgot', () => {
+test('a machine without power is silent, and resets old connections once it is back', () => {
   const { world, a, near, far } = joined(3);
   a.crash();
   send(far, 'anybody?');
@@ -146,7 +146,7 @@ test('a machine without power says nothing, and once it is back it resets what i
   assert.equal(near.reason, undefined);
 });
 
-test('a machine that comes back is reached by whoever is still connecting to it', () => {
+test('pending connection attempts reach a machine that comes back', () => {
   const world = new World(5);
   const [client, server] = [world.addMachine('client'), world.addMachine('server')];
   server.boot();
@@ -184,7 +184,7 @@ test('connecting to a machine without power times out, to a stopped program is r
   assert.deepEqual(codes, ['ECONNREFUSED', 'ETIMEDOUT']);
 });
 
-test('a crash keeps what was synced, and of the rest a beginning', () => {
+test('a crash keeps the synced data and a prefix of the rest', () => {
   const lengths = new Set<number>();
   for (let seed = 0; seed < 60; seed++) {
     const machine = new World(seed).addMachine('a');
@@ -202,7 +202,7 @@ test('a crash keeps what was synced, and of the rest a beginning', () => {
   assert.ok(lengths.size > 5, 'also in the middle of a write');
 });
 
-test('behind that beginning zeros may stand, or later writes, where the disk is such a one', () => {
+test('on some disks, zeros or later writes may follow that prefix', () => {
   const found = { zeros: 0, later: 0 };
   for (let seed = 0; seed < 60; seed++) {
     const machine = new World(seed).addMachine('a');
@@ -220,7 +220,7 @@ test('behind that beginning zeros may stand, or later writes, where the disk is 
   assert.ok(found.zeros > 5 && found.later > 5, JSON.stringify(found));
 });
 
-test('a sync that was under way covers what was written before it, not after', () => {
+test('an fsync in progress covers only the writes before it', () => {
   const world = new World(5);
   const machine = world.addMachine('a');
   const { disk } = machine.boot();
@@ -238,7 +238,7 @@ test('a sync that was under way covers what was written before it, not after', (
   assert.ok(['before ', 'before x'].includes(contentOf(machine, '/data') ?? ''));
 });
 
-test('a rename is lost in a crash unless its folder was synced', () => {
+test('a rename is lost in a crash unless its directory was synced', () => {
   const left = new Set<string>();
   for (let seed = 0; seed < 40; seed++) {
     const machine = new World(seed).addMachine('a');
@@ -255,7 +255,7 @@ test('a rename is lost in a crash unless its folder was synced', () => {
   assert.deepEqual([...left].sort(), ['not synced: new', 'not synced: old', 'synced: new']);
 });
 
-test('text that was replaced survives a crash whole', () => {
+test('an atomically replaced file survives a crash intact', () => {
   for (let seed = 0; seed < 20; seed++) {
     const machine = new World(seed).addMachine('a');
     machine.boot().disk.replaceTextNow('/conf', 'port 7000\n');
@@ -264,7 +264,7 @@ test('text that was replaced survives a crash whole', () => {
   }
 });
 
-test('a file that is overwritten is in a crash what it was, or a beginning of the changes', () => {
+test('after a crash an overwritten file has its old content or a prefix of the changes', () => {
   for (let seed = 0; seed < 40; seed++) {
     const machine = new World(seed).addMachine('a');
     const { disk } = machine.boot();
@@ -276,7 +276,7 @@ test('a file that is overwritten is in a crash what it was, or a beginning of th
   }
 });
 
-test('each machine has its own wall clock over the same time', () => {
+test('each machine has its own wall clock over one shared time', () => {
   const world = new World(6);
   const [a, b] = [world.addMachine('a'), world.addMachine('b')];
   b.clockSkewMs = -5000;
@@ -285,7 +285,7 @@ test('each machine has its own wall clock over the same time', () => {
   assert.equal(near.monotonicUs(), far.monotonicUs());
 });
 
-test('a signal is an event for who asked for it, and the end for who did not', () => {
+test('a signal is delivered to a program that handles it, and terminates any other', () => {
   const world = new World(7);
   const [a, b] = [world.addMachine('a'), world.addMachine('b')];
   const got: string[] = [];
@@ -297,7 +297,7 @@ test('a signal is an event for who asked for it, and the end for who did not', (
   assert.deepEqual([got, a.isRunning, b.isRunning], [['SIGTERM'], true, false]);
 });
 
-test('a disk with a quota takes what fits: a small file may, where a large one does not', () => {
+test('a disk with a quota accepts a small file when a large one does not fit', () => {
   const machine = new World(12).addMachine('a');
   const { disk } = machine.boot();
   machine.disk.quotaBytes = 100;

@@ -113,7 +113,7 @@ function listpackOf(elements: number): number {
   return ref;
 }
 
-test('what is added and taken in front does not move the others', () => {
+test('adding and removing at the front does not move the other elements', () => {
   const bytes = latin1Bytes('ten bytes!');
   let ref = listpackOf(100);
   const start = startOf(arena, ref);
@@ -125,7 +125,7 @@ test('what is added and taken in front does not move the others', () => {
   arena.free(ref);
 });
 
-test('a short listpack does not float, nor does one whose block has no room', () => {
+test('a short listpack does not float, nor does one whose block has no free space', () => {
   const short = listpackOf(10);
   assert.equal(startOf(arena, short), 0);
   arena.free(short);
@@ -139,7 +139,7 @@ test('a short listpack does not float, nor does one whose block has no room', ()
   arena.free(removed);
 });
 
-test('a block that became much too large is given back', () => {
+test('a block that has become much too large is released', () => {
   let ref = listpackOf(600);
   const had = arena.sizeOf(ref);
   while (count(arena, ref, startOf(arena, ref)) > 100) ref = floating.removeFirst(ref);

@@ -83,7 +83,7 @@ class Twin {
 }
 
 for (const words of [0, 1, 5]) {
-  test(`a tree whose ids have ${words} words does what a sorted array does`, () => {
+  test(`a tree whose ids have ${words} words behaves like a sorted array`, () => {
     const random = new Prng(words + 1);
     for (let round = 0; round < 6; round++) {
       const twin = new Twin(words);
@@ -105,7 +105,7 @@ for (const words of [0, 1, 5]) {
   });
 }
 
-test('ids that come in order fill their leaves, and may go from the front', () => {
+test('ascending ids fill their leaves, and can be removed from the front', () => {
   const twin = new Twin(1);
   const random = new Prng(3);
   const entries = 20_000;
@@ -129,7 +129,7 @@ test('ids that come in order fill their leaves, and may go from the front', () =
   assert.equal(twin.arena.usedBytes, 0);
 });
 
-test('ids are counted on and back over all borders', () => {
+test('ids are incremented and decremented across word boundaries', () => {
   for (const value of [0n, 1n, 2n ** 32n, 2n ** 64n, 2n ** 96n, 5n * 2n ** 64n, maxes - 1n]) {
     const id = idOf(value);
     assert.equal(id.increment(), value !== maxes - 1n);

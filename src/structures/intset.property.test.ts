@@ -63,7 +63,7 @@ function encode(members: Iterable<bigint>, bytes: number): string {
 
 const anyStep = fc.record({ adds: fc.nat(2), wide: fc.boolean(), value: anyMember });
 
-test('any history of additions and removals leaves the sorted set that its twin is', () => {
+test('any additions and removals give the same sorted set as the model', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
       const members = new Set<bigint>();
@@ -135,7 +135,7 @@ test('the width grows with the first integer that needs it and never falls', () 
   assertNoLeak(arena);
 });
 
-test('bytes from outside must be exactly one intset that rises', () => {
+test('external bytes must be exactly one ascending intset', () => {
   const good = encode([-5n, 0n, 7n], 4);
   const check = (text: string): number => checkIntset(latin1Bytes(`<${text}>`), 1, text.length + 1);
   assert.equal(check(good), 3);

@@ -55,7 +55,7 @@ test('a search finds the first element that is equal, in either direction', () =
   assertNoLeak(arena);
 });
 
-test('digits that came from outside as a string are found, as they are stored', () => {
+test('digits that were loaded as a string are found in their stored form', () => {
   const bytes = latin1Bytes(encodeListpack(['x2', '12']));
   bytes[7] = 0x31;
   const ref = listpacks.adopt(bytes, 0, bytes.length);

@@ -178,7 +178,7 @@ class Pair {
   }
 }
 
-test('any history of edits leaves the bytes that an encoder writes from scratch', () => {
+test('any edits give the bytes that an encoder writes from scratch', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
       const pair = new Pair();
@@ -238,7 +238,7 @@ test('walking forwards, backwards and seeking find every element and its value',
   );
 });
 
-test('find meets the first equal element in the places that it looks at', () => {
+test('find returns the first equal element among the positions that it checks', () => {
   const few = fc.oneof(fc.constantFrom('a', 'b', '', '1', '-1', '300', '9000000000'), anyText);
   fc.assert(
     fc.property(fc.array(few, { maxLength: 12 }), few, fc.nat(2), (texts, wanted, skip) => {
@@ -253,7 +253,7 @@ test('find meets the first equal element in the places that it looks at', () => 
   );
 });
 
-test('a listpack with one byte changed is rejected, or is whole in another way', () => {
+test('a listpack with one byte changed is rejected, or is another valid listpack', () => {
   const anyTexts = fc.array(anyText, { maxLength: 6 });
   fc.assert(
     fc.property(anyTexts, fc.nat(), fc.integer({ min: 1, max: 255 }), (texts, where, change) => {
@@ -273,7 +273,7 @@ test('a listpack with one byte changed is rejected, or is whole in another way',
   assertNoLeak(arena);
 });
 
-test('an entry is as long as it was said to become', () => {
+test('an entry has its predicted length', () => {
   fc.assert(
     fc.property(anyText, (text) => {
       const bytes = latin1Bytes(text);
@@ -282,7 +282,7 @@ test('an entry is as long as it was said to become', () => {
   );
 });
 
-test('a listpack that is made for its first entries stays where it is, and is not too large', () => {
+test('a listpack sized for its first entries does not move, and is not too large', () => {
   fc.assert(
     fc.property(fc.array(anyText, { maxLength: 20 }), (texts) => {
       const bytes = latin1Bytes(texts.join(''));

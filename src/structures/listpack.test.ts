@@ -84,7 +84,7 @@ test('strings longer than three groups of back-length are read from both sides',
   assertNoLeak(arena);
 });
 
-test('65535 elements and more are counted by a walk, and sought from where the index says', () => {
+test("65535 or more elements are counted by a walk, and sought from the index's end", () => {
   const many = 65_534;
   let ref = listpacks.adopt(listpackBytes(Array(many).fill('1')), 0, 7 + 2 * many);
   for (let i = 0; i < 3; i++) ref = listpacks.appendInteger(ref, 2 + i);
@@ -118,7 +118,7 @@ function checked(...bytes: number[]): number {
   return checkListpack(Uint8Array.from([0xee, ...bytes, 0xee]), 1, bytes.length + 1);
 }
 
-test('bytes from outside must be exactly one whole listpack', () => {
+test('external bytes must be exactly one complete listpack', () => {
   assert.equal(checked(7, 0, 0, 0, 0, 0, 0xff), 0);
   assert.equal(checked(9, 0, 0, 0, 1, 0, 5, 1, 0xff), 1);
   const broken: Record<string, number[]> = {

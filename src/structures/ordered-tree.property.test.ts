@@ -208,7 +208,7 @@ test('a tree of tiny nodes agrees with a sorted array after every change', () =>
   );
 });
 
-test('a tree of usual nodes agrees with a sorted array through growth and decay', () => {
+test('a tree of normal nodes agrees with a sorted array as it grows and shrinks', () => {
   const random = new Prng(42);
   const twin = new Twin();
   for (let phase = 0; phase < 3; phase++) {

@@ -205,7 +205,7 @@ function checkHistory(steps: readonly Step[], fill: number): void {
   assertNoLeak(arena);
 }
 
-test('any history leaves the list that its twin is, when nodes are limited by elements', () => {
+test('any operations match the model when nodes are limited by elements', () => {
   const anyFill = fc.constantFrom(0, 1, 2, 3, 5);
   const anySteps = fc.array(anyStep, { maxLength: 60 });
   fc.assert(
@@ -217,7 +217,7 @@ test('any history leaves the list that its twin is, when nodes are limited by el
   );
 });
 
-test('any history leaves the list that its twin is, when nodes are limited by bytes', () => {
+test('any operations match the model when nodes are limited by bytes', () => {
   const long = fc.record({
     kind: fc.nat(11),
     where: fc.nat(1000),
@@ -270,7 +270,7 @@ function runNamed(ref: number, step: string): void {
   else quicklists.remove(cursor);
 }
 
-test('nodes part and merge as those of redis-server 7.2', () => {
+test('nodes split and merge like those of redis-server 7.2', () => {
   quicklists.setPackedThreshold(8);
   const ref = quicklists.create(3);
   for (const [step, expected] of nodeHistory) {
@@ -298,7 +298,7 @@ test('an index outside of the list is not found', () => {
   assertNoLeak(arena);
 });
 
-test('a listpack becomes a list and comes back', () => {
+test('a listpack is converted to a list and back', () => {
   const bytes = latin1Bytes(encodeListpack(['a', '1', 'b']));
   const ref = quicklists.fromListpack(-2, listpacks.adopt(bytes, 0, bytes.length));
   assert.deepEqual(nodesOf(ref), [['a', '1', 'b']]);
@@ -319,7 +319,7 @@ test('a node is full at the limits of its fill', () => {
   assert.ok(exceedsLimit(128, 8193, 1));
 });
 
-test('an element that a listpack could not hold has a node of its own, whatever was set', () => {
+test('an element too large for a listpack gets its own node, whatever the settings', () => {
   const large = new Arena();
   const lists = new Quicklists(large, new Listpacks(large));
   const ref = lists.create(-2);

@@ -96,7 +96,7 @@ for (const [name, hash, many] of [
   });
 }
 
-test('a table that was made for many records is a table like any other', () => {
+test('a presized table behaves like any other', () => {
   for (const reserved of [1, 6, 7, 894, 895, 1600, 5000]) {
     for (const added of [0, 1, reserved, reserved + 3000]) {
       const twin = new Twin(spread, reserved);
@@ -109,7 +109,7 @@ test('a table that was made for many records is a table like any other', () => {
   }
 });
 
-test('records that a table was made for do not make it split', () => {
+test('a presized table does not split for the expected records', () => {
   for (const reserved of [500, 10_000]) {
     const twin = new Twin(spread, reserved);
     const bytes = twin.tables.bytesUsed(twin.root);
@@ -128,7 +128,7 @@ test('a table that has lost most of its records is at least a quarter full', () 
   twin.end();
 });
 
-test('a scan meets every record that is present throughout, whatever is added and removed meanwhile', () => {
+test('a scan returns every record present throughout, despite concurrent changes', () => {
   const change = fc.record({ from: fc.nat(20_000), length: fc.nat(4000), add: fc.boolean() });
   fc.assert(
     fc.property(fc.nat(3000), fc.array(change, { maxLength: 20 }), (staying, changes) => {
@@ -156,7 +156,7 @@ test('a scan meets every record that is present throughout, whatever is added an
   );
 });
 
-test('a sweep meets every record once', () => {
+test('a sweep visits every record once', () => {
   for (const size of [0, 1, 5, 40, 700, 1500, 20_000]) {
     const twin = new Twin(spread);
     for (let k = 0; k < size; k++) twin.add(String(k));
@@ -172,7 +172,7 @@ test('a sweep meets every record once', () => {
   }
 });
 
-test('a sweep that removes what it meets leaves little, and the next ones nothing', () => {
+test('a sweep that removes what it visits leaves little, and later ones nothing', () => {
   const twin = new Twin(spread);
   for (let k = 0; k < 20_000; k++) twin.add(String(k));
   const lefts: number[] = [];
@@ -201,7 +201,7 @@ test('every record of a table can be the random one, about equally often', () =>
   twin.end();
 });
 
-test('a table is taken apart segment by segment, to the last block', () => {
+test('a table is freed segment by segment, to the last block', () => {
   for (const size of [0, 1, 40, 700, 5000]) {
     const twin = new Twin((key) => Math.imul(Number(key), 0x9e3779b1));
     const { arena, root, tables } = twin;
@@ -217,7 +217,7 @@ test('a table is taken apart segment by segment, to the last block', () => {
   }
 });
 
-test('records whose hashes begin alike find room, and so do those beside them', () => {
+test('records with a common hash prefix fit, and so do their neighbours', () => {
   const alike = (key: string): number => {
     const k = Number(key);
     return k < 3000 ? 0x12345000 | (k & 4095) : spread(key);

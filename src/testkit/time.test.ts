@@ -55,7 +55,7 @@ test('timers run in the order of their due times, and those that are cancelled d
   assert.equal(real.timerCount, 0);
 });
 
-test('while time stands only what is due runs, and it goes on from there', () => {
+test('while time is frozen only due timers run, and it resumes from there', () => {
   const real = new HandClock();
   const time = new Time(real);
   let ran = 0;
@@ -72,7 +72,7 @@ test('while time stands only what is due runs, and it goes on from there', () =>
   assert.deepEqual([ran, time.nowMs()], [2, startMs + 100]);
 });
 
-test('a day that is set leaves the steady clock as it is', () => {
+test('setting the time of day leaves the monotonic clock unchanged', () => {
   const real = new HandClock();
   const time = new Time(real);
   const evenDay = time.evenDay();
@@ -82,7 +82,7 @@ test('a day that is set leaves the steady clock as it is', () => {
   assert.equal(time.monotonicUs(), 10_000);
 });
 
-test('a pause of the process is none of its nodes', () => {
+test('a pause of the process is not seen by its nodes', () => {
   const real = new HandClock();
   const time = new Time(real);
   time.hidesPauses = true;

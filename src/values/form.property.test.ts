@@ -169,7 +169,7 @@ function take(world: World, action: Step): void {
   }
 }
 
-test('hashes with the same fields hold what Maps hold, and leave nothing behind', () => {
+test('hashes with the same fields behave like Maps, and leak nothing', () => {
   let formed = 0;
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 150 }), fc.nat(1), (steps, isLong) => {

@@ -18,7 +18,7 @@ function place(): GeoPoint {
   return { longitude: between(-180, 180), latitude: between(-85.05, 85.05) };
 }
 
-test('no place within a shape is out of its reach', () => {
+test('the bounding test excludes no point within a shape', () => {
   const point = new GeoPoint();
   let within = 0;
   let spared = 0;

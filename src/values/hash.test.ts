@@ -181,7 +181,7 @@ function lookAtCopy(hash: TestHash, twin: Map<string, string>): void {
   hash.values.free(copied);
 }
 
-test('a small hash keeps the order in which its fields came', () => {
+test('a small hash keeps its fields in insertion order', () => {
   const hash = new TestHash({ entries: 128, bytes: 64 });
   for (const name of ['b', '1', 'a', '-7']) hash.set(name, `of ${name}`);
   hash.set('1', 'again');
@@ -219,7 +219,7 @@ test('a hash becomes a table with a field or a value that is longer than its lim
   }
 });
 
-test('what is about to be set makes a table at once where it will not fit', () => {
+test('a hash is converted in advance if the fields to be set will not fit', () => {
   const hash = new TestHash({ entries: 2, bytes: 4 });
   const prepared = (...lengths: number[]): string => {
     const fresh = new TestHash({ entries: 2, bytes: 4 });

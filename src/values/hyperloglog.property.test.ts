@@ -57,7 +57,7 @@ describe('HyperLogLog values', () => {
     );
   });
 
-  test('that take many registers at once have the same runs as one by one', () => {
+  test('that set many registers at once have the same runs as one by one', () => {
     fc.assert(
       fc.property(
         fc.array(register, { maxLength: 80 }),
@@ -74,7 +74,7 @@ describe('HyperLogLog values', () => {
     );
   });
 
-  test('are never trusted: any bytes behind a head are read to an end', () => {
+  test('are never trusted: reading any bytes after a header terminates', () => {
     const prng = new Prng(3);
     for (let round = 0; round < 3000; round++) {
       const editor = new HllEditor();

@@ -188,7 +188,7 @@ function assertEncoding(ref: number, fill: number): void {
   assert.ok(isLarge || listLength(arena, ref) > Math.floor(nodeElementsMax(fill) / 2));
 }
 
-test('a list does what an array does, in both encodings, and leaves nothing behind', () => {
+test('a list behaves like an array in both encodings, and leaks nothing', () => {
   fc.assert(
     fc.property(
       fc.constantFrom(-2, -1, 1, 3, 16),
@@ -213,7 +213,7 @@ test('a list does what an array does, in both encodings, and leaves nothing behi
   );
 });
 
-test('a copy is equal and lives on when the list is freed', () => {
+test('a copy is equal, and survives when the list is freed', () => {
   const before = arena.usedBytes;
   lists.setMaxListpackSize(4);
   for (const length of [1, 4, 5, 100]) {

@@ -183,7 +183,7 @@ for (const [name, limits, encoding, members] of kinds) {
   });
 }
 
-test('a new set gets the encoding of its first member and the number that is expected', () => {
+test("a new set's encoding depends on its first member and the expected size", () => {
   const { sets } = new TestSets(usual, encodings.intset);
   const encodingFor = (first: string, expected: number): string =>
     encodingNames[sets.encodingFor(latin1Bytes(first), 0, first.length, expected)];
@@ -196,7 +196,7 @@ test('a new set gets the encoding of its first member and the number that is exp
   assert.equal(encodingFor('1', 513), 'listpack');
 });
 
-test('an intset becomes a listpack with a member that is no integer', () => {
+test('an intset becomes a listpack when a non-integer is added', () => {
   const sets = new TestSets(usual, encodings.intset);
   sets.add(3, 1, -70_000);
   assert.equal(sets.encoding, 'intset');
@@ -240,7 +240,7 @@ test('a listpack becomes a table with one member more than its limit, or a longe
   assert.equal(long.encoding, 'hashtable');
 });
 
-test('a set of integers becomes an intset where a command asks for it, unless they are too many', () => {
+test('a set of integers is converted to an intset on request, unless it is too large', () => {
   for (const encoding of [encodings.listpack, encodings.table]) {
     const sets = new TestSets({ integers: 3, entries: 128, bytes: 64 }, encoding);
     sets.add(5, '9223372036854775807', -1);

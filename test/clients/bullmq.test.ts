@@ -342,7 +342,7 @@ test('BullMQ', { concurrency: true }, async (t) => {
   );
 });
 
-test('BullMQ goes on after the server has been killed and started again', limit, async (t) => {
+test('BullMQ continues after the server is killed and restarted', limit, async (t) => {
   const server = await Server.start(t, durable);
   const connection = await clients.ioredis(t, server.port);
   await t.test('queue', async (one) => {

@@ -45,7 +45,7 @@ async function goesOn(client: Client, fail: () => Promise<unknown>): Promise<voi
   assert.equal(await client.get('greeting'), 'again');
 }
 
-test('a server that is started again has its clients back', limit, async (t) => {
+test('clients reconnect to a restarted server', limit, async (t) => {
   await using server = await startServer();
   const redis = new Redis(server.ioredis);
   await goesOn(

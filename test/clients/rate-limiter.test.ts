@@ -22,7 +22,7 @@ for (const [name, connect] of Object.entries(connectors)) {
     const limiter = (keyPrefix: string, points: number, duration: number, more = {}) =>
       new RateLimiterRedis({ storeClient, useRedisPackage, keyPrefix, points, duration, ...more });
 
-    await t.test('lets through as many as it should', async () => {
+    await t.test('admits as many requests as it should', async () => {
       const logins = limiter('login', 5, 60);
       const tries = Array.from({ length: 20 }, () => logins.consume('anna'));
       const results = await Promise.allSettled(tries);
@@ -46,7 +46,7 @@ for (const [name, connect] of Object.entries(connectors)) {
       await assert.rejects(calls.consume('anna'));
     });
 
-    await t.test('begins anew with the next window', async () => {
+    await t.test('starts again with the next window', async () => {
       const calls = new BurstyRateLimiter(limiter('steady', 1, 2), limiter('burst', 1, 60));
       await calls.consume('anna');
       await calls.consume('anna');
@@ -60,7 +60,7 @@ for (const [name, connect] of Object.entries(connectors)) {
       assert.deepEqual(left, [1, 0, 1]);
     });
 
-    await t.test('counts by itself while the server is away', async () => {
+    await t.test('counts locally while the server is down', async () => {
       const insuranceLimiter = new RateLimiterMemory({ points: 1, duration: 60 });
       const options = { insuranceLimiter, rejectIfRedisNotReady: true };
       const calls = limiter('insured', 10, 60, options);

@@ -28,7 +28,7 @@ async function start(t: TestContext, count: number) {
   return { servers, clients, redlock: new Redlock(clients, settings) };
 }
 
-test('a lock belongs to one at a time', limit, async (t) => {
+test('a lock has one holder at a time', limit, async (t) => {
   const { clients, redlock } = await start(t, 1);
   const lock = await redlock.acquire(['door', 'window'], 10_000);
   await assert.rejects(redlock.acquire(['window'], 10_000), /unable to achieve a quorum/);
@@ -66,7 +66,7 @@ test('a lock is extended as long as its work takes, and then expires', limit, as
   assert.equal(await clients[0].get('door'), next.value);
 });
 
-test('most servers decide about a lock', limit, async (t) => {
+test('a majority of servers decides about a lock', limit, async (t) => {
   const { servers, clients, redlock } = await start(t, 3);
   await servers[0].kill();
   const lock = await redlock.acquire(['door'], 10_000);

@@ -65,7 +65,7 @@ test('sessions are kept in the server until they end', limit, async (t) => {
   assert.equal(await client.dbSize(), 0);
 });
 
-test('a session ends by itself', limit, async (t) => {
+test('a session expires automatically', limit, async (t) => {
   const { port } = await Server.start(t);
   const store = new RedisStore({ client: await connectNodeRedis(t, port), ttl: 2 });
   const data = { cookie: { originalMaxAge: null }, name: 'Ánna' } as never;

@@ -30,7 +30,7 @@ for (const program of programs) {
     [1, []],
     [2, ['--aof-use-rdb-preamble', 'no', '--aof-timestamp-enabled', 'yes']],
   ] as const) {
-    test(`log ${seed} is written by ${program} and by us in turns`, async (t) => {
+    test(`log ${seed} is written alternately by ${program} and Starling`, async (t) => {
       const folder = scratchFolder(t);
       const random = new Prng(seed);
       const all = ['--appendonly', 'yes', ...args, '--rdb-version', '10'];

@@ -38,7 +38,7 @@ test('both send the same commands', async (t) => {
   assert.deepEqual(counts[1], counts[0]);
 });
 
-test('both print the same forms', async (t) => {
+test('both print the same output formats', async (t) => {
   const { port } = await nodeOf(t, 'redis-server');
   for (const form of [['-q'], ['--csv'], []]) {
     const [theirs, ours] = programs.map(([program, ...first]) => {

@@ -81,26 +81,26 @@ const good =
   request('EXEC') +
   request('SET', 'k', '');
 
-test('a good log, an empty one and one that is not there', (t) => {
+test('a valid, an empty and a missing AOF', (t) => {
   assert.equal(compare(t, { 'a.aof': good }, 'aof/a.aof').code, 0);
   assert.equal(compare(t, { 'a.aof': '' }, 'aof/a.aof').code, 0);
   assert.equal(compare(t, {}, 'aof/a.aof').code, 1);
 });
 
-test('the folder of a log instead of its manifest', (t) => {
+test('the AOF directory instead of its manifest', (t) => {
   const { code, output } = compare(t, { 'a.aof': good }, 'aof');
   assert.deepEqual([code, output], [1, 'Cannot read file: aof\n']);
   assert.equal(compare(t, { 'a.aof': good }, '--fix', 'aof').code, 1);
 });
 
-test('calls that are wrong', (t) => {
+test('invalid arguments', (t) => {
   for (const args of [[], ['--fix'], ['a', 'b'], ['--fix', 'a', 'b'], ['a', 'b', 'c', 'd']]) {
     assert.equal(compare(t, {}, ...args).code, 1);
   }
   compare(t, { 'a.aof': good }, '--truncate-to-timestamp', '12x', 'aof/a.aof');
 });
 
-test('a log that is cut anywhere', (t) => {
+test('an AOF truncated at any byte', (t) => {
   for (let cut = 1; cut < good.length; cut += 3) {
     const files = { 'a.aof': good.slice(0, cut) };
     compare(t, files, 'aof/a.aof');
@@ -108,7 +108,7 @@ test('a log that is cut anywhere', (t) => {
   }
 });
 
-test('a log with a byte that is wrong', (t) => {
+test('an AOF with a corrupt byte', (t) => {
   const random = new Prng(1);
   for (let i = 0; i < 60; i++) {
     const at = random.below(good.length);
@@ -117,7 +117,7 @@ test('a log with a byte that is wrong', (t) => {
   }
 });
 
-test('transactions that are not as they should be', (t) => {
+test('malformed transactions', (t) => {
   for (const text of [
     request('MULTI') + request('MULTI'),
     request('EXEC') + request('SET', 'a', 'b'),
@@ -133,7 +133,7 @@ const stamped =
   `#TS:1000\r\n${request('SET', 'a', '1')}` +
   `#TS:2000\r\n${request('SET', 'a', '2')}#TS:3000\r\n${request('SET', 'a', '3')}`;
 
-test('a log is kept up to a time', (t) => {
+test('an AOF is truncated to a timestamp', (t) => {
   for (const time of ['500', '1000', '1500', '2000', '2999', '5000', '-1', '0']) {
     compare(t, { 'a.aof': stamped }, '--truncate-to-timestamp', time, 'aof/a.aof');
   }
@@ -153,7 +153,7 @@ function log(...increments: string[]): Files {
   return files;
 }
 
-test('logs of several files', (t) => {
+test('multi-part AOFs', (t) => {
   const name = 'aof/x.aof.manifest';
   assert.equal(compare(t, log(), name).code, 0);
   assert.equal(compare(t, log(good), name).code, 0);
@@ -168,7 +168,7 @@ test('logs of several files', (t) => {
   }
 });
 
-test('RDB files as bases, and at the beginning of old logs', (t) => {
+test('RDB files as bases, and as the preamble of old AOFs', (t) => {
   const keyspace = testKeyspace(1);
   fillAsOldServers(keyspace, new Prng(1), 12);
   const bytes = saved(keyspace, { version: rdbVersions.redis70, aux: [['aof-base', '1']] });
@@ -187,7 +187,7 @@ test('RDB files as bases, and at the beginning of old logs', (t) => {
   }
 });
 
-test('manifests that are wrong', (t) => {
+test('invalid manifests', (t) => {
   const name = 'aof/x.aof.manifest';
   for (const text of [
     'file x seq 1\n',
@@ -202,7 +202,7 @@ test('manifests that are wrong', (t) => {
   }
 });
 
-test('a log whose line ends became LF gets them back, where Redis cuts it to nothing', (t) => {
+test('line endings that became LF are restored, whereas Redis truncates the whole AOF', (t) => {
   const plain = good.replace('b\r\nc', 'b cc') + stamped;
   const fix = (text: string): Ran =>
     run(t, [process.execPath, ownProgram], { 'a.aof': text }, ['--fix', 'aof/a.aof']);

@@ -90,7 +90,7 @@ function storedFile(t: TestContext, name: string): { path: string; bytes: Buffer
   return { path: join(scratchFolder(t), 'dump.rdb'), bytes: gunzipSync(readFileSync(stored)) };
 }
 
-test('a good file, with what is in it', async (t) => {
+test('a valid file and its summary', async (t) => {
   const { path } = await madeFile(t, 1);
   const peer = byPeer(path);
   assert.ok(peer.isGood);
@@ -108,7 +108,7 @@ test('a good file, with what is in it', async (t) => {
   );
 });
 
-test('calls that are wrong, and files that are not there', (t) => {
+test('invalid arguments and missing files', (t) => {
   const folder = scratchFolder(t);
   for (const args of [[], ['a', 'b'], ['missing'], ['.']]) {
     const [peer, own] = [[peerProgram], [process.execPath, ownProgram]].map(([program, ...first]) =>
@@ -121,7 +121,7 @@ test('calls that are wrong, and files that are not there', (t) => {
   }
 });
 
-test('a file that is cut anywhere', (t) => {
+test('a file truncated at any byte', (t) => {
   const { bytes, path } = storedFile(t, 'plain');
   const random = new Prng(1);
   for (let i = 0; i < runs; i++) {
@@ -130,7 +130,7 @@ test('a file that is cut anywhere', (t) => {
   }
 });
 
-test('a file with a byte that is wrong', (t) => {
+test('a file with a corrupt byte', (t) => {
   for (const seed of [3, 4]) {
     const { bytes, path } = storedFile(t, seed === 3 ? 'compressed' : 'plain');
     const random = new Prng(seed);
@@ -153,7 +153,7 @@ test('a file with a byte that is wrong', (t) => {
   }
 });
 
-test('a string that says to be longer than any can be', (t) => {
+test('a string whose declared length is impossible', (t) => {
   const path = join(scratchFolder(t), 'dump.rdb');
   for (const length of ['80ffffffff', '817fffffffffffffff', 'c380ffffffff05']) {
     const value = Buffer.from(`000161${length}616263`, 'hex');
@@ -162,7 +162,7 @@ test('a string that says to be longer than any can be', (t) => {
   }
 });
 
-test('a stream that is cut anywhere', async (t) => {
+test('a stream truncated at any byte', async (t) => {
   const folder = scratchFolder(t);
   const peer = await Peer.start(t, peerServer, folder, []);
   await peer.run(...others.slice(2, 7));

@@ -125,7 +125,7 @@ async function countKeys(nodes: readonly Node[]): Promise<number> {
   return sizes.reduce((sum, [reply]) => sum + Number(reply.slice(1)), 0);
 }
 
-test('both tools lay out, reshard and balance a cluster alike', async (t) => {
+test('both tools create, reshard and rebalance a cluster identically', async (t) => {
   const tables: string[][][] = [];
   for (const tool of ['redis-cli', 'starling-cli'] as const) {
     const nodes = await clusterNodes(t, 5);
@@ -199,7 +199,7 @@ test('replicas are assigned, and a node that is not empty does not join', async 
   assert.match(full.output, /is not empty! Reshard data away and try again\./);
 });
 
-test('a reshard asks what it needs to know, and shows its plan', async (t) => {
+test('a reshard prompts for missing arguments, and shows its plan', async (t) => {
   const nodes = await clusterNodes(t, 3);
   await create(nodes);
   await fill(nodes, 3000);
@@ -253,7 +253,7 @@ test('a reshard that is killed anywhere leaves a cluster that fix repairs', asyn
   }
 });
 
-test('clients read and write while slots move, a reshard is killed, and fix mends it', async (t) => {
+test('clients keep working while a reshard is killed and fix repairs the cluster', async (t) => {
   const nodes = await clusterNodes(t, 3);
   await create(nodes);
   const client = new Cluster(nodes.map(({ port }) => ({ host: '127.0.0.1', port })));
@@ -282,7 +282,7 @@ test('clients read and write while slots move, a reshard is killed, and fix mend
   for (const [key, value] of written) assert.equal(await client.get(key), value, key);
 });
 
-test('fix finds owners for slots that nobody serves', async (t) => {
+test('fix assigns owners to uncovered slots', async (t) => {
   const nodes = await clusterNodes(t, 3);
   await create(nodes);
   await fill(nodes, 1000, '{foo}');
@@ -301,7 +301,7 @@ test('fix finds owners for slots that nobody serves', async (t) => {
   assert.equal(await countKeys(nodes), 1000);
 });
 
-test('data comes in from a server outside, and goes out into files', async (t) => {
+test('data is imported from a standalone server, and backed up to files', async (t) => {
   const nodes = await clusterNodes(t, 3);
   await create(nodes);
   const source = await nodeOf(t);

@@ -107,7 +107,7 @@ async function moveSlot(slot: number, from: ClusterNode, to: ClusterNode): Promi
   for (const { peer } of [to, from]) assert.equal(await peer.text(...setSlot, 'NODE', to.id), 'OK');
 }
 
-test('clients of a mixed cluster go on while slots move and nodes die', async (t) => {
+test('clients of a mixed cluster keep working while slots move and nodes die', async (t) => {
   const nodes = await found(t);
   const [first, second, third, firstReplica] = nodes;
   const ioredis = new Cluster([{ host: '127.0.0.1', port: first.port }]);

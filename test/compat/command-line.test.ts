@@ -54,7 +54,7 @@ for (const [name, program] of Object.entries(programs)) {
     assert.equal((await run('--scan', '--pattern', 'h*')).output, 'h\n');
   });
 
-  test(`${name} sends masses of commands with --pipe`, async (t) => {
+  test(`${name} bulk-loads commands with --pipe`, async (t) => {
     const { port } = await startServer(t, []);
     const commands = Array.from({ length: 20_000 }, (_, i) =>
       Buffer.from(encodeRequest(['SET', `key:${i}`, `\xff\r\n${i}`])).toString('latin1'),

@@ -154,7 +154,7 @@ test('both command lines show the same debugger with both servers', async (t) =>
   }
 });
 
-test('a script that never ends stops by itself, and others are served', async (t) => {
+test('an endless script stops automatically, and other clients are served', async (t) => {
   const folder = scratchFolder(t);
   const peer = await Peer.start(t, starling, folder, ['--busy-reply-threshold', '200']);
   const file = join(folder, 'script.lua');

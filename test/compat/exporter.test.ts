@@ -51,7 +51,7 @@ async function exportedFrom(
   return series;
 }
 
-test('each metric of redis_exporter is there, with its value', {
+test('each metric of redis_exporter is present, with the same value', {
   skip: isThere ? false : `there is no ${exporter}`,
 }, async (t) => {
   const httpPort = await freePort();

@@ -65,7 +65,7 @@ async function replace(
   return successor;
 }
 
-test('a live cluster of Valkey moves to Starling, and back', { skip }, async (t) => {
+test('a live Valkey cluster migrates to Starling, and back', { skip }, async (t) => {
   let nodes = [await memberOf(t, valkey), await memberOf(t, valkey), await memberOf(t, valkey)];
   await cli('--cluster', 'create', ...nodes.map(placeOf), '--cluster-yes');
   // ioredis falls back to these seed nodes when a departing node reports that no slots are served.

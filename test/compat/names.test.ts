@@ -76,7 +76,7 @@ async function withBoth(
 for (const [name, program = ''] of Object.entries(peers)) {
   const skip = program === '' ? `no ${name} is named` : false;
 
-  test(`the commands of ${name}, and the words that they take, are here`, { skip }, async () => {
+  test(`the commands of ${name} and their options exist`, { skip }, async () => {
     await withBoth(program, async (peer, own) => {
       const theirs = wordsOf(await asked(peer, 'COMMAND', 'DOCS'));
       const ours = new Set(wordsOf(await asked(own, 'COMMAND', 'DOCS')));
@@ -86,7 +86,7 @@ for (const [name, program = ''] of Object.entries(peers)) {
     });
   });
 
-  test(`the settings of ${name} are here`, { skip }, async () => {
+  test(`the directives of ${name} exist`, { skip }, async () => {
     await withBoth(program, async (peer, own) => {
       const theirs = (await asked(peer, 'CONFIG', 'GET', '*')) as ReadonlyMap<string, Plain>;
       assert.ok(theirs.size > 200);

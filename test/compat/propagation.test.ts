@@ -141,7 +141,7 @@ async function sendBoth(wires: readonly Wire[], commands: readonly Words[]): Pro
   await Promise.all(wires.map((wire) => wire.take(commands.length)));
 }
 
-test('commands at random are propagated as in Redis', async (t) => {
+test('random commands are propagated as in Redis', async (t) => {
   const pair = await startPair(t);
   const { own, peer, kind } = pair;
   const generator = new Generator(
@@ -356,7 +356,7 @@ test('every command that is rewritten is rewritten as in Redis', async (t) => {
   compareLogs(pair);
 });
 
-test('sessions that waited are served in units of their own', async (t) => {
+test('unblocked commands are propagated as separate units', async (t) => {
   const pair = await startPair(t);
   const { own, peer } = pair;
   const [pusher, ...waiting] = await Promise.all(

@@ -38,7 +38,7 @@ for (const program of programs) {
     [3, ['--list-max-listpack-size', '10', '--maxmemory-policy', 'allkeys-lfu']],
     [4, ['--rdbchecksum', 'no', '--maxmemory-policy', 'allkeys-lru']],
   ] as const) {
-    test(`data set ${seed} travels from ${program} and back`, async (t) => {
+    test(`data set ${seed} round-trips from ${program}`, async (t) => {
       const folder = scratchFolder(t);
       const peer = await Peer.start(t, program, folder, args);
       await peer.run(...dataSet(seed));
@@ -55,7 +55,7 @@ for (const program of programs) {
     });
   }
 
-  test(`a file of ${program} is loaded into the encodings that it has there`, async (t) => {
+  test(`a file of ${program} loads with the same encodings`, async (t) => {
     const folder = scratchFolder(t);
     const peer = await Peer.start(t, program, folder);
     if (!(await isOf72(peer))) return;
@@ -82,7 +82,7 @@ async function isOf72(peer: Peer): Promise<boolean> {
 
 if (existsSync(filesFolder)) {
   for (const name of readdirSync(filesFolder).filter((file) => file.endsWith('.rdb'))) {
-    test(`the old file ${name} has the data that Redis sees in it, or is refused by both`, async (t) => {
+    test(`the old file ${name} loads the same data as in Redis, or both refuse it`, async (t) => {
       const folder = scratchFolder(t);
       const path = join(folder, 'dump.rdb');
       writeFileSync(path, readFileSync(join(filesFolder, name)));

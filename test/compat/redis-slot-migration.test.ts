@@ -7,7 +7,7 @@ import { follow, type Node, nodeOf, settled, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { redisLatest, skipWithoutLatest as skip } from './redis-latest.ts';
 
-test('replicas and logs of both ends have what Redis has', { skip }, async (t) => {
+test('the replicas and AOFs of source and target match those of Redis', { skip }, async (t) => {
   const nodes: Node[] = [];
   const replicas: Node[] = [];
   const busPorts = [`${await freePort()}`, `${await freePort()}`];

@@ -39,7 +39,7 @@ for (const [seed, kinds] of [
   [5, [starling, redis, starling]],
   [6, [starling, starling, starling]],
 ] as const) {
-  test(`${kinds.join(' ← ')}: data and offsets are the same, whatever links are cut`, async (t) => {
+  test(`${kinds.join(' ← ')}: data and offsets match, whichever links are closed`, async (t) => {
     const random = new Prng(seed);
     const nodes: Node[] = [];
     for (const kind of kinds) nodes.push(await nodeOf(t, kind));
@@ -59,7 +59,7 @@ for (const [primary, promoted, third] of [
   [redis, starling, redis],
   [starling, starling, redis],
 ]) {
-  test(`${promoted} is promoted: ${third} and ${primary} go on from where they are`, async (t) => {
+  test(`${promoted} is promoted: ${third} and ${primary} resync partially`, async (t) => {
     const random = new Prng(9);
     // A primary that sends a PING or expires a key while another node is promoted diverges from it.
     const quiet = ['--repl-ping-replica-period', '3600'];
@@ -83,7 +83,7 @@ for (const [primary, promoted, third] of [
 }
 
 for (const kind of [starling, redis]) {
-  test(`a disk-backed copy travels to ${kind}, several wait for one`, async (t) => {
+  test(`a disk-based full sync to ${kind}, shared by several replicas`, async (t) => {
     const primary = await nodeOf(t, starling, ['--repl-diskless-sync', 'no']);
     await primary.peer.run(...dataSet(7));
     const replicas = [await nodeOf(t, kind), await nodeOf(t, kind)];
@@ -94,7 +94,7 @@ for (const kind of [starling, redis]) {
 
 for (const mode of ['on-empty-db', 'swapdb']) {
   for (const kind of [starling, redis]) {
-    test(`a copy of ${kind} is read without a file (${mode}), again and again`, async (t) => {
+    test(`repeated diskless loads from ${kind} (${mode})`, async (t) => {
       const primary = await nodeOf(t, kind);
       await primary.peer.run(...dataSet(8));
       const replica = await nodeOf(t, starling, ['--repl-diskless-load', mode]);
@@ -117,7 +117,7 @@ for (const kinds of [
   [starling, redis],
   [redis, starling],
 ]) {
-  test(`FAILOVER from ${kinds[0]} to ${kinds[1]} and back, without a full copy`, async (t) => {
+  test(`FAILOVER from ${kinds[0]} to ${kinds[1]} and back, without a full sync`, async (t) => {
     const nodes = [await nodeOf(t, kinds[0]), await nodeOf(t, kinds[1])];
     await nodes[0].peer.run(...dataSet(4));
     await follow(nodes[1], nodes[0]);
@@ -138,7 +138,7 @@ for (const kinds of [
   });
 }
 
-test('files of full copies are deleted where that is wanted', async (t) => {
+test('the RDB files of full syncs are deleted if so configured', async (t) => {
   const args = ['--rdb-del-sync-files', 'yes', '--repl-diskless-sync', 'no'];
   for (const kind of [redis, starling]) {
     const primary = await nodeOf(t, kind, args);
@@ -152,7 +152,7 @@ test('files of full copies are deleted where that is wanted', async (t) => {
   }
 });
 
-test('with a replica of Redis writes are confirmed, and what its promotion loses is kept', async (t) => {
+test('a Redis replica confirms writes, and writes lost by its promotion are saved', async (t) => {
   const former = await nodeOf(t, starling, ['--repl-sync-replicas', '1']);
   const promoted = await nodeOf(t, redis);
   await follow(promoted, former);
@@ -166,7 +166,7 @@ test('with a replica of Redis writes are confirmed, and what its promotion loses
   assert.equal(await info(former, 'lost_writes_missing_bytes'), '0');
 });
 
-test('what XNACK releases reaches a Redis that has no such command, and comes back from it', async (t) => {
+test('the effect of XNACK replicates to a Redis without that command, and back', async (t) => {
   const [first, second] = [await nodeOf(t, starling), await nodeOf(t, redis)];
   await follow(second, first);
   await first.peer.run(
@@ -189,7 +189,7 @@ test('what XNACK releases reaches a Redis that has no such command, and comes ba
   }
 });
 
-test('what a stream knows of its producers survives files and copies, and disturbs no Redis', async (t) => {
+test('stream producer state survives files and full syncs, and Redis accepts it', async (t) => {
   const first = await nodeOf(t, starling, ['--appendonly', 'yes', '--aof-use-rdb-preamble', 'no']);
   const send = ['XADD', 's', 'IDMP', 'p', 'm', '*', 'f', 'v'];
   const id = await first.peer.text(...send);

@@ -123,7 +123,7 @@ for (const kinds of [
 ]) {
   const isSkipped = kinds.includes(valkey) && skip;
   const title = kinds.map((kind) => (kind === valkey ? 'valkey' : kind)).join(' → ');
-  test(`${title}: slots go and come back whole while clients write`, {
+  test(`${title}: slots migrate out and back intact while clients write`, {
     skip: isSkipped,
   }, async (t) => {
     const [first, second] = await pairOf(t, kinds);
@@ -153,7 +153,7 @@ for (const kinds of [
   });
 }
 
-test('arrays and vector sets move whole, in one step and key by key', async (t) => {
+test('arrays and vector sets migrate intact, atomically and key by key', async (t) => {
   const [first, second] = await pairOf(t, [starling, starling]);
   for (const words of arrays) await first.peer.text(...words);
   const before = await first.peer.run(...arrayFacts);
@@ -172,7 +172,7 @@ test('arrays and vector sets move whole, in one step and key by key', async (t) 
   assert.deepEqual(await first.peer.run(...arrayFacts), before);
 });
 
-test('slots with arrays stay where they are when the target lacks the type', {
+test('slots with arrays are not migrated if the target lacks the type', {
   skip,
 }, async (t) => {
   const [first, second] = await pairOf(t, [starling, valkey]);
@@ -191,7 +191,7 @@ test('slots with arrays stay where they are when the target lacks the type', {
   assert.equal(await second.peer.text('GET', '{b}text'), 'v');
 });
 
-test('a node fetches slots as in Redis 8.4, and both ends know that by one id', async (t) => {
+test('a node imports slots as in Redis 8.4, and both sides use the same job ID', async (t) => {
   const [first, second] = await pairOf(t, [starling, starling]);
   await first.peer.text('SET', '{b}', 'v');
   const id = await second.peer.text('CLUSTER', 'MIGRATION', 'IMPORT', '3000', '3400');
@@ -214,7 +214,7 @@ test('a node fetches slots as in Redis 8.4, and both ends know that by one id', 
   assert.equal(cancelled, ':0\r\n');
 });
 
-test('starling-cli moves slots in one step where both ends can', async (t) => {
+test('starling-cli migrates slots atomically if both sides support it', async (t) => {
   const [first, second] = await pairOf(t, [starling, starling]);
   await first.peer.text('SET', '{b}', 'v');
   const tool = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));

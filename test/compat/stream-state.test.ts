@@ -89,7 +89,7 @@ test('from Starling to Redis 8.8', { skip }, (t) => transfers(t, starling, redis
 
 const redis80 = process.env.STARLING_REDIS;
 
-test('Redis 8.0, which greets like 8.8, still replicates such streams', {
+test('Redis 8.0, whose handshake looks like that of 8.8, still replicates such streams', {
   skip: redis80 === undefined && 'STARLING_REDIS is not set',
 }, async (t) => {
   const primary = await nodeOf(t, starling);

@@ -26,7 +26,7 @@ async function digests({ peer }: Node): Promise<string[]> {
   return peer.run(['DEBUG', 'DIGEST-VALUE', 'v', 'r'], ['VCARD', 'v']);
 }
 
-test('replicas have the same vectors, of either kind where the peer knows them', async (t) => {
+test('replicas of both kinds have the same vectors, if the peer supports them', async (t) => {
   const probe = await nodeOf(t, redis);
   const [answer] = await probe.peer.run(['VCARD', 'v']);
   const isKnown = answer === ':0\r\n';
@@ -59,7 +59,7 @@ test('a Valkey is refused while there are vector sets', { skip: skipWithoutValke
   await settled([primary, replica]);
 });
 
-test('vector sets survive a log of commands', async (t) => {
+test('vector sets survive an AOF without an RDB preamble', async (t) => {
   const node = await nodeOf(t, starling, ['--appendonly', 'yes', '--aof-use-rdb-preamble', 'no']);
   await fill(node, 0, 20);
   await node.peer.text('BGREWRITEAOF');

@@ -38,7 +38,7 @@ test('names and values that look like markup stay text', { skip }, async (t) => 
   await keys.getByText('a\\xe2\\x80\\xaeb').waitFor();
 });
 
-test('bytes that are no text are edited in escapes, and nothing else changes', {
+test('binary values are edited with escapes, and nothing else changes', {
   skip,
 }, async (t) => {
   const { port, url } = await startConsole(t);

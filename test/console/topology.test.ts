@@ -8,7 +8,7 @@ import { openConsole, skip } from './browser.ts';
 /** Only the bundled package includes the console. */
 const packaged = new URL('../../package/index.js', import.meta.url).href;
 
-test('people fail over and move slots, and are told before what will happen', {
+test('failovers and slot migrations show a plan before they run', {
   skip,
 }, async (t) => {
   const { startCluster } = (await import(packaged)) as typeof Api;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Client } from '../system/program.ts';
 import { openConsole, openPage, skip, startConsole } from './browser.ts';
 
-test('a slow command is said on the first page, and leads to its entry', { skip }, async (t) => {
+test('a slow command is shown on the overview, and links to its entry', { skip }, async (t) => {
   const { port, url } = await startConsole(t, ['--slowlog-log-slower-than', '10000']);
   const client = await Client.connect(t, port);
   await client.run('CONFIG', 'SET', 'enable-debug-command', 'yes');
@@ -78,7 +78,7 @@ test('the prompt completes commands, hints at arguments and shows replies', { sk
   await replies.getByText("unknown command 'NOSUCH'").waitFor();
 });
 
-test('what a user may not do is not offered', { skip }, async (t) => {
+test('actions that a user may not perform are not offered', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
   const client = await Client.connect(t, port);
   await client.run('SET', 'key', 'value');
@@ -97,7 +97,7 @@ test('what a user may not do is not offered', { skip }, async (t) => {
   assert.equal(await views.getByRole('link', { name: 'Users' }).count(), 0);
 });
 
-test('people watch what one client does', { skip }, async (t) => {
+test('the commands of one client can be watched', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
   const client = await Client.connect(t, port);
   await client.run('CLIENT', 'SETNAME', 'worker');
@@ -110,7 +110,7 @@ test('people watch what one client does', { skip }, async (t) => {
   await commands.getByText('<b>1</b>').waitFor();
 });
 
-test('a range of what happened is a link', { skip }, async (t) => {
+test('a time range of events has a link', { skip }, async (t) => {
   const { port, url } = await startConsole(t);
   const client = await Client.connect(t, port);
   await client.run('CONFIG', 'SET', 'maxmemory', '100mb');

@@ -16,7 +16,7 @@ const seed = Number(process.env.STARLING_FUZZ_SEED ?? 1);
 const runs = process.env.STARLING_FUZZ;
 
 for (const { few, target } of targets) {
-  test(`${target.name}: bytes that were tampered with are read or refused`, () => {
+  test(`${target.name}: mutated bytes are read or refused`, () => {
     const count = Number(runs ?? few);
     const trials = new Trials(target, seed);
     for (let i = 0; i < count; i++) trials.next();
@@ -24,7 +24,7 @@ for (const { few, target } of targets) {
     assert.ok(accepted > 0 && accepted < count, `${accepted} of ${count} accepted`);
   });
 
-  test(`${target.name}: what once failed does not fail again`, () => {
+  test(`${target.name}: inputs that once failed now pass`, () => {
     for (const name of readdirSync(inputs)) {
       if (name.startsWith(`${target.name}-`)) readInTime(target, readFileSync(join(inputs, name)));
     }

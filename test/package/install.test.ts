@@ -152,7 +152,7 @@ for (const folder of projects) {
   });
 }
 
-test('a program that closes its cluster ends by itself', async () => {
+test('a program that closes its cluster exits', async () => {
   const program = `
     import { startCluster } from 'starling';
     import { Cluster } from 'ioredis';

@@ -21,56 +21,56 @@ const between = ['Node 22', 'Node 24'];
 /** Other runtimes lack Node's internal socket API, and use the documented sockets instead. */
 const internals = [
   'a write takes other arguments: documented sockets serve instead',
-  'short reads but the first go to who takes them, by their token, and long ones do not',
+  'short reads after the first go to their handler by token, and long ones do not',
   'the socket internals of this Node pass the probe',
   'the length of a read stands elsewhere: documented sockets serve instead',
   'this version of Node has all socket internals',
   'whether a write is pending stands elsewhere: documented sockets serve instead',
 ];
-const descriptors = 'running out of file descriptors refuses connections, and service goes on';
+const descriptors = 'running out of file descriptors refuses connections, and the server continues';
 
 const failing: Readonly<Record<string, readonly string[]>> = {
   Bun: [
     ...internals,
     descriptors,
     // It lacks ChaCha20-Poly1305, which encrypts backups.
-    'a file of age itself is read with either key',
+    'a file written by age is decrypted with either key',
     'post-quantum and plugin identities in a file do not hide its X25519 keys',
-    'pieces are encrypted in their order, and what was changed or cut is refused',
-    'what is no key, no file, or not for this key is a Failure',
+    'pieces are encrypted in order, and modified or truncated data is refused',
+    'an invalid key, an invalid file or the wrong key gives a Failure',
   ],
   Deno: [
     ...internals,
     descriptors,
     // File names are Unicode.
-    'node disk: a file is no folder, and what exists is not made again',
-    'node disk: a part of a buffer is written, and bytes of shared memory too',
-    'node disk: files are renamed over others and removed',
-    'node disk: folders are made, listed and synced',
-    'node disk: mkdir of what does not exist fails, in both forms',
-    'node disk: stat tells kind, size and time',
-    'node disk: what is written is read back, whole and in parts',
-    'node disk: writing empties a file, appending keeps it, both make it',
+    'node disk: a file is not a directory, and an existing path is not created again',
+    'node disk: a part of a buffer can be written, also from shared memory',
+    'node disk: files can be renamed over others, and removed',
+    'node disk: directories are created, listed and synced',
+    'node disk: mkdir of a missing path fails, in both forms',
+    'node disk: stat reports the kind, size and time',
+    'node disk: written data is read back, whole and in parts',
+    'node disk: writing truncates a file, appending keeps it, and both create it',
     'paths are bytes, whether they are UTF-8 or not',
-    'the process enters folders whose names are not ASCII, or no Unicode at all',
+    'the process can enter directories with non-ASCII or invalid UTF-8 names',
     // Threads terminate with a delay.
-    'node threads: a job that is cancelled fails as cancelled and works no more (2)',
-    'node threads: what a cancelled job has left behind on the disk stays as it is (5)',
+    'node threads: a cancelled job fails as cancelled and stops working (2)',
+    'node threads: a cancelled job makes no further changes on disk (5)',
     // Errors, name resolution and sockets behave differently from Node's.
-    'a file that cannot be opened is a failure, and lines go where they went',
-    'IPv6 and IPv4 can listen on one port, each for itself',
-    'a far address has time to answer',
-    'node network, with socket internals: what a slow reader leaves is pending, and drained tells once that it is gone (3)',
-    'node network, documented sockets: what a slow reader leaves is pending, and drained tells once that it is gone (3)',
-    'those who come together wait in the queue of a busy server, more than it was asked for',
+    'a file that cannot be opened is a failure, and the old destination stays',
+    'IPv6 and IPv4 can listen separately on one port',
+    'a distant address has time to connect',
+    'node network, with socket internals: output to a slow reader is pending, and drained is called once (3)',
+    'node network, documented sockets: output to a slow reader is pending, and drained is called once (3)',
+    'simultaneous connections queue at a busy server, beyond the requested backlog',
     // The tests replace built-in functions, which this runtime does not support.
-    'a disk that fails to sync a folder says so',
+    'a failed fsync of a directory is reported',
     ...['EBADF', 'EINVAL', 'EISDIR', 'EPERM'].map(
-      (code) => `a folder that cannot be synced (${code}) is left as it is`,
+      (code) => `a directory that does not support fsync (${code}) is skipped`,
     ),
-    'a call that throws at the end of a turn keeps the others from nothing',
-    'where the kernel does not tell how busy a thread is, it just works on',
-    'without a file lines go to standard output, all of them before the process ends',
+    'a callback that throws at the end of a turn does not prevent the others',
+    'a thread keeps working if the kernel does not report its CPU time',
+    'without a file all lines go to standard output before the process exits',
   ],
 };
 

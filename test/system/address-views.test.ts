@@ -10,7 +10,7 @@ const canBeApart =
   spawnSync('unshare', [...apart, 'ip', 'link', 'add', 'host0', 'type', 'veth']).status === 0;
 const skip = !canBeApart && 'needs unshare, ip and the right to make network namespaces';
 
-test('each side is sent to the addresses that it reaches', { skip }, async () => {
+test('each network is redirected to addresses that it can reach', { skip }, async () => {
   const program = join(import.meta.dirname, 'two-networks.js');
   const args = [...apart, process.execPath, program];
   const { stdout } = await promisify(execFile)('unshare', args, { timeout: 60_000 });

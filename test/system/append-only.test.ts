@@ -72,7 +72,7 @@ test('a rewrite leaves a base, an increment and the manifest, and nothing else',
   assert.deepEqual([await other.run('GET', 'a'), await other.run('GET', 'b')], ['1', '2']);
 });
 
-test('after three rewrites that failed the next automatic one waits', async (t) => {
+test('automatic rewrites back off after three failures', async (t) => {
   const folder = scratchFolder(t);
   const growing = ['--appendonly', 'yes', '--auto-aof-rewrite-min-size', '1kb'];
   const { port, program } = await startServer(t, growing, { folder });

@@ -15,7 +15,7 @@ const packageName: string = 'starling';
 const { startCluster } = (await import(packageName)) as typeof import('../../src/api/index.ts');
 const run = promisify(execFile);
 
-test('all shards of a cluster come back as of one second, to another number of nodes', async (t) => {
+test('all shards are restored to the same second, into a cluster of another size', async (t) => {
   const place = join(scratchFolder(t), 'backups');
   mkdirSync(place);
   const directives = { 'backup-to': place, 'backup-changes-every': 1 };
@@ -65,7 +65,7 @@ const tlsFiles = {
   'tls-ca-cert-file': 'authority.crt',
 };
 
-test('a backup goes into a server and a cluster that speak TLS', async (t) => {
+test('a backup is restored into a server and a cluster that use TLS', async (t) => {
   const folder = scratchFolder(t);
   const backed = await startServer(t, ['--backup-to', folder, '--backup-name', 'one']);
   const writer = await Client.connect(t, backed.port);

@@ -491,7 +491,7 @@ function gapsOf(
   return lines;
 }
 
-test('seconds of a life with kills and failovers are restored as they were', async (t) => {
+test('points in time across kills and failovers are restored exactly', async (t) => {
   const folder = scratchFolder(t);
   const environment = await startBucket(t, join(folder, 'bucket'));
   const env = { ...process.env, ...environment };

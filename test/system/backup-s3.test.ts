@@ -11,7 +11,7 @@ import { startStore } from './s3-store.ts';
 const program = await shippedProgram('starling-backup');
 const run = promisify(execFile);
 
-test('a large snapshot and its changes go to a bucket and come back', async (t) => {
+test('a large snapshot and its changes are uploaded to a bucket and restored', async (t) => {
   const { environment } = await startStore(t);
   const place = 's3://backups/at/home';
   const debug = ['--enable-debug-command', 'yes', '--save', ''];
@@ -44,7 +44,7 @@ test('a large snapshot and its changes go to a bucket and come back', async (t) 
   assert.equal(await reader.run('DEBUG', 'DIGEST'), digest);
 });
 
-test('a server starts with a second of a backup that the store is asked to encrypt', async (t) => {
+test('a server starts from a point in time of a backup with server-side encryption', async (t) => {
   const { environment, http } = await startStore(t);
   const stored: IncomingMessage[] = [];
   http.on('request', (request: IncomingMessage) => {

@@ -28,7 +28,7 @@ async function sent(client: Client): Promise<void> {
   }
 }
 
-test('a FLUSHALL is taken back by a backup that ends in front of it', async (t) => {
+test('a FLUSHALL is undone by restoring to just before it', async (t) => {
   const folder = scratchFolder(t);
   const place = join(folder, 'backups');
   mkdirSync(place);
@@ -110,7 +110,7 @@ test('an encrypted backup is restored with its secret key, and with no other', a
 /** Never regenerate this fixture. It starts unencrypted, then uses one key, then another. */
 const golden = fileURLToPath(new URL('../../../test/golden/backup/', import.meta.url));
 
-test('a backup of the first format is restored, whichever key it was written to', async (t) => {
+test('a version 1 backup is restored, whichever key it was encrypted for', async (t) => {
   const ring = join(golden, 'key-ring.txt');
   const place = join(golden, 'files');
   const keyFile = join(scratchFolder(t), 'key.txt');
@@ -128,7 +128,7 @@ test('a backup of the first format is restored, whichever key it was written to'
   assert.equal((await backup('check', place, '--identity', keyFile)).code, 1);
 });
 
-test('a change of keys begins a snapshot, and leaves no gap', async (t) => {
+test('a key change starts a snapshot, and leaves no gap', async (t) => {
   const place = scratchFolder(t);
   const args = ['--backup-to', place, '--backup-name', 'one', '--backup-changes-every', '60'];
   const server = await startServer(t, [...args, '--save', '']);
@@ -147,7 +147,7 @@ test('a change of keys begins a snapshot, and leaves no gap', async (t) => {
   for (const name of names()) assert(!readFileSync(join(place, 'one', name)).includes('before'));
 });
 
-test('with backup-by replica the primary makes backups only while nobody follows it', async (t) => {
+test('with backup-by replica the primary takes backups only while it has no replica', async (t) => {
   const folder = scratchFolder(t);
   const args = ['--backup-by', 'replica', '--save', '', '--enable-protected-configs', 'yes'];
   const { port } = await startServer(t, args);

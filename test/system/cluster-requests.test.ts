@@ -23,7 +23,7 @@ async function primaries(t: TestContext): Promise<Member[]> {
   );
 }
 
-test('a node has one database, and says that the cluster is why', async (t) => {
+test('a node has one database, and its error names cluster mode as the reason', async (t) => {
   const [{ client }] = await primaries(t);
   assert.equal(await client.run('SELECT', '0'), 'OK');
   for (const words of [
@@ -36,7 +36,7 @@ test('a node has one database, and says that the cluster is why', async (t) => {
   }
 });
 
-test('a script that was sent on with ASK works where its slot is on the way to', async (t) => {
+test('a script redirected with ASK runs on the importing node', async (t) => {
   const [from, to] = await primaries(t);
   await to.client.run('CLUSTER', 'SETSLOT', slot, 'IMPORTING', from.id);
   await from.client.run('CLUSTER', 'SETSLOT', slot, 'MIGRATING', to.id);
@@ -55,7 +55,7 @@ test('a script that was sent on with ASK works where its slot is on the way to',
   assert.match(await client.run(...words), /^-MOVED 3300 /);
 });
 
-test('a script is told that a slot without owner is not here, not that all is down', async (t) => {
+test('a script gets a non-local key error for an unassigned slot, not CLUSTERDOWN', async (t) => {
   const [{ client }] = await primaries(t);
   await client.run('CONFIG', 'SET', 'cluster-require-full-coverage', 'no');
   await client.run('CLUSTER', 'DELSLOTS', slot);
@@ -63,13 +63,13 @@ test('a script is told that a slot without owner is not here, not that all is do
   assert.match(refusal, /^-ERR Script attempted to access a non local key in a cluster node /);
 });
 
-test('a slot that an operator sends to where it is stays served', async (t) => {
+test('a slot that an operator assigns to its current owner stays served', async (t) => {
   const [{ client, id }] = await primaries(t);
   assert.equal(await client.run('CLUSTER', 'SETSLOT', slot, 'MIGRATING', id), 'OK');
   assert.equal(await client.run('SET', 'b', '1'), 'OK');
 });
 
-test('the scripts of a transaction keep to its slot', async (t) => {
+test('the scripts of a transaction are limited to its slot', async (t) => {
   const [{ client }] = await primaries(t);
   const crossed = 'ERR Script attempted to access keys that do not hash to the same slot script: ';
   const get = (key: string): string[] => ['EVAL', `#!lua\nreturn redis.call('GET', '${key}')`, '0'];
@@ -90,7 +90,7 @@ test('the scripts of a transaction keep to its slot', async (t) => {
   assert.equal(await client.run(...get('ab3')), 'null');
 });
 
-test('a command of a script with keys of two slots has some that are not here', async (t) => {
+test('a script command with keys in two slots gets a non-local key error', async (t) => {
   const [{ client }] = await primaries(t);
   const refusal = await client.run('EVAL', "return redis.call('MGET', 'b', 'ab3')", '0');
   assert.match(refusal, /^-ERR Script attempted to access a non local key in a cluster node /);
@@ -107,7 +107,7 @@ test('CLIENT INFO shows who reads from replicas', async (t) => {
   assert.equal(await flags(), 'N');
 });
 
-test('the journal counts the slots that have left, however the node heard of it', async (t) => {
+test('the journal counts lost slots, however the node learned of the change', async (t) => {
   const [from, to] = await primaries(t);
   for (const each of ['1', '2', '3']) {
     await to.client.run('CLUSTER', 'SETSLOT', each, 'IMPORTING', from.id);

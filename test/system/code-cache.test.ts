@@ -58,12 +58,12 @@ test('the package has a cache that V8 accepts', async () => {
   assert.deepEqual([cache, reply], ['accepted', '+PONG']);
 });
 
-test('errors lead to the sources where Node reads maps', async () => {
+test('stack traces point to the sources if Node reads source maps', async () => {
   const [, , file] = await linesOf(shipped, '--enable-source-maps');
   assert.equal(file, fileURLToPath(new URL('../../../src/api/index.ts', import.meta.url)));
 });
 
-test('a cache that V8 rejects is done without', async (t) => {
+test('a cache that V8 rejects is ignored', async (t) => {
   const [cache, reply] = await linesOf(shipped, '--no-opt');
   assert.deepEqual([cache, reply], ['rejected', '+PONG'], 'made with other flags');
   const folder = copyOfPackage(t);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
 
-test('CONFIG SET moves the server to another port, and stays where it is when it cannot', async (t) => {
+test('CONFIG SET changes the port, and keeps the old one if that fails', async (t) => {
   const { port, program } = await startServer(t, []);
   const other = await freePort();
   const client = await Client.connect(t, port);
@@ -24,7 +24,7 @@ test('CONFIG SET moves the server to another port, and stays where it is when it
   assert.equal(reply.items.length, 2);
 });
 
-test('CONFIG SET widens and narrows the addresses of one port', async (t) => {
+test('CONFIG SET adds and removes bind addresses of one port', async (t) => {
   const { port } = await startServer(t, []);
   const client = await Client.connect(t, port);
   for (const addresses of ['* -::*', '127.0.0.1', '127.0.0.1 127.0.0.2', '0.0.0.0', '127.0.0.1']) {
@@ -52,7 +52,7 @@ test('CONFIG REWRITE writes the file that the server was started with', async (t
   await program.line('CONFIG REWRITE executed with success.');
 });
 
-test('INFO tells of the process, and CONFIG RESETSTAT forgets what was counted', async (t) => {
+test('INFO describes the process, and CONFIG RESETSTAT resets the counters', async (t) => {
   const { port, program } = await startServer(t, []);
   const client = await Client.connect(t, port);
   const info = await client.run('INFO', 'everything');

@@ -67,7 +67,7 @@ async function soon<Found>(ask: () => Promise<Found | undefined>): Promise<Found
   }
 }
 
-test('who logs in runs commands as that user, and nobody else does', async (t) => {
+test('commands run as the logged-in user, and need a login', async (t) => {
   const { browser, client } = await start(t);
   await client.run('ACL', 'SETUSER', 'ann', 'on', '>secret', '~*', '+@all', '-flushall');
   await client.run('ACL', 'SETUSER', 'default', 'resetpass', '>hidden');
@@ -104,7 +104,7 @@ test('who logs in runs commands as that user, and nobody else does', async (t) =
   assert.deepEqual(await browser.run(['GET', 'k\u00ff\0']), [null]);
 });
 
-test('a session ends with its user, and with the logout', async (t) => {
+test('a session ends when its user is deleted, and on logout', async (t) => {
   const { browser, client } = await start(t);
   await client.run('ACL', 'SETUSER', 'ann', 'on', '>secret', '+@all');
   await browser.ask('/api/login', { user: 'ann', password: 'secret' });
@@ -118,7 +118,7 @@ test('a session ends with its user, and with the logout', async (t) => {
   assert.equal((await browser.ask('/api/session')).status, 401);
 });
 
-test('other sites and guesses get nowhere', async (t) => {
+test('cross-site requests and password guessing are rejected', async (t) => {
   const { browser } = await start(t);
   const login = { user: 'default', password: '' };
   const origin = { origin: 'http://evil.example' };
@@ -132,7 +132,7 @@ test('other sites and guesses get nowhere', async (t) => {
   assert.deepEqual(statuses, [401, 401, 401, 401, 401, 429]);
 });
 
-test('long replies are cut, and say so', async (t) => {
+test('long replies are truncated and marked as such', async (t) => {
   const { browser, client } = await start(t);
   await client.run('SETRANGE', 'long', '5000000', 'x');
   await client.run('EVAL', "for i = 1, 200000 do redis.call('RPUSH', 'list', i) end", '0');
@@ -219,7 +219,7 @@ interface ShownEvent {
   readonly reason: string;
 }
 
-test('the time line tells what happened at all nodes, and who did not answer', async (t) => {
+test('the timeline shows the events of all nodes, and who did not respond', async (t) => {
   const beganMs = Date.now();
   const primary = await start(t);
   const replica = await start(t, '--replicaof', `127.0.0.1 ${primary.port}`);

@@ -48,7 +48,7 @@ const fixtures = {
   session: expiring({ user: 1 }, 60_000),
 };
 
-testBoth('values of JavaScript are loaded as the types that one expects', async (t, world) => {
+testBoth('JavaScript values are loaded as the expected types', async (t, world) => {
   const server = await started(t, {}, world);
   const client = clientOf(t, server);
   await client.set('greeting', 'old');
@@ -100,7 +100,7 @@ testBoth('a value wrapped in json() is loaded as a JSON document', async (t, wor
 });
 
 testBoth(
-  'what Redis has no type for is refused with its place, and nothing is loaded',
+  'a value without a Redis type is refused with its path, and nothing is loaded',
   async (t, world) => {
     const server = await started(t, {}, world);
     const client = clientOf(t, server);
@@ -122,7 +122,7 @@ testBoth(
   },
 );
 
-test('an RDB file is loaded, and one that is broken changes nothing', async (t) => {
+test('an RDB file is loaded, and a corrupt one changes nothing', async (t) => {
   const folder = scratchFolder(t);
   const saved = await started(t, { dir: folder });
   await saved.load(fixtures);
@@ -170,7 +170,7 @@ test('a running server is copied, and not written to', async (t) => {
   await assert.rejects(server.load('redis://127.0.0.1:1'), /127\.0\.0\.1:1: Connection refused/);
 });
 
-testBoth('a fork has all data and settings, and goes its own way', async (t, world) => {
+testBoth('a fork has all data and settings, and is independent', async (t, world) => {
   const server = await started(t, { databases: 4, requirepass: 'secret' }, world);
   await server.load(fixtures);
   const client = clientOf(t, server);
@@ -195,7 +195,7 @@ testBoth('a fork has all data and settings, and goes its own way', async (t, wor
 });
 
 testBoth(
-  'a snapshot can be restored again and again, and a reset leaves nothing',
+  'a snapshot can be restored repeatedly, and a reset leaves nothing',
   async (t, world) => {
     const server = await started(t, {}, world);
     const client = clientOf(t, server);
@@ -225,7 +225,7 @@ testBoth(
 );
 
 testBoth(
-  'replicas have what is loaded, restored and reset as soon as their primary has',
+  'load, restore and reset resolve only when replicas have the change too',
   async (t, { startReplicas }) => {
     const group = await startReplicas({ replicas: 2, directives: debug });
     t.after(() => group.close());
@@ -266,7 +266,7 @@ testBoth('a cluster is filled and reset as a whole', async (t, { startCluster })
   for (const key of keys) assert.equal(await client.exists(key), 0);
 });
 
-testBoth('a server of the same world is copied by its address', async (t, world) => {
+testBoth('a server in the same environment is copied by its address', async (t, world) => {
   const source = await started(t, { requirepass: 'se/cret' }, world);
   await source.load(fixtures);
   const server = await started(t, {}, world);
@@ -276,7 +276,7 @@ testBoth('a server of the same world is copied by its address', async (t, world)
   assert.equal(one, other);
 });
 
-testBoth('a file of this machine is loaded', async (t, world) => {
+testBoth('a local file is loaded', async (t, world) => {
   const server = await started(t, {}, world);
   const client = clientOf(t, server);
   const file = fileURLToPath(new URL('../../../test/golden/rdb/redis-7.2.rdb', import.meta.url));

@@ -72,7 +72,7 @@ class Plain {
   }
 }
 
-test('a server starts at a free port, answers and is closed with its connections', async (t) => {
+test('a server starts on a free port, replies, and closes all its connections', async (t) => {
   const server = await started(t);
   assert.equal(server.host, '127.0.0.1');
   assert.ok(server.port > 0);
@@ -132,7 +132,7 @@ test('log lines go to the function that was given', async (t) => {
   assert.ok(lines.some((line) => line.endsWith('* Ready to accept connections tcp')));
 });
 
-test('SHUTDOWN ends the server and not the process', async (t) => {
+test('SHUTDOWN stops the server but not the process', async (t) => {
   const server = await started(t);
   const client = new Plain(t, server);
   client.socket.write('SHUTDOWN\r\n');
@@ -156,7 +156,7 @@ test('a server that cannot start says why', async (t) => {
   await assert.rejects(startServer({ port: 70_000 }), TypeError);
 });
 
-test('options that do not exist are refused with the ones that were meant', async () => {
+test('unknown options are refused with a suggestion', async () => {
   const wrong: readonly (readonly [options: unknown, text: string])[] = [
     [{ password: 'x' }, "startServer has no option 'password'. Use directives: { requirepass: … }"],
     [{ maxmemory: 1 }, "startServer has no option 'maxmemory'. Use directives: { maxmemory: … }"],
@@ -177,14 +177,14 @@ test('options that do not exist are refused with the ones that were meant', asyn
   );
 });
 
-test('a directive with a typing error is named, and the one that was meant', async () => {
+test('a misspelt directive is named, with a suggestion', async () => {
   const start = 'the server could not start: there is no directive';
   await assert.rejects(startServer({ directives: { maxmemoryPolicy: 'x' } }), {
     message: `${start} 'maxmemoryPolicy'. Did you mean 'maxmemory-policy'?`,
   });
 });
 
-test('a server takes nothing of the process: no signals, no folder, no title', async (t) => {
+test('a server leaves the signals, working directory and title of the process alone', async (t) => {
   const signals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
   const counts = (): number[] => signals.map((name) => process.listenerCount(name));
   const before = [counts(), process.cwd(), process.title];
@@ -196,7 +196,7 @@ test('a server takes nothing of the process: no signals, no folder, no title', a
   assert.equal(process.listenerCount('uncaughtException'), crashes);
 });
 
-test('a blocked client waits for another, and no longer than its time', async (t) => {
+test('a blocked client is woken by another, or times out', async (t) => {
   const server = await started(t);
   const waiting = new Plain(t, server);
   const other = new Plain(t, server);
@@ -208,7 +208,7 @@ test('a blocked client waits for another, and no longer than its time', async (t
   await waiting.expect('BLPOP list 0.05', '*-1\r\n');
 });
 
-test('each server keeps its files in its own folder', async (t) => {
+test('each server keeps its files in its own directory', async (t) => {
   const before = readdirSync('.');
   const folders = [scratchFolder(t), scratchFolder(t)];
   const settings = { appendonly: 'yes', logfile: 'log', pidfile: 'pid', unixsocket: 'socket' };
@@ -234,7 +234,7 @@ test('each server keeps its files in its own folder', async (t) => {
   await new Plain(t, again).expect('GET k', '$1\r\n1\r\n');
 });
 
-test('a server with save points and a folder saves when it is closed', async (t) => {
+test('a server with save points and a directory saves when it is closed', async (t) => {
   const dir = scratchFolder(t);
   const options = { directives: { dir, save: [3600, 1] } };
   const first = await started(t, options);
@@ -258,7 +258,7 @@ test('directives may be numbers and booleans', async (t) => {
   await assert.rejects(startServer({ directives: { databases: Number.NaN } }), TypeError);
 });
 
-test('a server that cannot save says so at its start, to SAVE and when it is closed', {
+test('a server that cannot save reports it at start, on SAVE and on close', {
   skip: process.platform !== 'linux',
 }, async () => {
   const lines: string[] = [];
@@ -279,7 +279,7 @@ test('a server that cannot save says so at its start, to SAVE and when it is clo
   await server.close();
 });
 
-test('a file outside of its own folder is written where it is', async (t) => {
+test("a file outside the server's directory is written at its own path", async (t) => {
   const folder = scratchFolder(t);
   const [file, pidfile] = [join(folder, 'pid'), join(folder, 'link')];
   writeFileSync(file, 'a longer text than the number of a process');
@@ -290,7 +290,7 @@ test('a file outside of its own folder is written where it is', async (t) => {
   assert.ok(lstatSync(pidfile).isSymbolicLink());
 });
 
-test('a server that was given no folder leaves no files', async (t) => {
+test('a server without a configured directory leaves no files', async (t) => {
   const before = readdirSync('.');
   const server = await started(t);
   const client = new Plain(t, server);
@@ -328,7 +328,7 @@ async function ranToItsEnd(t: TestContext, program: string, setup = ''): Promise
   return output;
 }
 
-test('a process ends where `close` was forgotten, and its files are gone', async (t) => {
+test("the process exits without `close`, and the server's files are removed", async (t) => {
   const output = await ranToItsEnd(
     t,
     `import { connect } from 'node:net';
@@ -345,7 +345,7 @@ test('a process ends where `close` was forgotten, and its files are gone', async
   assert.equal(existsSync(folder), false);
 });
 
-test('a process stays for a server with a port of its own, until that is closed', async (t) => {
+test('a server with a fixed port keeps the process alive until it is closed', async (t) => {
   const port = await freePort();
   const output = await ranToItsEnd(
     t,
@@ -359,7 +359,7 @@ test('a process stays for a server with a port of its own, until that is closed'
   assert.equal(output, 'still here\n');
 });
 
-test('a server keeps its own time where a test fakes clock and timers', async (t) => {
+test('a server keeps real time when a test fakes the clock and timers', async (t) => {
   const server = await started(t);
   const client = new Plain(t, server);
   t.mock.timers.enable();
@@ -369,7 +369,7 @@ test('a server keeps its own time where a test fakes clock and timers', async (t
   await server.close();
 });
 
-test('a server keeps its own time where the clock was a fake before it was imported', async (t) => {
+test('a server keeps real time when the clock was faked before the import', async (t) => {
   const startedAtMs = Date.now();
   const output = await ranToItsEnd(
     t,
@@ -386,13 +386,13 @@ test('a server keeps its own time where the clock was a fake before it was impor
   assert.ok(atMs >= startedAtMs && atMs <= Date.now() + 1, output);
 });
 
-test('replicas of a server in a test do not wait for others to come', async (t) => {
+test('a full sync in a test does not wait for more replicas', async (t) => {
   const client = new Plain(t, await started(t));
   const name = 'repl-diskless-sync-delay';
   await client.expect(`CONFIG GET ${name}`, `*2\r\n$24\r\n${name}\r\n$1\r\n0\r\n`);
 });
 
-test('servers that share a folder save at the same time, each its own file', {
+test('servers that share a directory save concurrently, each to its own file', {
   timeout: 20_000,
 }, async (t) => {
   const dir = scratchFolder(t);

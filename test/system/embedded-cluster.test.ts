@@ -29,7 +29,7 @@ function clientOf(
   return client;
 }
 
-test('a cluster is whole when it has started, for both clients', async (t) => {
+test('a started cluster is complete, for both client libraries', async (t) => {
   const cluster = await started(t);
   assert.equal(cluster.nodes.length, 6);
   const ioredis = clientOf(t, cluster);
@@ -89,7 +89,7 @@ test('a replica takes over from a node that was closed', async (t) => {
   );
 });
 
-test('a script with a first line keeps to one slot, unless that line says otherwise', async (t) => {
+test('a script with a shebang is limited to one slot, unless its flags allow more', async (t) => {
   const cluster = await started(t, { replicas: 0 });
   const node = new Redis({ ...cluster.nodes[2] });
   t.after(() => node.disconnect());
@@ -102,7 +102,7 @@ test('a script with a first line keeps to one slot, unless that line says otherw
   assert.equal(await node.eval(body, 0), 'OK');
 });
 
-test('a command of a script keeps to keys that its node serves, in one slot', async (t) => {
+test("a script's commands are limited to local keys in one slot", async (t) => {
   const cluster = await started(t, { replicas: 0 });
   const node = new Redis({ ...cluster.nodes[2] });
   t.after(() => node.disconnect());
@@ -114,7 +114,7 @@ test('a command of a script keeps to keys that its node serves, in one slot', as
   await assert.rejects(node.eval("return redis.call('GET', 'foo')", 0), elsewhere);
 });
 
-test('a replica runs scripts that only read, and says where others run', async (t) => {
+test('a replica runs read-only scripts, and redirects others', async (t) => {
   const cluster = await started(t);
   // The last primary owns the slot of `a`.
   const replica = new Redis({ ...cluster.nodes[5] });
@@ -130,7 +130,7 @@ test('a replica runs scripts that only read, and says where others run', async (
   );
 });
 
-test('options that cannot be are refused, and a port in use is named', async (t) => {
+test('invalid options are refused, and a port in use is named', async (t) => {
   const cluster = await started(t, { primaries: 3, replicas: 0, port: await quietPort() });
   const [{ port }] = cluster.nodes;
   assert.deepEqual(
@@ -154,7 +154,7 @@ async function quietPort(): Promise<number> {
   return 10_000 + ((await freePort()) % 10_000);
 }
 
-test('the program names an option that does not exist, and the one that was meant', async () => {
+test('the program names an unknown option, with a suggestion', async () => {
   const program = await shippedProgram('starling-cluster');
   const meant = { nodes: 'primaries and --replicas', maxmemmory: 'maxmemory', replica: 'replicas' };
   for (const [written, name] of Object.entries(meant)) {

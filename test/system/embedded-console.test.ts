@@ -69,7 +69,7 @@ for (const [kind, [call, count]] of Object.entries(starts)) {
   });
 }
 
-test('the time line tells a failover once, as all nodes have seen it', async (t) => {
+test('the timeline shows a failover once, merged from all nodes', async (t) => {
   const code = `
     import { startCluster } from 'starling';
     const cluster = await startCluster({ console: true });
@@ -100,7 +100,7 @@ for (const [format, entry] of [
   ['cjs', 'index.cjs'],
   ['esm', 'module.js'],
 ] as const) {
-  test(`an application in one file has the page of the console, as ${format}`, async (t) => {
+  test(`an application bundled into one file serves the console, as ${format}`, async (t) => {
     const path = fileURLToPath(new URL(`../../package/${entry}`, import.meta.url));
     const outfile = join(scratchFolder(t), `application.${format === 'cjs' ? 'cjs' : 'mjs'}`);
     const contents = `

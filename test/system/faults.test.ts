@@ -14,7 +14,7 @@ function clientOf(t: After, options: Omit<RedisOptions, 'replyMapping'>): Redis 
 }
 
 testBoth(
-  'a server that is started again has its data, and with a new disk none',
+  'a restarted server has its data, unless it gets a new disk',
   async (t, { startServer }) => {
     await using server = await startServer();
     const redis = clientOf(t, server.ioredis);
@@ -34,7 +34,7 @@ testBoth(
 );
 
 testBoth(
-  'a server that is told what to save loses the rest when it is killed',
+  'a killed server with configured persistence loses its unsaved data',
   async (t, { startServer }) => {
     await using server = await startServer({ directives: { save: [3600, 1] } });
     const redis = clientOf(t, server.ioredis);
@@ -47,7 +47,7 @@ testBoth(
   },
 );
 
-testBoth('a server that is paused answers when it goes on', async (t, { startServer }) => {
+testBoth('a paused server replies when it resumes', async (t, { startServer }) => {
   await using server = await startServer();
   const redis = clientOf(t, server.ioredis);
   await redis.ping();
@@ -58,7 +58,7 @@ testBoth('a server that is paused answers when it goes on', async (t, { startSer
   assert.equal(await answer, 1);
 });
 
-testBoth('a delay lasts as long as the time of the server says', async (t, { startServer }) => {
+testBoth("a delay is measured on the server's clock", async (t, { startServer }) => {
   await using server = await startServer();
   const redis = clientOf(t, server.ioredis);
   await redis.ping();
@@ -71,7 +71,7 @@ testBoth('a delay lasts as long as the time of the server says', async (t, { sta
   assert.deepEqual(await answers, [1, 2]);
 });
 
-testBoth('clients whose connections are dropped come back', async (t, { startServer }) => {
+testBoth('clients whose connections are dropped reconnect', async (t, { startServer }) => {
   await using server = await startServer();
   const redis = clientOf(t, server.ioredis);
   const id = await redis.client('ID');
@@ -79,7 +79,7 @@ testBoth('clients whose connections are dropped come back', async (t, { startSer
   assert.notEqual(await redis.client('ID'), id);
 });
 
-testBoth('a command fails as often as it is told to', async (t, { startServer }) => {
+testBoth('failNext fails a command the given number of times', async (t, { startServer }) => {
   await using server = await startServer();
   const redis = clientOf(t, server.ioredis);
   await server.failNext('GET', 'LOADING not yet', 2);
@@ -114,7 +114,7 @@ testBoth('a blocking command loses its reply when it is served', async (t, { sta
   assert.deepEqual(await popped, ['jobs', 'second']);
 });
 
-testBoth('a full disk refuses writes until there is room again', async (t, { startServer }) => {
+testBoth('a full disk refuses writes until space is freed', async (t, { startServer }) => {
   await using server = await startServer();
   const redis = clientOf(t, server.ioredis);
   await server.fillDisk();
@@ -125,7 +125,7 @@ testBoth('a full disk refuses writes until there is room again', async (t, { sta
 });
 
 testBoth(
-  'a server tells what applications have sent, and not what their clients have',
+  "the command log has the application's commands, but not those of its libraries",
   async (t, { startReplicas }) => {
     await using set = await startReplicas();
     const redis = clientOf(t, set.primary.ioredis);
@@ -145,7 +145,7 @@ testBoth(
   },
 );
 
-testBoth('keys expire and waits end while time is advanced', async (t, { startServer }) => {
+testBoth('advancing the clock expires keys and blocking commands', async (t, { startServer }) => {
   await using server = await startServer();
   const redis = clientOf(t, server.ioredis);
   server.clock.freeze();
@@ -165,7 +165,7 @@ testBoth('keys expire and waits end while time is advanced', async (t, { startSe
 });
 
 testBoth(
-  'Sentinels replace a primary that was killed, and it follows when it is back',
+  'Sentinels replace a killed primary, which returns as a replica',
   async (t, { startSentinel }) => {
     await using group = await startSentinel({ replicas: 2 });
     const redis = clientOf(t, group.ioredis);
@@ -185,7 +185,7 @@ testBoth(
 );
 
 testBoth(
-  'a primary that is cut off is replaced, and loses what it was still sent',
+  'a partitioned primary is replaced, and loses the writes it accepted meanwhile',
   async (t, { startSentinel }) => {
     await using group = await startSentinel();
     const old = group.primary;
@@ -221,7 +221,7 @@ testBoth(
 );
 
 testBoth(
-  'what does not happen is told with the state of all nodes',
+  'a wait that times out reports the state of all nodes',
   async (_, { startReplicas }) => {
     await using set = await startReplicas();
     await set.replicas[0].pause();
@@ -233,7 +233,7 @@ testBoth(
 );
 
 testBoth(
-  'names that people guess are answered with the right ones',
+  'commonly guessed method names throw an error with the correct name',
   async (_, { startCluster }) => {
     await using cluster = await startCluster();
     const guessed = (object: object, name: string): unknown => Reflect.get(object, name)();

@@ -13,7 +13,7 @@ import { Client, freePort, Program } from './program.ts';
 
 const times = 50;
 
-test('a job that comes right after its worker has left stays in the queue', async (t) => {
+test('a job pushed right after its worker disconnects stays in the queue', async (t) => {
   const port = await freePort();
   const program = new Program(t, ['--port', String(port), '--save', '', '--io-threads', '1']);
   await program.line('Ready to accept connections');

@@ -27,7 +27,7 @@ async function heardBy(socket: Socket): Promise<string> {
 
 for (const [name, args] of Object.entries({ 'one thread': [], 'I/O threads': threads })) {
   for (const isTls of [false, true]) {
-    test(`${name}${isTls ? ' and TLS' : ''}: who closes its side hears the replies`, async (t) => {
+    test(`${name}${isTls ? ' and TLS' : ''}: a half-closed client gets its replies`, async (t) => {
       const port = await freePort();
       const tls = [
         ...['--port', '0', '--tls-port', String(port), '--tls-auth-clients', 'no'],

@@ -793,7 +793,7 @@ test('a server among hostile clients', async (t) => {
   assert.ok(growth < residentGrowthMax, `${growth} bytes more`);
 });
 
-test('a server with a password among strangers', async (t) => {
+test('a server with a password survives unauthenticated clients', async (t) => {
   const { port, program } = await startServer(t, ['--requirepass', 'secret', ...manyDatabases]);
   const client = await Client.connect(t, port);
   assert.equal(await client.run('AUTH', 'secret'), 'OK');

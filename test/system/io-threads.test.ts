@@ -34,7 +34,7 @@ async function heardBy(socket: Socket): Promise<string> {
   return heard;
 }
 
-test('INFO and CLIENT LIST tell which thread serves a client', async (t) => {
+test('INFO and CLIENT LIST show which thread serves a client', async (t) => {
   const { port } = await start(t);
   const clients = [await Client.connect(t, port), await Client.connect(t, port)];
   const lines = await Promise.all(clients.map((client) => client.run('CLIENT', 'INFO')));
@@ -46,7 +46,7 @@ test('INFO and CLIENT LIST tell which thread serves a client', async (t) => {
   assert.match(info, /io_thread_2:clients=1,reads=\d+,writes=\d+\r/);
 });
 
-test('with as many clients as may come, all are served and the server can save', {
+test('at the client limit, all clients are served and the server can save', {
   skip: process.platform === 'win32',
 }, async (t) => {
   const args = ['--save', '', '--io-threads', '4', '--appendonly', 'yes'];
@@ -67,14 +67,14 @@ test('with as many clients as may come, all are served and the server can save',
   assert.equal(await client.run('SET', 'key', 'value'), 'OK');
 });
 
-test('without a setting there are no threads, and nothing speaks of them', async (t) => {
+test('by default there are no I/O threads, and none are reported', async (t) => {
   const { port } = await startServer(t, ['--save', '', '--io-threads', '1']);
   const client = await Client.connect(t, port);
   assert.doesNotMatch(await client.run('CLIENT', 'INFO'), /io-thread/);
   assert.match(await client.run('INFO'), /io_threads_active:0\r/);
 });
 
-test('each of many clients gets its replies in order, however its requests are cut', async (t) => {
+test('many clients get their replies in order, however their requests are split', async (t) => {
   const { port } = await start(t);
   const requests = 4000;
   const talk = async (i: number): Promise<void> => {
@@ -109,7 +109,7 @@ test('each of many clients gets its replies in order, however its requests are c
   await Promise.all(Array.from({ length: 20 }, (_, i) => talk(i)));
 });
 
-test('large values go in and out, also to one who reads late', async (t) => {
+test('large values are received and sent, also to a slow reader', async (t) => {
   const { port } = await start(t);
   const client = await Client.connect(t, port);
   const value = 'abcdefg'.repeat(2 * mebibyte);
@@ -129,7 +129,7 @@ test('large values go in and out, also to one who reads late', async (t) => {
   assert.equal(bytes, expected);
 });
 
-test('who is one too many is told so; CLIENT KILL and the time limit close', async (t) => {
+test('maxclients, CLIENT KILL and the idle timeout close connections', async (t) => {
   const { port } = await start(t, '--maxclients', '3');
   const client = await Client.connect(t, port);
   const killed = await Client.connect(t, port);
@@ -149,7 +149,7 @@ test('who is one too many is told so; CLIENT KILL and the time limit close', asy
   assert.equal(await ended, '');
 });
 
-test('who does not read is closed at its output limit', async (t) => {
+test('a client that does not read is closed at its output limit', async (t) => {
   const limit = String(8 * mebibyte);
   const { port, program } = await start(
     t,
@@ -170,7 +170,7 @@ test('who does not read is closed at its output limit', async (t) => {
   await once(deaf, 'close');
 });
 
-test('replies that were given before the end still arrive', async (t) => {
+test('replies written before shutdown still arrive', async (t) => {
   const { port, program } = await start(t);
   const sockets = Array.from({ length: 8 }, () => rawClient(t, port));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));

@@ -199,7 +199,7 @@ async function struggle(t: TestContext, replicas: number): Promise<Outcome> {
   return sum;
 }
 
-test('no write that was replied to is lost with repl-sync-replicas', async (t) => {
+test('no acknowledged write is lost with repl-sync-replicas', async (t) => {
   const { lost, told } = await struggle(t, 1);
   assert.ok(told > writesMin * kills, `${told} writes`);
   assert.equal(lost, 0);

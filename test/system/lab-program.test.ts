@@ -31,7 +31,7 @@ test('the state is printed as it changes, and Ctrl-C ends the nodes', async (t) 
   assert.deepEqual(await once(child, 'close'), [0, null]);
 });
 
-test('a key does to the chosen node what the line of help says, and undoes it', async () => {
+test('a key applies the action in the help line to the selected node, and undoes it', async () => {
   await using group = await startReplicas();
   const [primary, replica] = group.nodes;
   const keys = new LabKeys({ group, nodes: group.nodes });

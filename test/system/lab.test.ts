@@ -11,7 +11,7 @@ await bundleIfOld();
 const packageName: string = 'starling/lab';
 const { lab } = (await import(packageName)) as typeof import('../../src/lab/index.ts');
 
-test('the shipped lab plays a failover, the same one for ES modules and CommonJS', async () => {
+test('the shipped lab runs the same failover from ES modules and CommonJS', async () => {
   assert.equal(createRequire(import.meta.url)(packageName).lab, lab);
   const journal: string[] = [];
   const options = { faults: false, trace: (line: string) => journal.push(line) } as const;

@@ -25,7 +25,7 @@ const get = async (port: number, path: string, accept = '*/*'): Promise<[number,
   return [response.status, await response.text()];
 };
 
-test('monitors find the metrics that they know, with the values of INFO', async (t) => {
+test('scrapers find the usual metrics, with the values of INFO', async (t) => {
   const port = await freePort();
   const server = await startServer(t, ['--http-port', String(port)]);
   const client = await Client.connect(t, server.port);
@@ -45,7 +45,7 @@ test('monitors find the metrics that they know, with the values of INFO', async 
   assert.equal((await get(port, '/nothing'))[0], 404);
 });
 
-test('a replica is ready once it follows its primary', async (t) => {
+test('a replica is ready once it is connected to its primary', async (t) => {
   const port = await freePort();
   const nobody = await freePort();
   const server = await startServer(t, ['--http-port', String(port)]);
@@ -138,7 +138,7 @@ async function sentinelMetrics(t: TestContext): Promise<readonly string[]> {
   return metricsOf(port);
 }
 
-test('the alerts and the dashboard of the package know only metrics that there are', async (t) => {
+test('the shipped alerts and dashboard use only existing metrics', async (t) => {
   const primaryAt = await freePort();
   const primary = await startServer(t, ['--http-port', String(primaryAt)]);
   const groups = await Promise.all([
@@ -159,7 +159,7 @@ test('the alerts and the dashboard of the package know only metrics that there a
   }
 });
 
-test('times of all commands are in the same buckets on every server', async (t) => {
+test('command latency histograms have the same buckets on every server', async (t) => {
   const port = await freePort();
   const server = await startServer(t, ['--http-port', String(port)]);
   const client = await Client.connect(t, server.port);

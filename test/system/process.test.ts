@@ -19,7 +19,7 @@ test('the title of the process follows the configuration', { skip: !isLinux }, a
   );
 });
 
-test('the oom score is changed, and comes back when it is switched off', {
+test('the OOM score is adjusted, and restored when the option is disabled', {
   skip: !isLinux,
 }, async (t) => {
   const { port, program } = await startServer(t, []);
@@ -34,7 +34,7 @@ test('the oom score is changed, and comes back when it is switched off', {
   assert.match(await set('oom-score-adj-values', '2001 2001 2001'), /must be between/);
 });
 
-test('what the system or this version cannot do is refused, and the value stays', async (t) => {
+test('an unsupported setting is refused, and keeps its value', async (t) => {
   const { port } = await startServer(t, []);
   const client = await Client.connect(t, port);
   const refused = [
@@ -52,7 +52,7 @@ test('what the system or this version cannot do is refused, and the value stays'
   assert.match(await client.run('INFO', 'server'), /configured_hz:10\r\n/);
 });
 
-test('the slow log and the latency monitor see a command that took long', async (t) => {
+test('the slow log and the latency monitor record a slow command', async (t) => {
   const { port } = await startServer(t, [
     '--enable-debug-command',
     'yes',
@@ -73,7 +73,7 @@ test('the slow log and the latency monitor see a command that took long', async 
   assert.ok(Number(ms.value) >= 30);
 });
 
-test('whoever connects first has the server to themselves', { skip: !isLinux }, async (t) => {
+test('the first client to connect has the server to itself', { skip: !isLinux }, async (t) => {
   const { port, program } = await startServer(t, []);
   /** Returns the CPU time of the main thread. */
   const usedMs = (): number => {
@@ -108,7 +108,7 @@ test('a signal opens no debugger', { skip: process.platform === 'win32' }, async
   assert.equal(program.complaints, '');
 });
 
-test('where Node allows no thread BGSAVE is refused, and the server goes on', async (t) => {
+test('if Node allows no threads, BGSAVE is refused and the server continues', async (t) => {
   const environment = {
     NODE_OPTIONS: '--experimental-permission --allow-fs-read=* --allow-fs-write=*',
   };

@@ -25,7 +25,7 @@ async function saved(client: Client): Promise<void> {
   while ((await info(client, 'rdb_bgsave_in_progress')) !== '0');
 }
 
-test('what was saved is there after a restart', async (t) => {
+test('saved data survives a restart', async (t) => {
   const folder = scratchFolder(t);
   const first = await startServer(t, debug, { folder });
   const client = await Client.connect(t, first.port);
@@ -52,7 +52,7 @@ test('what was saved is there after a restart', async (t) => {
   assert.equal(await again.run('DEBUG', 'DIGEST'), digest);
 });
 
-test('SHUTDOWN and FLUSHALL give up a file that is being written', async (t) => {
+test('SHUTDOWN and FLUSHALL abort a running save', async (t) => {
   const folder = scratchFolder(t);
   const delay = ['--rdb-key-save-delay', '100000', '--save', ''];
   const { port, program } = await startServer(t, [...debug, ...delay], { folder });
@@ -74,7 +74,7 @@ test('SHUTDOWN and FLUSHALL give up a file that is being written', async (t) => 
   assert.deepEqual(readdirSync(folder), []);
 });
 
-test('a second SIGINT ends a server that saves, and leaves nothing half-written', async (t) => {
+test('a second SIGINT stops a saving server, and leaves no partial file', async (t) => {
   const folder = scratchFolder(t);
   const delay = ['--rdb-key-save-delay', '100000', '--save', '900 1'];
   const { port, program } = await startServer(t, [...debug, ...delay], { folder });
@@ -87,7 +87,7 @@ test('a second SIGINT ends a server that saves, and leaves nothing half-written'
   assert.deepEqual(readdirSync(folder), []);
 });
 
-test('commands that write are refused after a file could not be saved', async (t) => {
+test('write commands are refused after a failed save', async (t) => {
   const folder = scratchFolder(t);
   const { port } = await startServer(t, ['--save', '900 1'], { folder });
   const client = await Client.connect(t, port);

@@ -65,7 +65,7 @@ async function groupOf(t: TestContext): Promise<Group> {
   return { ports, primary, replica, sentinels, folder: folders[0] };
 }
 
-test('ioredis and node-redis follow a failover, and the script is told of it', async (t) => {
+test('ioredis and node-redis follow a failover, and the script is notified', async (t) => {
   const { folder, ports, primary, sentinels } = await groupOf(t);
   const io = new Redis({ sentinels: [...sentinels], name, retryStrategy: () => 50 });
   const node = createSentinel({ name, sentinelRootNodes: [...sentinels] });
@@ -94,7 +94,7 @@ test('ioredis and node-redis follow a failover, and the script is told of it', a
   assert.ok(story.includes(`${name} MOVES 127.0.0.1:${ports[0]} -> 127.0.0.1:${ports[1]}`));
 });
 
-test('a failover that is asked for while the primary hangs comes about, and it follows later', {
+test('a manual failover succeeds while the primary hangs, which later becomes a replica', {
   skip: process.platform === 'win32',
 }, async (t) => {
   const { ports, primary, replica, sentinels } = await groupOf(t);

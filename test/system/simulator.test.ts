@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 const program = fileURLToPath(new URL('../../src/sim/main.js', import.meta.url));
 
-test('--help and unknown options play nothing', () => {
+test('--help and unknown options run no simulation', () => {
   const helped = spawnSync(process.execPath, [program, '--help'], { encoding: 'utf8' });
   assert.match(helped.stdout, /^npm run sim -- \[seed\]/);
   const refused = spawnSync(process.execPath, [program, '1', '--sede'], { encoding: 'utf8' });

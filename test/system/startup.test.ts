@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
 
-test('the program tells its version and its usage without starting', async (t) => {
+test('the program prints its version and usage without starting', async (t) => {
   const version = new Program(t, ['--version']);
   assert.deepEqual(await version.end(), { code: 0, signal: null });
   assert.match(version.output, /^Redis server v=8\.8\.0 .*\n$/);
@@ -26,7 +26,7 @@ test('the program tells its version and its usage without starting', async (t) =
   assert.match(check.output, /^\[xen-clocksource\]\.\.\.(skipped|OK|WARNING)/);
 });
 
-test('a directive that is wrong ends the start with its line and code 1', async (t) => {
+test('an invalid directive stops start-up with its line and exit code 1', async (t) => {
   const folder = scratchFolder(t);
   writeFileSync(join(folder, 'a.conf'), 'hz 20\nport much\n');
   const program = new Program(t, ['a.conf'], { folder });
@@ -39,7 +39,7 @@ test('a directive that is wrong ends the start with its line and code 1', async 
   assert.ok(missing.output.includes(`Fatal error, can't open config file '${path}': No such file`));
 });
 
-test('what cannot be done is not left out without a word', async (t) => {
+test('unsupported settings are not silently ignored', async (t) => {
   const folder = scratchFolder(t);
   const cases = {
     'loadmodule m.so': /Can't load module from m\.so: server aborting/,
@@ -59,7 +59,7 @@ test('what cannot be done is not left out without a word', async (t) => {
   assert.match(sentinel.output, /Sentinel needs config file on disk to save state\. Exiting/);
 });
 
-test('a port in use ends the start with code 1', async (t) => {
+test('a port in use stops start-up with exit code 1', async (t) => {
   const { port } = await startServer(t, []);
   const second = new Program(t, ['--port', String(port), '--bind', '127.0.0.1']);
   assert.equal((await second.end()).code, 1);
@@ -88,7 +88,7 @@ test('file, standard input and command line are read in this order', async (t) =
   assert.deepEqual(words, ['hz', '20', 'timeout', '3', 'maxclients', '50']);
 });
 
-test('SIGTERM ends the server in order: pid file and socket are gone', async (t) => {
+test('SIGTERM shuts down cleanly, and removes the PID file and the socket', async (t) => {
   const folder = scratchFolder(t);
   const socket = join(folder, 's');
   const pidFile = join(folder, 'pid');
@@ -108,7 +108,7 @@ test('SIGTERM ends the server in order: pid file and socket are gone', async (t)
   assert.equal(existsSync(pidFile), false);
 });
 
-test('INFO lists the listeners that are open, and no TCP where the port is 0', async (t) => {
+test('INFO lists the open listeners, and no TCP listener if the port is 0', async (t) => {
   const folder = scratchFolder(t);
   const socket = join(folder, 's');
   const { program } = await startServer(t, ['--port', '0', '--unixsocket', socket], { folder });
@@ -117,7 +117,7 @@ test('INFO lists the listeners that are open, and no TCP where the port is 0', a
   assert.deepEqual(info.match(/^listener.*$/gm), [`listener1:name=unix,bind=${socket}`]);
 });
 
-test('a shutdown that a signal asked for can be aborted, and a second SIGINT insists', async (t) => {
+test('a shutdown by signal can be aborted, and a second SIGINT forces it', async (t) => {
   const { port, program } = await startServer(t, ['--enable-debug-command', 'yes']);
   const client = await Client.connect(t, port);
   assert.equal(await client.run('DEBUG', 'PAUSE-CRON', '1'), 'OK');
@@ -133,7 +133,7 @@ test('a shutdown that a signal asked for can be aborted, and a second SIGINT ins
   assert.match(program.output, /You insist\.\.\. exiting now\./);
 });
 
-test('SHUTDOWN ends the process, but for a save that cannot be done', async (t) => {
+test('SHUTDOWN exits the process, unless the save fails', async (t) => {
   const folder = scratchFolder(t);
   const { port, program } = await startServer(t, ['--save', ''], { folder });
   const client = await Client.connect(t, port);
@@ -156,7 +156,7 @@ test('a failed assertion leaves a report and ends the process', async (t) => {
   assert.match(program.output, /=== REDIS BUG REPORT END/);
 });
 
-test('a daemon runs on in the background, where its pid file says', async (t) => {
+test('a daemon keeps running in the background, under the PID in its PID file', async (t) => {
   const folder = scratchFolder(t);
   const port = await freePort();
   const pidFile = join(folder, 'pid');
@@ -182,7 +182,7 @@ test('a daemon runs on in the background, where its pid file says', async (t) =>
   await assert.rejects(client.next());
 });
 
-test('names beyond ASCII mean the same on the command line, in files and in replies', async (t) => {
+test('non-ASCII names are the same on the command line, in files and in replies', async (t) => {
   const folder = scratchFolder(t);
   mkdirSync(join(folder, 'données'));
   writeFileSync(join(folder, 'réglages.conf'), 'databases 3\ninclude "noms.conf"\n');
@@ -211,7 +211,7 @@ test('names beyond ASCII mean the same on the command line, in files and in repl
   assert.deepEqual(readdirSync(join(folder, 'données')).sort(), ['hiver ❄.rdb', 'été.rdb']);
 });
 
-test('a server starts where Node is told to keep quiet about deprecations', async (t) => {
+test("a server starts when Node's deprecation warnings are disabled", async (t) => {
   const environment = { NODE_OPTIONS: '--no-deprecation' };
   const { port } = await startServer(t, [], { environment });
   const client = await Client.connect(t, port);

@@ -34,7 +34,7 @@ test('a server with its own thread answers while a test is busy', async (t) => {
   await worker.terminate();
 });
 
-test('it can do what other servers can', async (t) => {
+test('a threaded server has the same features as other servers', async (t) => {
   const lines: string[] = [];
   const server = await startServer({
     thread: true,
@@ -73,7 +73,7 @@ test('it can do what other servers can', async (t) => {
   await assert.rejects(server.reset(), /the server is closed/);
 });
 
-test('it says why it cannot start', async () => {
+test('a threaded server reports why it cannot start', async () => {
   const wrong = startServer({ thread: true, directives: { nonsense: 1 } });
   await assert.rejects(wrong, /nonsense/);
 });

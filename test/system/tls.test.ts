@@ -82,7 +82,7 @@ test('ioredis and node-redis work over TLS, with long values, too', async (t) =>
   assert.equal(await client.strLen('long'), long.length);
 });
 
-test('clients show a certificate where that is asked for, and always a good one', async (t) => {
+test('a client certificate is needed if required, and must always be valid', async (t) => {
   const { port, program } = await startTls(t);
   const redis = ioredis(t, port);
   const stranger = clientOptions('stranger');
@@ -120,7 +120,7 @@ test('a client is the user that its certificate names, with I/O threads too', as
   assert.equal(await whoAmI(), 'default');
 });
 
-test('new certificates hold for new connections, and old ones stay open', async (t) => {
+test('new certificates apply to new connections, and existing connections stay open', async (t) => {
   const { port } = await startTls(t);
   const redis = ioredis(t, port);
   const id = await redis.client('ID');
@@ -147,7 +147,7 @@ test('I/O threads serve clients over TLS, under old settings and new ones', asyn
   assert.deepEqual(new Set(heard), new Set(['+PONG\r\n']));
 });
 
-test('settings that are wrong change nothing, and the log says what is wrong', async (t) => {
+test('invalid settings change nothing, and the log gives the reason', async (t) => {
   const { port, program } = await startTls(t);
   const redis = ioredis(t, port);
   const locked = certificate('locked.key');
@@ -194,7 +194,7 @@ test('one port changes from TLS to plain TCP and back', async (t) => {
   assert.equal(await ping(port, own), '+PONG\r\n');
 });
 
-test('a replica follows its primary over TLS', async (t) => {
+test('a replica replicates over TLS', async (t) => {
   const primary = await startTls(t);
   await ioredis(t, primary.port).set('key', 'value');
   const replicaof = ['--replicaof', `127.0.0.1 ${primary.port}`, '--tls-replication', 'yes'];
@@ -229,7 +229,7 @@ test('starling-cli and redis-cli take the same options', async (t) => {
   ]);
 });
 
-test('nodes of a cluster speak TLS with each other, and tell clients the ports that do', async (t) => {
+test('cluster nodes use TLS with each other, and give clients the TLS ports', async (t) => {
   const start = async () => {
     const busPort = await freePort();
     const args = ['--cluster-enabled', 'yes', '--cluster-port', String(busPort)];

@@ -36,7 +36,7 @@ function isFolderOfServers(name: string): boolean {
 
 const directives = { requirepass: 'secret @/:' };
 
-test('a server gives both clients what their constructors take', async (t) => {
+test('a server provides constructor options for both client libraries', async (t) => {
   const server = await startServer({ directives });
   t.after(server.close);
   for (const redis of [new Redis(server.ioredis), new Redis(server.url)]) {
@@ -63,7 +63,7 @@ test('replicas are in sync when they have started, and refuse writes', async (t)
   }
 });
 
-test('Sentinels tell both clients where the primary is', async (t) => {
+test("Sentinels give both client libraries the primary's address", async (t) => {
   const group = await startSentinel({ replicas: 2, directives });
   t.after(group.close);
   const redis = new Redis(group.ioredis);
@@ -77,7 +77,7 @@ test('Sentinels tell both clients where the primary is', async (t) => {
   assert.match(await asked.info('sentinel'), /status=ok,.*slaves=2,sentinels=3/);
 });
 
-test('a cluster gives both clients what their constructors take', async (t) => {
+test('a cluster provides constructor options for both client libraries', async (t) => {
   const cluster = await startCluster({ replicas: 0, directives });
   t.after(cluster.close);
   const { password } = cluster.ioredis[0];
@@ -118,7 +118,7 @@ test('a group that cannot start leaves nothing behind, and says why', async () =
   await assert.rejects(startSentinel({ name: 'my master' }), TypeError);
 });
 
-test('every function refuses options that it does not have', async () => {
+test('every function refuses unknown options', async () => {
   const wrong = { logg: 'silent' };
   for (const start of [startServer, startReplicas, startSentinel, startCluster]) {
     const message = `${start.name} has no option 'logg'. Use log`;

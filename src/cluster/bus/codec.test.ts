@@ -58,7 +58,7 @@ const bodies: readonly (readonly [Body, bytes: number])[] = [
   [{ is: 'update', update: { configEpoch: 9, id: other, slots: header.slots } }, 4352],
 ];
 
-describe('a packet has the length that Redis expects, and is read as it was written', () => {
+describe('a packet has the length that Redis expects, and round-trips', () => {
   for (const [body, length] of bodies) {
     test(body.is, () => {
       const bytes = encodePacket({ header, body });
@@ -69,7 +69,7 @@ describe('a packet has the length that Redis expects, and is read as it was writ
   }
 });
 
-test('any name for people is taken, and holds no letter that means something in nodes.conf', () => {
+test('any human-readable node name is accepted, without characters special in nodes.conf', () => {
   const names = {
     'rack 1, left': 'rack-1--left',
     'citt\xc3\xa0-1': 'citt\xc3\xa0-1',
@@ -83,7 +83,7 @@ test('any name for people is taken, and holds no letter that means something in 
   }
 });
 
-test('fields stand where Redis has them', () => {
+test('fields are at the same offsets as in Redis', () => {
   const bytes = encodePacket({ header, body: ping });
   assert.equal(latin1(bytes, 0, 4), 'RCmb');
   assert.deepEqual([...bytes.subarray(8, 16)], [0, 1, 0x1b, 0x58, 0, 0, 0, 1]);
@@ -93,7 +93,7 @@ test('fields stand where Redis has them', () => {
   assert.equal(latin1(bytes, 2256, 2296), other);
 });
 
-describe('a packet that contradicts itself is broken', () => {
+describe('an inconsistent packet is reported as malformed', () => {
   const cases: Record<string, (bytes: Uint8Array) => Uint8Array> = {
     'more nodes than there is room for': (bytes) => {
       writeNumber(bytes, 14, 2, 65_535);
@@ -128,7 +128,7 @@ describe('a packet that contradicts itself is broken', () => {
   }
 });
 
-test('other versions and later types are foreign', () => {
+test('other protocol versions and unknown types are reported as foreign', () => {
   const bytes = encodePacket({ header, body: ping });
   bytes[13] = 99;
   assert.equal(decodePacket(bytes), 'foreign');

@@ -103,7 +103,7 @@ test('writes pause once the target has caught up, and reads from the grant until
   assert.deepEqual(told, ['success'], 'replicas hear that the keys count');
 });
 
-test('slots that have just come can go back at once', () => {
+test('slots that were just imported can migrate back immediately', () => {
   const there = pair();
   const { lab, source, target } = there;
   for (const isBack of [false, true]) {
@@ -118,7 +118,7 @@ test('slots that have just come can go back at once', () => {
   }
 });
 
-test('a grant that comes too late is refused, and the source has its slots again', () => {
+test('a late grant is refused, and the source keeps its slots', () => {
   const { lab, sent, source, taken, target, tell } = granted();
   lab.run(1100);
   assert.equal(holdsOf(source), 'all', 'it may still have happened');
@@ -131,7 +131,7 @@ test('a grant that comes too late is refused, and the source has its slots again
   assert.ok(source.cluster.myself.configEpoch > target.cluster.myself.configEpoch);
 });
 
-test('a source that slept after the grant hears first what has become of its slots', () => {
+test('a source suspended after the grant first learns who owns its slots', () => {
   const { lab, sent, source, target, tell } = granted();
   tell(target, 'failover-granted');
   lab.pause(source, 8000);
@@ -156,7 +156,7 @@ test('a source that takes a new epoch after the grant does not claim the slots w
   assert.deepEqual([ownerOf(source), ownerOf(target)], ['b', 'b']);
 });
 
-test('slots that the source left out of its claim are its own again where the target takes none', () => {
+test('the source reclaims its slots if the target does not take them', () => {
   const { lab, sent, source, target } = granted();
   lab.input(source, () => {
     source.cluster.takeNextEpoch();
@@ -169,7 +169,7 @@ test('slots that the source left out of its claim are its own again where the ta
   assert.deepEqual(target.cluster.slots.unclaimed.ranges(), []);
 });
 
-test('what fails before the grant changes nothing but the target, which deletes what it has', () => {
+test('a failure before the grant only makes the target delete the imported keys', () => {
   const { lab, sent, source, taken, target } = pair();
   lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
   lab.input(source, () => assert.equal(source.cluster.slotMigrations.cancel(sent), true));

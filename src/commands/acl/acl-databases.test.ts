@@ -50,7 +50,7 @@ test('a user may use the databases that its rules name, and everything without k
   assert.equal(answer, 'User u has no permissions to access database Get');
 });
 
-test('commands of a transaction are looked at in the database where they will run', () => {
+test('commands of a transaction are checked in the database where they will run', () => {
   const server = withUser('db=1');
   const { run } = logIn(server);
   run('MULTI');
@@ -62,7 +62,7 @@ test('commands of a transaction are looked at in the database where they will ru
   assert.match(JSON.stringify(run('EXEC')), /EXECABORT/);
 });
 
-test('rules for databases are shown where there are any, and make the same user again', () => {
+test('database rules are listed if present, and recreate the same user', () => {
   const server = withUser('db=3,1');
   const { run } = server;
   const [, line] = run('ACL', 'LIST') as string[];
@@ -86,7 +86,7 @@ test('one selector has to allow the database and the keys', () => {
   assert.match(JSON.stringify(run('SET', 'a', '1')), /NOPERM/);
 });
 
-test('what names no databases is refused', () => {
+test('an invalid database list is refused', () => {
   const { run } = withUser();
   for (const [rule, error] of [
     ['db=', 'Syntax error'],

@@ -38,7 +38,7 @@ test('a user runs what its rules allow, on the keys that they name', () => {
   assert.deepEqual(bob.run('APPEND', 'a1', 'x'), noCommand('append'));
 });
 
-test('a file of users keeps the last byte of each rule', () => {
+test('an ACL file keeps the last byte of each rule', () => {
   const { users } = testEngine(families).engine.acl;
   for (const text of ['l\xc3\xa0', '\xd0\xa0', '\xc3\x85']) {
     const rules = ['on', '+get', `~${text}`, `>${text}`];
@@ -49,7 +49,7 @@ test('a file of users keeps the last byte of each rule', () => {
   }
 });
 
-test('what one selector lacks another does not add', () => {
+test('permissions of different selectors are not combined', () => {
   const { bob } = made('~a', '+get', '(~b +set)');
   assert.equal(bob.run('GET', 'a'), null);
   assert.equal(bob.run('SET', 'b', 'x'), 'OK');
@@ -57,7 +57,7 @@ test('what one selector lacks another does not add', () => {
   assert.deepEqual(bob.run('SET', 'a', 'x'), noKey);
 });
 
-test('a wrong rule changes nothing of the others', () => {
+test('an invalid rule leaves the others unapplied', () => {
   const { bob, test } = made('~a', '+get');
   assert.deepEqual(test.run('ACL', 'SETUSER', 'bob', 'allkeys', '+nosuch'), {
     error: "ERR Error in ACL SETUSER modifier '+nosuch': Unknown command or category name in ACL",
@@ -65,7 +65,7 @@ test('a wrong rule changes nothing of the others', () => {
   assert.deepEqual(bob.run('GET', 'b'), noKey);
 });
 
-test('the error of a wrong rule with a NUL byte names its beginning and the reason', () => {
+test('the error for an invalid rule with a NUL byte names its prefix and the reason', () => {
   const { test } = made();
   assert.deepEqual(test.run('ACL', 'SETUSER', 'bob', 'a\0b'), {
     error: "ERR Error in ACL SETUSER modifier 'a': Syntax error",
@@ -75,7 +75,7 @@ test('the error of a wrong rule with a NUL byte names its beginning and the reas
   });
 });
 
-test('the slow log names no users that were made, read or removed', () => {
+test('the slow log redacts the names of users that were created, read or deleted', () => {
   const { engine, run } = testEngine([acl, slowlogCommands]);
   engine.config.set([['slowlog-log-slower-than', '0']], { isLocal: true, isLoading: false });
   run('ACL', 'SETUSER', 'ann', 'on');
@@ -99,7 +99,7 @@ test('ACL DRYRUN names the whole key that may not be used', () => {
   assert.equal(test.run('ACL', 'DRYRUN', 'bob', 'GET', 'b\0c'), denied);
 });
 
-test('rules that change hold for who is there already', () => {
+test('changed rules apply to existing connections', () => {
   const { bob, test } = made('allkeys', 'allchannels', '+@all');
   assert.equal(bob.run('GET', 'k'), null);
   bob.run('MULTI');
@@ -120,7 +120,7 @@ test('rules that change hold for who is there already', () => {
   });
 });
 
-test('channels are matched by pattern, patterns to the letter', () => {
+test('channels are matched by pattern, and patterns literally', () => {
   const { bob } = made('+@pubsub', 'resetchannels', '&news:*');
   const noChannel = { error: 'NOPERM No permissions to access a channel' };
   assert.equal(bob.run('PUBLISH', 'news:1', 'x'), 0);
@@ -138,7 +138,7 @@ test('a rule describes itself so that it can be set again', () => {
   assert.equal((test.run('ACL', 'LIST') as string[])[2], `user eve ${rules}`);
 });
 
-test('patterns behind one for all keys can be read again', () => {
+test('patterns after one for all keys can be parsed again', () => {
   const { test } = made('%R~*', '%W~*', '~a');
   const [line] = test.run('ACL', 'LIST') as [string, string];
   const rules = line.replace(/^user \S+ /, '').split(' ');
@@ -156,7 +156,7 @@ test('a selector that could not be read again from a file is refused', () => {
   assert.deepEqual(test.run('ACL', 'LIST'), before);
 });
 
-test('what is denied is logged once a minute and counted', () => {
+test('denials are grouped by the minute and counted', () => {
   const { bob, test } = made('~a', '+get');
   for (const key of ['x', 'x', 'y']) bob.run('GET', key);
   test.session().run('AUTH', 'bob', 'wrong');
@@ -169,7 +169,7 @@ test('what is denied is logged once a minute and counted', () => {
   ]);
 });
 
-test('a password of requirepass is that of the default user', () => {
+test('requirepass sets the password of the default user', () => {
   const { test } = made();
   test.engine.config.set([['requirepass', 'secret']], { isLocal: true, isLoading: false });
   const stranger = test.session();
@@ -178,7 +178,7 @@ test('a password of requirepass is that of the default user', () => {
   assert.equal(stranger.run('AUTH', 'secret'), 'OK');
 });
 
-test('new users close only the sessions that they concern', () => {
+test('reloading users closes only the affected sessions', () => {
   const { test, bob } = made('~*', '+@all', '&news', '&sport');
   const { acl, sessions } = test.engine;
   test.run('ACL', 'SETUSER', 'eve', 'on', 'nopass', '~*', '+@all');

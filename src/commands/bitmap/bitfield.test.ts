@@ -9,7 +9,7 @@ const families = [stringCommands, bitmapCommands];
 const syntax = { error: 'ERR syntax error' };
 
 describe('BITFIELD', () => {
-  test('SET replies what was there, GET what is there, INCRBY what is there then', () => {
+  test('SET returns the old value, GET the current one, and INCRBY the new one', () => {
     const { run } = testEngine(families);
     assert.deepEqual(run('BITFIELD', 'k', 'SET', 'i8', 0, -100, 'SET', 'i8', 0, 101), [0, -100]);
     assert.deepEqual(run('BITFIELD', 'k', 'GET', 'u8', 0, 'INCRBY', 'u8', 0, 9), [101, 110]);
@@ -23,7 +23,7 @@ describe('BITFIELD', () => {
     assert.deepEqual(run('BITFIELD', 'k', 'GET', 'u8', '#100'), [0]);
   });
 
-  test('an overflow wraps, saturates or fails, as OVERFLOW said last', () => {
+  test('an overflow wraps, saturates or fails, according to the last OVERFLOW', () => {
     const engine = testEngine(families);
     const words = 'BITFIELD k SET u2 0 3 INCRBY u2 0 1 OVERFLOW SAT INCRBY u2 0 9'.split(' ');
     assert.deepEqual(engine.run(...words), [0, 0, 3]);
@@ -33,7 +33,7 @@ describe('BITFIELD', () => {
     assert.equal(wire('BITFIELD', 'k', 'OVERFLOW', 'FAIL', 'SET', 'u2', 0, 4), '*1\r\n_\r\n');
   });
 
-  test('a negative value is more than an unsigned field holds', () => {
+  test('a negative value overflows an unsigned field', () => {
     const { run } = testEngine(families);
     const set = (...words: (string | number)[]): unknown => {
       run('BITFIELD', 'k', ...words);
@@ -44,7 +44,7 @@ describe('BITFIELD', () => {
     assert.deepEqual(set('OVERFLOW', 'SAT', 'INCRBY', 'u8', 0, -255), [0]);
   });
 
-  test('nothing is written unless all arguments are right', () => {
+  test('nothing is written unless all arguments are valid', () => {
     const { run } = testEngine(families);
     const invalidType = {
       error:

@@ -42,7 +42,7 @@ describe('SETBIT and GETBIT', () => {
     assert.deepEqual([run('GETBIT', 'k', 15), run('GETBIT', 'k', 14)], [1, 0]);
   });
 
-  test('behind the end, and in a missing key, all bits are 0', () => {
+  test('past the end, and in a missing key, all bits are 0', () => {
     const { run } = started();
     run('SETBIT', 'k', 3, 1);
     assert.equal(run('GETBIT', 'k', 4_000_000_000), 0);
@@ -60,7 +60,7 @@ describe('SETBIT and GETBIT', () => {
     assert.equal(engine.run('INCR', 'k'), 4);
   });
 
-  test('a bit that stays as it is changes nothing, unless the string grows', () => {
+  test('setting a bit to its current value changes nothing, unless the string grows', () => {
     const engine = started();
     engine.run('SETBIT', 'k', 1, 1);
     engine.feed();
@@ -85,7 +85,7 @@ describe('SETBIT and GETBIT', () => {
     assert.equal(engine.run('STRLEN', 'k'), 1 << 20);
   });
 
-  test('bits that the primary has set beyond the limit are set here', () => {
+  test('a replica accepts bits that the primary has set beyond the limit', () => {
     const engine = started();
     engine.engine.maxBulkBytes = 1 << 20;
     const primary = engine.session();
@@ -162,7 +162,7 @@ describe('BITPOS', () => {
     assert.equal(run('BITPOS', 'k', 0, 7, 15, 'BIT'), 12);
   });
 
-  test('a string of ones goes on with zeros, unless an end is given', () => {
+  test('a string of ones continues with zeros, unless an end is given', () => {
     const { run } = started();
     run('SET', 'k', '\xff\xff\xff');
     assert.equal(run('BITPOS', 'k', 0), 24);
@@ -181,7 +181,7 @@ describe('BITPOS', () => {
     assert.deepEqual(run('BITPOS', 'none', 1, 0, 1, 'x'), syntax);
   });
 
-  test('mistakes are told in order', () => {
+  test('errors are reported in order', () => {
     const { run } = started();
     run('SET', 'k', 'a');
     assert.deepEqual(run('BITPOS', 'k', 2), { error: 'ERR The bit argument must be 1 or 0.' });
@@ -191,7 +191,7 @@ describe('BITPOS', () => {
     assert.deepEqual(run('BITPOS', 'k', 1, 0, 0, 'BIT', 'more'), syntax);
   });
 
-  test('in any part of bits it finds what reading finds', () => {
+  test('in any range it agrees with a linear search', () => {
     const index = fc.integer({ min: -90, max: 90 });
     const value = fc.string({ unit: fc.constantFrom('\0', '\xff', '\x18', '\xe7'), maxLength: 10 });
     fc.assert(
@@ -210,7 +210,7 @@ describe('BITPOS', () => {
 });
 
 describe('BITOP', () => {
-  test('shorter strings go on with zeros, missing ones are empty', () => {
+  test('shorter strings are padded with zeros, and missing ones are empty', () => {
     const { run } = started();
     run('MSET', 'a', '\x01\x02\xff', 'b', '\x01\xff');
     assert.equal(run('BITOP', 'AND', 'r', 'a', 'b'), 3);
@@ -223,7 +223,7 @@ describe('BITOP', () => {
     assert.equal(run('GET', 'r'), '\xfe\0');
   });
 
-  test('one source is held against the others, or each bit is to be in one alone', () => {
+  test('operations compare one source with the others, or select bits set in only one', () => {
     const { run } = started();
     run('MSET', 'x', '\xf0\xff', 'a', '\xaa', 'b', '\x0c\x01\x80');
     const result = (operation: string, ...sources: string[]): unknown => {
@@ -249,7 +249,7 @@ describe('BITOP', () => {
     assert.equal(engine.run('GET', 'list'), '12');
   });
 
-  test('the target loses its expiry, and itself when the result is empty', () => {
+  test('the target loses its expiry, and is deleted if the result is empty', () => {
     const engine = started();
     engine.run('SET', 'k', 'x', 'EX', 10);
     engine.run('SET', 'a', 'y');
@@ -265,7 +265,7 @@ describe('BITOP', () => {
     );
   });
 
-  test('what is no operation, or no string, is refused', () => {
+  test('an unknown operation or a non-string key is refused', () => {
     const { run } = started();
     run('SET', 'a', 'x');
     assert.deepEqual(run('BITOP', 'NAND', 'r', 'a'), syntax);
@@ -276,7 +276,7 @@ describe('BITOP', () => {
     assert.equal(run('GET', 'r'), null);
   });
 
-  test('results longer than a window are whole, and leave nothing behind', () => {
+  test('results longer than a window are complete, and leak nothing', () => {
     const engine = started();
     const { arena } = engine.keyspace;
     const before = arena.usedBytes;

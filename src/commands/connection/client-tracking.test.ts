@@ -25,7 +25,7 @@ function made(...options: (string | number)[]): { test: TestEngine; reader: Test
   return { test, reader };
 }
 
-test('who has read a key is told once that it changed', () => {
+test('a client that has read a key gets one invalidation when it changes', () => {
   const { reader, test } = made();
   reader.run('GET', 'a');
   test.run('SET', 'a', 1);
@@ -35,7 +35,7 @@ test('who has read a key is told once that it changed', () => {
   assert.deepEqual(test.engine.tracking.figures, { keys: 0, items: 0, prefixes: 0 });
 });
 
-test('word of a change of its own comes after the reply, or never', () => {
+test("the invalidation for a client's own change follows the reply, or is suppressed", () => {
   const { reader } = made();
   reader.run('GET', 'a');
   for (const word of ['MULTI', 'PING', 'PING']) reader.send(word);
@@ -63,7 +63,7 @@ test('OPTIN and OPTOUT follow CLIENT CACHING for one command', () => {
   }
 });
 
-test('broadcasts tell of all keys with a prefix, once an event', () => {
+test('broadcasts report all keys with a prefix, once per event', () => {
   const { reader, test } = made('BCAST', 'PREFIX', 'user:', 'PREFIX', 'item:');
   test.run('MSET', 'user:1', 1, 'item:2', 1, 'other', 1, 'user:3', 1);
   test.engine.tracking.eventEnds();
@@ -75,21 +75,21 @@ test('broadcasts tell of all keys with a prefix, once an event', () => {
   });
 });
 
-test('prefixes count for the memory of the client', () => {
+test("prefixes count towards the client's memory", () => {
   const { reader, test } = made('BCAST', 'PREFIX', 'user:', 'PREFIX', 'item:');
   assert.ok(test.engine.heapUse.bytes > 'user:item:'.length);
   reader.run('CLIENT', 'TRACKING', 'OFF');
   assert.equal(test.engine.heapUse.bytes, 0);
 });
 
-test('a flush makes everything invalid', () => {
+test('a flush invalidates everything', () => {
   const { reader, test } = made();
   test.run('SET', 'a', 1);
   test.run('FLUSHALL');
   assert.deepEqual(reader.received(), [{ push: ['invalidate', null] }]);
 });
 
-test('what was read before everybody stopped to track is forgotten', () => {
+test('the tracking table is cleared when the last client stops tracking', () => {
   const { reader, test } = made();
   reader.run('GET', 'a');
   reader.run('CLIENT', 'TRACKING', 'OFF');
@@ -99,7 +99,7 @@ test('what was read before everybody stopped to track is forgotten', () => {
   assert.deepEqual(reader.received(), []);
 });
 
-test('a RESP2 client hears through another that is subscribed', () => {
+test('a RESP2 client gets invalidations through a subscribed connection', () => {
   const test = testEngine(families);
   const [listener, reader] = [test.session(), test.session()];
   const id = listener.run('CLIENT', 'ID') as number;
@@ -116,7 +116,7 @@ test('a RESP2 client hears through another that is subscribed', () => {
   assert.deepEqual(flags, ['on', 'broken_redirect']);
 });
 
-test('of too many keys the oldest are forgotten, and said to be invalid', () => {
+test('at the key limit the oldest keys are dropped and invalidated', () => {
   const { reader, test } = made();
   const caller = { isLocal: true, isLoading: false };
   test.engine.config.set([['tracking-table-max-keys', '2']], caller);

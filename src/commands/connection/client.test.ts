@@ -31,14 +31,14 @@ function protect(engine: ReturnType<typeof made>['engine'], password: string): v
 }
 
 describe('AUTH', () => {
-  test('without a password is told so, but the default user needs none', () => {
+  test('fails if no password is set, but the default user needs none', () => {
     const { run } = made();
     assert.match(JSON.stringify(run('AUTH', 'x')), /called without any password configured/);
     assert.equal(run('AUTH', 'default', 'anything'), 'OK');
     assert.deepEqual(run('AUTH', 'a', 'b', 'c'), { error: 'ERR syntax error' });
   });
 
-  test('wants the whole password, and no more', () => {
+  test('requires exactly the password', () => {
     const { engine, session } = made();
     protect(engine, 'secret');
     const { run, session: inner } = session();
@@ -65,7 +65,7 @@ describe('AUTH', () => {
     assert.equal(run('AUTH', 'abc\0\xffdef'), 'OK');
   });
 
-  test('is needed no more when the password is taken away', () => {
+  test('is no longer needed when the password is removed', () => {
     const { engine, session } = made();
     protect(engine, 'secret');
     const { run, session: inner } = session();
@@ -76,7 +76,7 @@ describe('AUTH', () => {
 });
 
 describe('HELLO', () => {
-  test('tells about the server, in the protocol that it switches to', () => {
+  test('describes the server, in the protocol that it switches to', () => {
     const { wire, session } = made();
     assert.match(
       wire('HELLO', 3),
@@ -115,7 +115,7 @@ describe('HELLO', () => {
     assert.equal(other.session.protocol, 3);
   });
 
-  test('of a stranger needs the password with it', () => {
+  test('of an unauthenticated client must include the password', () => {
     const { engine, session } = made();
     protect(engine, 'secret');
     const { run, session: inner } = session();
@@ -127,7 +127,7 @@ describe('HELLO', () => {
   });
 });
 
-test('RESET makes a session what it was at its beginning, but for its library', () => {
+test('RESET restores the initial state of a session, except for its library info', () => {
   const { engine, session } = made();
   const { run, session: inner, send } = session(3);
   run('CLIENT', 'SETNAME', 'me');
@@ -155,7 +155,7 @@ test('RESET makes a session what it was at its beginning, but for its library', 
 });
 
 describe('CLIENT', () => {
-  test('names hold printable letters only, and an empty one takes the name away', () => {
+  test('names have only printable characters, and an empty one removes the name', () => {
     const { run } = made();
     for (const name of ['a b', 'a\n', '\x7f', '\xe9']) {
       assert.match(JSON.stringify(run('CLIENT', 'SETNAME', name)), /cannot contain spaces/);
@@ -172,7 +172,7 @@ describe('CLIENT', () => {
     });
   });
 
-  test('LIST shows who is meant, in the order in which they came', () => {
+  test('LIST shows the selected clients, in connection order', () => {
     const { run, session } = made();
     const other = session();
     other.run('SUBSCRIBE', 'c');
@@ -191,7 +191,7 @@ describe('CLIENT', () => {
     assert.deepEqual(run('CLIENT', 'LIST', 'TYPE', 'x'), { error: "ERR Unknown client type 'x'" });
   });
 
-  test('filters are combined, and turned round by NOT-', () => {
+  test('filters are combined, and negated by NOT-', () => {
     const { run, session } = made();
     const other = session();
     other.run('CLIENT', 'SETNAME', 'worker');
@@ -220,7 +220,7 @@ describe('CLIENT', () => {
     assert.match(String(run('CLIENT', 'LIST', 'IP', '::1')), /^id=2 .*\n$/);
   });
 
-  test('INFO shows what the session is in the middle of', () => {
+  test("INFO shows the session's current state", () => {
     const { engine, session, nowMs } = made();
     const { run, session: inner } = session(3);
     run('MULTI');
@@ -237,7 +237,7 @@ describe('CLIENT', () => {
     assert.match(engine.describe(inner), / flags=b .* argv-mem=10 .* cmd=blpop /);
   });
 
-  test('KILL checks all its options before anybody is closed', () => {
+  test('KILL checks all its options before it closes any client', () => {
     const { run } = made();
     const errors: [(string | number)[], string][] = [
       [['1.2.3.4:5'], 'ERR No such client'],
@@ -255,7 +255,7 @@ describe('CLIENT', () => {
     assert.equal(run('CLIENT', 'KILL', 'ID', 1), 0);
   });
 
-  test('REPLY OFF silences replies and errors, messages come all the same', () => {
+  test('REPLY OFF suppresses replies and errors, but not messages', () => {
     const { session } = made();
     const other = session();
     const { send, received } = session(3);
@@ -290,7 +290,7 @@ describe('CLIENT', () => {
     assert.deepEqual(received(), ['OK']);
   });
 
-  test('REPLY SKIP holds for a command as long as it waits', () => {
+  test('REPLY SKIP applies to a command for as long as it blocks', () => {
     const { session } = made();
     const { send, received } = session();
     const other = session();
@@ -303,7 +303,7 @@ describe('CLIENT', () => {
     assert.deepEqual(received(), ['PONG']);
   });
 
-  test('NO-TOUCH leaves the access clocks alone, but for TOUCH', () => {
+  test('NO-TOUCH leaves the access clocks alone, except for TOUCH', () => {
     const made_ = made();
     const { run } = made_;
     run('SET', 'k', 'v');
@@ -319,7 +319,7 @@ describe('CLIENT', () => {
     assert.equal(run('OBJECT', 'IDLETIME', 'k'), 0);
   });
 
-  test('PAUSE holds commands back, and keys whose time is over stay, hidden', () => {
+  test('PAUSE delays commands, and expired keys are hidden but not deleted', () => {
     const made_ = made();
     const { engine, keyspace, run, session } = made_;
     const other = session();
@@ -345,7 +345,7 @@ describe('CLIENT', () => {
     }
   });
 
-  test('UNBLOCK ends a wait, and only that of a key', () => {
+  test('UNBLOCK ends only a wait for a key', () => {
     const { run, session } = made();
     const other = session();
     other.run('BLPOP', 'l', 0);
@@ -396,7 +396,7 @@ describe('MONITOR', () => {
     ]);
   });
 
-  test('shows a command that waits where it began to, and not again', () => {
+  test('shows a blocking command when it starts, and not again', () => {
     const { session } = made();
     const monitor = session();
     monitor.run('MONITOR');

@@ -16,7 +16,7 @@ function importing(): TestEngine {
   return server;
 }
 
-test('while data are imported only their source sees keys whose time is over', () => {
+test('in import mode only the import source sees expired keys', () => {
   const server = importing();
   const source = server.session();
   assert.equal(source.run('CLIENT', 'IMPORT-SOURCE', 'ON'), 'OK');
@@ -44,7 +44,7 @@ test('while data are imported only their source sees keys whose time is over', (
   assert.equal(source.run('HGET', 'h', 'f'), null);
 });
 
-test('a write of somebody else finds no key whose time is over', () => {
+test('a write by another client does not see an expired key', () => {
   const server = importing();
   server.run('SET', 'k', '5', 'PX', 10);
   server.nowMs += 1000;
@@ -52,7 +52,7 @@ test('a write of somebody else finds no key whose time is over', () => {
   assert.equal(server.run('TTL', 'k'), -1);
 });
 
-test('nothing is evicted while data are imported', () => {
+test('nothing is evicted in import mode', () => {
   const server = importing();
   const caller = { isLocal: true, isLoading: false };
   server.engine.config.set([['maxmemory-policy', 'allkeys-lru']], caller);
@@ -62,7 +62,7 @@ test('nothing is evicted while data are imported', () => {
   assert.equal(server.run('EXISTS', 'k'), 1);
 });
 
-test('without import-mode nobody is a source', () => {
+test('without import-mode no client is an import source', () => {
   const { run } = testEngine([connectionCommands]);
   assert.deepEqual(run('CLIENT', 'IMPORT-SOURCE', 'ON'), {
     error: 'ERR Server is not in import mode',

@@ -12,7 +12,7 @@ function engineWithKey(): TestEngine {
   return test;
 }
 
-test('relative times become points in time for replicas', () => {
+test('relative times are propagated as absolute times', () => {
   const test = engineWithKey();
   const { nowMs } = test;
   assert.equal(test.run('EXPIRE', 'k', 100), 1);
@@ -52,7 +52,7 @@ test('a deadline that has passed deletes', () => {
   assert.deepEqual(lazy.feed(), ['UNLINK k']);
 });
 
-test('a deadline that has passed is kept where another server decides', () => {
+test('a past deadline is kept if another server decides about expiry', () => {
   const test = engineWithKey();
   test.keyspace.settings.expiry = 'hide';
   assert.equal(test.run('PEXPIREAT', 'k', 1), 1);
@@ -62,7 +62,7 @@ test('a deadline that has passed is kept where another server decides', () => {
   assert.equal(test.run('EXISTS', 'k'), 1);
 });
 
-test('conditions compare with the present expiry, none being infinite', () => {
+test('conditions compare with the current expiry, and no expiry counts as infinite', () => {
   const test = engineWithKey();
   assert.equal(test.run('EXPIRE', 'k', 10, 'XX'), 0);
   assert.equal(test.run('EXPIRE', 'k', 10, 'GT'), 0);
@@ -118,7 +118,7 @@ test('times beyond 2^53 are exact up to the largest int64', () => {
   assert.equal(test.run('EXISTS', 'k'), 0);
 });
 
-test('whoever meets a key whose time is over deletes it and says so', () => {
+test('any access to an expired key deletes it and publishes the event', () => {
   const test = engineWithKey();
   test.run('PEXPIRE', 'k', 10);
   test.nowMs += 10;

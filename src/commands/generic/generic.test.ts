@@ -27,7 +27,7 @@ function sorted(reply: unknown): string[] {
   return [...(reply as string[])].sort();
 }
 
-test('DEL and UNLINK count what they deleted, and say so key by key', () => {
+test('DEL and UNLINK count the deleted keys, and publish an event for each', () => {
   const test = engineWith('a', 'b', 'c');
   assert.equal(test.run('DEL', 'a', 'x', 'a', 'b'), 2);
   assert.equal(test.run('UNLINK', 'c', 'c'), 1);
@@ -37,7 +37,7 @@ test('DEL and UNLINK count what they deleted, and say so key by key', () => {
   assert.deepEqual(test.feed(), []);
 });
 
-test('EXISTS counts each mention; TYPE, EXISTS and TTL look without use', () => {
+test('EXISTS counts each mention; TYPE, EXISTS and TTL do not touch the key', () => {
   const test = engineWith('a');
   test.nowMs += 60_000;
   assert.equal(test.run('EXISTS', 'a', 'a', 'x'), 2);
@@ -51,7 +51,7 @@ test('EXISTS counts each mention; TYPE, EXISTS and TTL look without use', () => 
   assert.equal(test.run('OBJECT', 'IDLETIME', 'a'), 0);
 });
 
-test('RENAME takes the expiry along and overwrites', () => {
+test('RENAME keeps the expiry and overwrites the target', () => {
   const test = engineWith('a', 'b');
   test.run('PEXPIREAT', 'a', test.nowMs + 5000);
   test.events();
@@ -67,14 +67,14 @@ test('RENAME takes the expiry along and overwrites', () => {
   assert.equal(test.run('RENAMENX', 'b', 'd'), 1);
 });
 
-test('a key that comes into being is announced before all else', () => {
+test('the event for a new key comes before all others', () => {
   const test = engineWith('a');
   test.engine.seesNewKeys = true;
   test.run('RENAME', 'a', 'b');
   assert.deepEqual(test.events(), ['new b', 'rename_from a', 'rename_to b']);
 });
 
-test('MOVE refuses the same database, one that is not there, and to overwrite', () => {
+test('MOVE refuses the same database, an unknown one, and an existing target', () => {
   const test = engineWith('a', 'b');
   put(test, 'b', 'other', 9);
   assert.deepEqual(test.run('MOVE', 'a', 0), {
@@ -116,7 +116,7 @@ test('COPY keeps the expiry and the source', () => {
   assert.deepEqual(test.events(), ['copy_to c']);
 });
 
-test('KEYS leaves out what is over, and leaves it there', () => {
+test('KEYS omits expired keys without deleting them', () => {
   const test = engineWith('ab', 'ac', 'b');
   test.run('PEXPIRE', 'ac', 10);
   test.nowMs += 11;
@@ -125,7 +125,7 @@ test('KEYS leaves out what is over, and leaves it there', () => {
   assert.equal(test.run('DBSIZE'), 3);
 });
 
-test('SCAN meets every key once, whatever COUNT is', () => {
+test('SCAN returns every key once, whatever COUNT is', () => {
   const names = Array.from({ length: 3000 }, (_, i) => `key:${i}`);
   const test = engineWith(...names);
   for (const count of [1, 10, 500]) {
@@ -140,7 +140,7 @@ test('SCAN meets every key once, whatever COUNT is', () => {
   }
 });
 
-test('SCAN filters by pattern, type and expiry, and deletes what is over', () => {
+test('SCAN filters by pattern, type and expiry, and deletes expired keys', () => {
   const test = engineWith('a1', 'a2', 'b1', 'gone');
   test.run('PEXPIRE', 'gone', 5);
   test.nowMs += 6;
@@ -173,7 +173,7 @@ test('cursors are read as strtoul reads them', () => {
   });
 });
 
-test('RANDOMKEY gives keys that live', () => {
+test('RANDOMKEY returns only unexpired keys', () => {
   const test = engineWith('a', 'b');
   test.run('PEXPIRE', 'b', 1);
   test.nowMs += 2;
@@ -182,7 +182,7 @@ test('RANDOMKEY gives keys that live', () => {
   assert.equal(test.run('RANDOMKEY'), null);
 });
 
-test('OBJECT tells encoding and use', () => {
+test('OBJECT reports the encoding and access statistics', () => {
   const test = engineWith('12');
   assert.equal(test.run('OBJECT', 'ENCODING', '12'), 'int');
   assert.equal(test.run('OBJECT', 'REFCOUNT', '12'), 2_147_483_647);

@@ -25,7 +25,7 @@ function made() {
   ]);
 }
 
-test('who subscribes to a name that is too long is subscribed to none of the command', () => {
+test('a subscription with a name that is too long subscribes to none of its names', () => {
   const test = made();
   const { engine } = test;
   for (const verb of ['SUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE']) {
@@ -74,7 +74,7 @@ test('a key is watched once, however often it is named, and in each database', (
   assert.equal(run('EXEC'), null);
 });
 
-test('nobody waits for a key that is too long, and it may be made while others wait', () => {
+test('a key that is too long cannot be blocked on, and may be created while others are', () => {
   const test = made();
   const { engine, run } = test;
   assert.deepEqual(run('BLPOP', 'short', tooLong, '0'), refused);
@@ -87,7 +87,7 @@ test('nobody waits for a key that is too long, and it may be made while others w
   assert.deepEqual(waiting.received(), [[longest, 'a']]);
 });
 
-test('a monitor sees the beginning of what is too long', () => {
+test('a monitor sees a prefix of an argument that is too long', () => {
   const test = made();
   const monitor = test.session();
   monitor.run('MONITOR');

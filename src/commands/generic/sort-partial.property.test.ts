@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { sortPartly } from './sort-partial.ts';
 
-test('wanted positions are as in a fully sorted array', () => {
+test('the requested positions are as in a fully sorted array', () => {
   const numbers = fc.array(fc.integer({ min: 0, max: 40 }), { maxLength: 200 });
   fc.assert(
     fc.property(numbers, fc.nat(200), fc.nat(200), (items, a, b) => {

@@ -61,7 +61,7 @@ test('numbers are sorted by value, equal ones as bytes', () => {
   assert.deepEqual(run('SORT', 'none'), []);
 });
 
-test('what is no number is refused after all', () => {
+test('non-numeric elements are refused', () => {
   const { run } = engine();
   const error = "ERR One or more scores can't be converted into double";
   for (const element of ['x', '1x', 'nan', '1e400', '1e-400']) {
@@ -119,7 +119,7 @@ test('BY without a star keeps the order of lists and sorted sets', () => {
   assert.deepEqual(run('SORT', 'z', 'ALPHA'), ['a', 'm', 'x']);
 });
 
-test('a set without order is sorted as bytes before it is stored', () => {
+test('an unordered set is sorted as bytes before it is stored', () => {
   const test = engine();
   addSet(test, 's', ['b', 'c', 'a']);
   assert.deepEqual(test.run('SORT', 's', 'BY', 'nosort'), ['b', 'c', 'a']);
@@ -147,7 +147,7 @@ test('STORE makes a list, or deletes, and counts each element', () => {
   assert.deepEqual(run('LRANGE', 'l', 0, -1), ['1', '2']);
 });
 
-test('STORE builds nodes of 8 KiB even where lists are to have other nodes', () => {
+test('STORE builds nodes of 8 KiB even if lists are configured otherwise', () => {
   const { engine: one, keyspace, run } = engine();
   const { lists } = keyspace.values;
   run('RPUSH', 'l', '2', '1', '3');

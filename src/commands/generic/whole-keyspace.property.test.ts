@@ -186,7 +186,7 @@ const anyStep: fc.Arbitrary<Step> = fc.record({
   seed: fc.nat(1_000_000),
 });
 
-test('after any history an emptied keyspace holds exactly what an empty one does', () => {
+test('after any operations a flushed keyspace holds exactly what an empty one does', () => {
   fc.assert(
     fc.property(
       fc.array(anyStep, { minLength: 1, maxLength: 300, size: 'max' }),

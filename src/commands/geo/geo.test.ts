@@ -29,7 +29,7 @@ describe('places', () => {
     ]);
   });
 
-  test('are as far apart as Redis says', () => {
+  test('have the same distances as in Redis', () => {
     const { run } = sicily();
     assert.equal(run('GEODIST', 's', 'Palermo', 'Catania'), '166274.1516');
     assert.equal(run('GEODIST', 's', 'Palermo', 'Catania', 'KM'), '166.2742');
@@ -41,7 +41,7 @@ describe('places', () => {
     });
   });
 
-  test('go to replicas as scores', () => {
+  test('are propagated as scores', () => {
     const engine = sicily();
     assert.deepEqual(engine.feed(), ['zadd s 3479099956230698 Palermo 3479447370796909 Catania']);
     assert.equal(engine.run('GEOADD', 's', 'NX', 1, 1, 'Palermo'), 0);
@@ -50,7 +50,7 @@ describe('places', () => {
     assert.deepEqual(engine.feed(), ['zadd s XX CH 3377822707026402 Palermo']);
   });
 
-  test('that are none change nothing', () => {
+  test('that are invalid change nothing', () => {
     const engine = sicily();
     engine.feed();
     assert.deepEqual(engine.run('GEOADD', 's', 1, 1, 'a', 200, 10, 'b'), {
@@ -72,7 +72,7 @@ describe('places', () => {
 });
 
 describe('GEOSEARCH', () => {
-  test('finds what lies within a circle or a box, the nearest first where it is asked to', () => {
+  test('finds members within a circle or a box, the nearest first on request', () => {
     const { run } = sicily();
     run('GEOADD', 's', '12.758489', '38.788135', 'edge1', '17.241510', '38.788135', 'edge2');
     const center = ['GEOSEARCH', 's', 'FROMLONLAT', 15, 37] as const;
@@ -91,7 +91,7 @@ describe('GEOSEARCH', () => {
     ]);
   });
 
-  test('finds what lies within a polygon, measured from its middle', () => {
+  test('finds members within a polygon, measured from its centre', () => {
     const { run } = sicily();
     const east = ['BYPOLYGON', 4, 14, 36.5, 16, 36.5, 16, 38.5, 14, 38.5] as const;
     assert.deepEqual(run('GEOSEARCH', 's', ...east), ['Catania']);
@@ -124,7 +124,7 @@ describe('GEOSEARCH', () => {
     assert.deepEqual(run('GEORADIUS_RO', ...around, 'STORE', 'd'), syntax);
   });
 
-  test('says what does not go together', () => {
+  test('reports conflicting options', () => {
     const { run } = sicily();
     const place = ['FROMLONLAT', 15, 37] as const;
     const circle = ['BYRADIUS', 1, 'km'] as const;

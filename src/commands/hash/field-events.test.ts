@@ -30,7 +30,7 @@ test('each letter has its channel, with the names of the fields', () => {
   assert.equal(heard().length, 3);
 });
 
-test('every command that changes fields tells which', () => {
+test('every command that changes fields reports which', () => {
   const { heard, run, server } = listening('AS');
   const said = (...words: string[]): string[] => {
     run(...words);
@@ -57,7 +57,7 @@ test('every command that changes fields tells which', () => {
   assert.deepEqual(said('HMGET', 'h', 'b', 'e', 'n'), ['hexpired|1:b,1:e']);
 });
 
-test('without the class of hashes, or without a letter for fields, nothing is told', () => {
+test('nothing is published without the hash class or a field flag', () => {
   for (const flags of ['STIV', 'g$STIV', 'KA']) {
     const { heard, run } = listening(flags, '__subkey*');
     run('HSET', 'h', 'a', '1');

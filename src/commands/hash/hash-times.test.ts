@@ -28,7 +28,7 @@ function cycle({ engine: { time }, keyspace, nowMs }: TestEngine): void {
   keyspace.activeExpiry.slowCycle(() => 0);
 }
 
-test('a field is gone when its time is over, and its hash with the last one', () => {
+test('an expired field is deleted, and its hash with the last one', () => {
   const tested = engineWithHash();
   const { run } = tested;
   assert.deepEqual(run('HPTTL', 'h', 'FIELDS', 3, 'a', 'b', 'x'), [100, noTime, noKey]);
@@ -51,7 +51,7 @@ test('a field is gone when its time is over, and its hash with the last one', ()
   assert.deepEqual(tested.events(), ['hexpire h', 'hexpired h', 'del h']);
 });
 
-test('active expiry deletes fields that nobody asks for', () => {
+test('active expiry deletes fields that are never accessed', () => {
   const tested = engineWithHash();
   tested.run('HSET', 'other', 'f', 1);
   tested.run('HPEXPIRE', 'other', 50, 'FIELDS', 1, 'f');
@@ -69,7 +69,7 @@ test('active expiry deletes fields that nobody asks for', () => {
   assert.equal(tested.keyspace.fieldExpiry.expired, 2);
 });
 
-test('conditions look at the time that a field has, where none is an infinite one', () => {
+test("conditions compare with the field's expiry, and no expiry counts as infinite", () => {
   const set = (condition: string): Plain => {
     const { run } = engineWithHash();
     return run('HPEXPIRE', 'h', 200, condition, 'FIELDS', 3, 'a', 'b', 'x');
@@ -80,7 +80,7 @@ test('conditions look at the time that a field has, where none is an infinite on
   assert.deepEqual(set('LT'), [0, 1, noKey]);
 });
 
-test('replicas get the point in time, for the fields that got it', () => {
+test('the absolute time is propagated, for the fields that got it', () => {
   const tested = engineWithHash();
   const { nowMs, run } = tested;
   run('HEXPIRE', 'h', 10, 'NX', 'FIELDS', 3, 'a', 'b', 'x');
@@ -98,7 +98,7 @@ test('replicas get the point in time, for the fields that got it', () => {
   assert.deepEqual(tested.events(), ['hexpire h', 'hexpire h', 'hpersist h', 'hdel h']);
 });
 
-test('times are told from now or since 1970, in units rounded up', () => {
+test('times are reported as relative or absolute, rounded up', () => {
   const { nowMs, run } = engineWithHash();
   run('HPEXPIRE', 'h', 1001, 'FIELDS', 1, 'a');
   assert.deepEqual(run('HTTL', 'h', 'FIELDS', 2, 'a', 'b'), [2, noTime]);
@@ -107,7 +107,7 @@ test('times are told from now or since 1970, in units rounded up', () => {
   assert.deepEqual(run('HTTL', 'none', 'FIELDS', 2, 'a', 'b'), [noKey, noKey]);
 });
 
-test('HSET takes the time of a field away, counting leaves it', () => {
+test("HSET removes a field's expiry, and HINCRBY keeps it", () => {
   const tested = engineWithHash();
   const { nowMs, run } = tested;
   const ttl = (): Plain => run('HPTTL', 'h', 'FIELDS', 1, 'a');
@@ -124,7 +124,7 @@ test('HSET takes the time of a field away, counting leaves it', () => {
   assert.equal(tested.keyspace.databases[0].timedHashes, 0);
 });
 
-test('a field whose time is over counts from 0, and is new to HSETNX', () => {
+test('an expired field counts from 0, and is new to HSETNX', () => {
   const tested = engineWithHash();
   const { run } = tested;
   run('HPEXPIRE', 'h', 100, 'FIELDS', 1, 'b');
@@ -136,7 +136,7 @@ test('a field whose time is over counts from 0, and is new to HSETNX', () => {
   assert.deepEqual(tested.feed(), ['HDEL h a', 'HINCRBY h a 5', 'HDEL h b', 'HSETNX h b 7']);
 });
 
-test('HGETEX replies values and changes when their fields expire', () => {
+test('HGETEX returns values and changes their expiry', () => {
   const tested = engineWithHash();
   const { nowMs, run } = tested;
   assert.deepEqual(run('HGETEX', 'h', 'FIELDS', 2, 'a', 'x'), ['1', null]);
@@ -155,7 +155,7 @@ test('HGETEX replies values and changes when their fields expire', () => {
   assert.deepEqual(tested.events(), ['hpersist h', 'hexpire h', 'hdel h', 'del h']);
 });
 
-test('HSETEX sets all fields or none, with a time', () => {
+test('HSETEX sets all fields or none, with an expiry', () => {
   const tested = engineWithHash();
   const { nowMs, run } = tested;
   assert.equal(run('HSETEX', 'h', 'FXX', 'EX', 5, 'FIELDS', 2, 'a', 9, 'x', 9), 0);
@@ -184,7 +184,7 @@ test('HSETEX sets all fields or none, with a time', () => {
   assert.deepEqual(tested.events(), ['hset h', 'hset h', 'hexpire h', 'hset h', 'hdel h']);
 });
 
-test('HGETDEL replies values and deletes their fields', () => {
+test('HGETDEL returns values and deletes their fields', () => {
   const tested = engineWithHash();
   const { run } = tested;
   assert.deepEqual(run('HGETDEL', 'h', 'FIELDS', 3, 'a', 'x', 'a'), ['1', null, null]);
@@ -240,7 +240,7 @@ test('bad requests get the errors of Redis and change nothing', () => {
   assert.deepEqual(tested.run('HPTTL', 'h', 'FIELDS', 2, 'a', 'b'), [100, noTime]);
 });
 
-test('HRANDFIELD deletes fields whose time is over, and draws among the others', () => {
+test('HRANDFIELD deletes expired fields, and picks among the others', () => {
   const tested = engine();
   const { run } = tested;
   for (let i = 0; i < 3000; i++) run('HSET', 'h', `old${i}`, i);
@@ -259,7 +259,7 @@ test('HRANDFIELD deletes fields whose time is over, and draws among the others',
   assert.deepEqual(tested.feed(), ['HDEL gone f']);
 });
 
-test('a small hash stays small with times, and takes them along when it grows', () => {
+test('a small hash stays small with expiry times, and keeps them when it grows', () => {
   const tested = engineWithHash();
   const { keyspace, nowMs, run } = tested;
   const [db] = keyspace.databases;
@@ -279,7 +279,7 @@ test('a small hash stays small with times, and takes them along when it grows', 
   assert.equal(db.timedHashes, 0);
 });
 
-test('COPY, RENAME and MOVE keep the times of fields', () => {
+test('COPY, RENAME and MOVE keep the expiry of fields', () => {
   const tested = engineWithHash();
   const { run } = tested;
   run('COPY', 'h', 'copy');

@@ -31,7 +31,7 @@ test('HSET counts new fields, and one change for each pair', () => {
   assert.deepEqual(test.feed(), ['HSET h a 1 b 2 a 3', 'HSET h a 4 c ']);
 });
 
-test('HMSET is HSET with another answer, and its own name in errors', () => {
+test('HMSET is HSET with another reply, and its own name in errors', () => {
   const { run } = engine();
   const arity = (name: string): Plain => ({
     error: `ERR wrong number of arguments for '${name}' command`,
@@ -42,7 +42,7 @@ test('HMSET is HSET with another answer, and its own name in errors', () => {
   assert.deepEqual(run('HSET', 'h', 'a'), arity('hset'));
 });
 
-test('a failing command neither makes a key nor tells anybody', () => {
+test('a failing command neither creates a key nor publishes an event', () => {
   const test = engine();
   test.run('HSET', 'h', 'word', 'x', 'large', '9223372036854775807', 'inf', 'inf');
   test.events();
@@ -210,7 +210,7 @@ test('in RESP3 HGETALL is a map and HRANDFIELD WITHVALUES an array of pairs', ()
   assert.deepEqual(run('HRANDFIELD', 'h', 1), ['a']);
 });
 
-test('HDEL of the last field deletes the key, and says so after the field', () => {
+test('HDEL of the last field deletes the key, with an event after that of the field', () => {
   const test = engine();
   test.run('HSET', 'h', 'a', '1', 'b', '2');
   test.events();
@@ -279,7 +279,7 @@ test('a hash becomes a table at the limits of the configuration', () => {
   assert.equal(run('OBJECT', 'ENCODING', 'i'), 'hashtable');
 });
 
-test('a deleted hash of any history leaves nothing in memory', () => {
+test('a deleted hash leaks no memory, after any operations', () => {
   const name = fc.integer({ min: 0, max: 12 }).map((n) => `f${n}`);
   const content = fc.nat({ max: 1500 }).map((length) => 'v'.repeat(length));
   const request = fc.oneof(

@@ -32,7 +32,7 @@ describe('PFADD', () => {
     assert.equal(run('PFADD', 'k', 'a', 'g'), 0);
   });
 
-  test('turns dense where hll-sparse-max-bytes ends', () => {
+  test('becomes dense at hll-sparse-max-bytes', () => {
     const { keyspace, run } = started();
     run('PFADD', 'k', ...elements(1000));
     assert.equal(run('PFDEBUG', 'ENCODING', 'k'), 'sparse');
@@ -47,7 +47,7 @@ describe('PFADD', () => {
     assert.equal(run('PFDEBUG', 'ENCODING', 'small'), 'dense');
   });
 
-  test('tells of registers that it has raised, and only then', () => {
+  test('reports a change only if it has raised a register', () => {
     const engine = started();
     engine.run('PFADD', 'k', 'a');
     engine.feed();
@@ -60,7 +60,7 @@ describe('PFADD', () => {
 });
 
 describe('PFCOUNT', () => {
-  test('keeps the count in the value, which replicas learn of', () => {
+  test('caches the count in the value, and propagates that', () => {
     const engine = started();
     engine.run('PFADD', 'k', 'a', 'b', 'c');
     engine.feed();
@@ -89,7 +89,7 @@ describe('PFCOUNT', () => {
 });
 
 describe('PFMERGE', () => {
-  test('makes a key the union, dense if one of them is', () => {
+  test('stores the union, which is dense if any source is', () => {
     const { run } = started();
     run('PFADD', 'a', 'a', 'b');
     run('PFADD', 'b', 'b', 'c', 'd');
@@ -106,7 +106,7 @@ describe('PFMERGE', () => {
   });
 });
 
-describe('strings that are no HyperLogLog', () => {
+describe('strings that are not a HyperLogLog', () => {
   test('are refused, whatever is wrong about them', () => {
     const { run } = started();
     run('PFADD', 'good', 'a');
@@ -139,7 +139,7 @@ describe('strings that are no HyperLogLog', () => {
     assert.equal(run('GET', 'other'), null);
   });
 
-  test('and so are those with values behind the last register', () => {
+  test('and so are those with values after the last register', () => {
     const { run } = started();
     run('PFADD', 'k', 'a', 'b', 'c');
     run('APPEND', 'k', '\xff');
@@ -150,7 +150,7 @@ describe('strings that are no HyperLogLog', () => {
     assert.equal(run('EXISTS', 'other'), 0);
   });
 
-  test('are raw strings once a command has looked at them, corrupt or not', () => {
+  test('are raw strings once a command has read them, corrupt or not', () => {
     const { run } = started();
     run('PFADD', 'good', 'a');
     const good = run('GET', 'good') as string;
@@ -177,7 +177,7 @@ describe('strings that are no HyperLogLog', () => {
   });
 });
 
-test('PFDEBUG shows registers and refuses what it does not know', () => {
+test('PFDEBUG shows registers and refuses unknown subcommands', () => {
   const engine = started();
   const { run } = engine;
   run('PFADD', 'k', 'a');

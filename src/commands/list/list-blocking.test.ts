@@ -9,7 +9,7 @@ function engine(): TestEngine {
   return testEngine([listCommands, genericCommands, transactionCommands]);
 }
 
-test('what is there is taken at once, and replicas get a pop that does not wait', () => {
+test('an available element is popped at once, and propagated as a non-blocking pop', () => {
   const made = engine();
   const { run } = made;
   run('RPUSH', 'k', 'a', 'b', 'c', 'd', 'e', 'f');
@@ -39,7 +39,7 @@ test('what is there is taken at once, and replicas get a pop that does not wait'
   ]);
 });
 
-test('who waits is served in the order of waiting, one element each', () => {
+test('blocked clients are served in order, one element each', () => {
   const made = engine();
   const first = made.session();
   const second = made.session();
@@ -54,7 +54,7 @@ test('who waits is served in the order of waiting, one element each', () => {
   assert.deepEqual(made.run('LRANGE', 'l', 0, -1), ['x']);
 });
 
-test('a move that waited makes its target ready for others', () => {
+test('a blocked move makes its target ready for other clients', () => {
   const made = engine();
   const mover = made.session();
   const popper = made.session();
@@ -66,7 +66,7 @@ test('a move that waited makes its target ready for others', () => {
   assert.deepEqual(made.feed(), ['RPUSH a 1 2', 'LMOVE a b LEFT LEFT', 'LPOP b 1']);
 });
 
-test('a move that waited fails when its target became another type', () => {
+test('a blocked move fails if its target has become another type', () => {
   const made = engine();
   const mover = made.session();
   mover.run('BRPOPLPUSH', 'a', 's', 0);
@@ -79,7 +79,7 @@ test('a move that waited fails when its target became another type', () => {
   assert.deepEqual(made.run('LRANGE', 'a', 0, -1), ['1']);
 });
 
-test('who waits too long gets a null array, whatever the command', () => {
+test('a client that times out gets a null array, whatever the command', () => {
   const made = engine();
   const popper = made.session();
   const mover = made.session();
@@ -97,7 +97,7 @@ test('who waits too long gets a null array, whatever the command', () => {
   assert.deepEqual(made.feed(), []);
 });
 
-test('in a transaction nobody waits', () => {
+test('nothing blocks in a transaction', () => {
   const made = engine();
   made.run('MULTI');
   made.run('BLPOP', 'k', 0);
@@ -107,7 +107,7 @@ test('in a transaction nobody waits', () => {
   assert.equal(made.wire('EXEC'), '*4\r\n*-1\r\n*-1\r\n$-1\r\n$-1\r\n');
 });
 
-test('timeouts are seconds that are not negative and not too many', () => {
+test('timeouts are non-negative seconds within a limit', () => {
   const { run } = engine();
   const notFloat = { error: 'ERR timeout is not a float or out of range' };
   assert.deepEqual(run('BLPOP', 'k', 'x'), notFloat);

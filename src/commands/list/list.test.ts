@@ -50,7 +50,7 @@ test('LPUSHX and RPUSHX push only to a list', () => {
   assert.deepEqual(made.events(), ['new k', 'rpush k', 'lpush k', 'rpush k']);
 });
 
-test('the last element to go takes the key along', () => {
+test('removing the last element deletes the key', () => {
   const made = engineWith('a', '5');
   assert.equal(made.wire('RPOP', 'k'), '$1\r\n5\r\n');
   assert.equal(made.run('LPOP', 'k'), 'a');
@@ -60,7 +60,7 @@ test('the last element to go takes the key along', () => {
   assert.equal(made.run('EXISTS', 'k'), 0);
 });
 
-test('LPOP and RPOP with a count reply arrays, in the order of taking', () => {
+test('LPOP and RPOP with a count return arrays, in pop order', () => {
   const made = engineWith('a', 'b', 'c', 'd', 'e');
   assert.deepEqual(made.run('LPOP', 'k', 0), []);
   assert.deepEqual(made.run('LPOP', 'k', 2), ['a', 'b']);
@@ -93,14 +93,14 @@ test('LINDEX and LSET count from either end', () => {
   assert.deepEqual(made.events(), ['lset k', 'keymiss none']);
 });
 
-test('LSET looks at the lower 32 bits of the index only', () => {
+test('LSET uses only the low 32 bits of the index', () => {
   const made = engineWith('a', 'b');
   assert.equal(made.run('LSET', 'k', '4294967297', 'x'), 'OK');
   assert.equal(made.run('LSET', 'k', '-9223372036854775808', 'y'), 'OK');
   assert.deepEqual(elements(made), ['y', 'x']);
 });
 
-test('LINSERT goes beside the first pivot', () => {
+test('LINSERT inserts next to the first pivot', () => {
   const made = engineWith('a', '7', '7');
   assert.equal(made.run('LINSERT', 'k', 'BEFORE', 7, 'x'), 4);
   assert.equal(made.run('LINSERT', 'k', 'after', 7, 'y'), 5);
@@ -112,7 +112,7 @@ test('LINSERT goes beside the first pivot', () => {
   assert.equal(made.engine.stats.dirty, 5);
 });
 
-test('LREM removes from the side that the sign of the count tells', () => {
+test('LREM removes from the end that the sign of the count selects', () => {
   const made = engineWith('a', 'b', 'a', 'b', 'a');
   assert.equal(made.run('LREM', 'k', -2, 'a'), 2);
   assert.deepEqual(elements(made), ['a', 'b', 'b']);
@@ -151,7 +151,7 @@ test('LRANGE reads its numbers before the key', () => {
   assert.deepEqual(made.run('LRANGE', 'none', 'x', -1), notInteger);
 });
 
-test('LRANGE replies long ranges of elements of all kinds', () => {
+test('LRANGE returns long ranges of elements of all kinds', () => {
   const kinds = ['', 'short', '42', 'x'.repeat(63), 'y'.repeat(64), 'z'.repeat(126)];
   kinds.push('z'.repeat(125), 'u'.repeat(255), 'u'.repeat(256), 'w'.repeat(999), '-1000000');
   kinds.push('127', '128', '-1', '-4096', '32768', '-2147483648', '2147483648', '99999', '100000');
@@ -173,7 +173,7 @@ test('LRANGE replies long ranges of elements of all kinds', () => {
   }
 });
 
-test('LPOS counts matches from the end that the rank tells', () => {
+test('LPOS counts matches from the end that the rank selects', () => {
   const made = engineWith('a', 'b', 'c', 'b', 'b', '7');
   assert.equal(made.run('LPOS', 'k', 'b'), 1);
   assert.equal(made.run('LPOS', 'k', 7), 5);
@@ -188,7 +188,7 @@ test('LPOS counts matches from the end that the rank tells', () => {
   assert.equal(made.run('LPOS', 'none', 'b'), null);
 });
 
-test('LPOS refuses what its options cannot be', () => {
+test('LPOS refuses invalid option values', () => {
   const { run } = engineWith('a');
   assert.deepEqual(run('LPOS', 'k', 'a', 'RANK'), syntax);
   assert.deepEqual(run('LPOS', 'k', 'a', 'ORDER', 1), syntax);
@@ -208,7 +208,7 @@ test('LPOS refuses what its options cannot be', () => {
   assert.equal(run('LPOS', 'k', 'a', 'RANK', '-9223372036854775807'), null);
 });
 
-test('LMOVE tells of the push before the pop', () => {
+test('LMOVE publishes the push before the pop', () => {
   const made = engineWith('a', 'b', 'c');
   assert.equal(made.run('LMOVE', 'k', 'other', 'LEFT', 'RIGHT'), 'a');
   assert.equal(made.run('LMOVE', 'k', 'other', 'right', 'left'), 'c');
@@ -235,7 +235,7 @@ test('LMOVE tells of the push before the pop', () => {
   assert.deepEqual(made.run('LMOVE', 'k', 'other', 'LEFT', 'UP'), syntax);
 });
 
-test('LMOVE turns a list round, even one of one element', () => {
+test('LMOVE rotates a list, even one of one element', () => {
   const made = engineWith('a', 'b');
   made.run('RPOPLPUSH', 'k', 'k');
   assert.deepEqual(elements(made), ['b', 'a']);
@@ -246,14 +246,14 @@ test('LMOVE turns a list round, even one of one element', () => {
   assert.deepEqual(made.events(), ['lpush k', 'lpop k']);
 });
 
-test('LMOVE carries long elements', () => {
+test('LMOVE moves long elements', () => {
   const long = 'x'.repeat(20_000);
   const made = engineWith('a', long);
   assert.equal(made.run('RPOPLPUSH', 'k', 'other'), long);
   assert.deepEqual(elements(made, 'other'), [long]);
 });
 
-test('LMPOP takes from the first list, and is told to replicas as a pop with its count', () => {
+test('LMPOP pops from the first list, and is propagated as a pop with its count', () => {
   const made = engineWith('a', 'b', 'c');
   assert.deepEqual(made.run('LMPOP', 2, 'none', 'k', 'LEFT'), ['k', ['a']]);
   assert.deepEqual(made.run('LMPOP', 1, 'k', 'right', 'count', 7), ['k', ['c', 'b']]);

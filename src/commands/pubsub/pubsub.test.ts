@@ -25,7 +25,7 @@ const kinds = [
 
 for (const { subscribe, unsubscribe } of kinds) {
   describe(unsubscribe.toUpperCase(), () => {
-    test('without names is confirmed once when there is nothing to leave', () => {
+    test('without names is confirmed once if there are no subscriptions', () => {
       const word = `$${unsubscribe.length}\r\n${unsubscribe}\r\n`;
       const [old, modern] = [made().session(2), made().session(3)];
       assert.equal(old.wire(unsubscribe), `*3\r\n${word}$-1\r\n:0\r\n`);
@@ -33,7 +33,7 @@ for (const { subscribe, unsubscribe } of kinds) {
       assert.equal(modern.wire(unsubscribe), `>3\r\n${word}_\r\n:0\r\n`);
     });
 
-    test('without names is confirmed for each, the count going down to none', () => {
+    test('without names is confirmed for each subscription, counting down to zero', () => {
       const session = made().session();
       assert.deepEqual(told(session, `${subscribe} a b c`), [
         [subscribe, 'a', 1],
@@ -50,7 +50,7 @@ for (const { subscribe, unsubscribe } of kinds) {
       ]);
     });
 
-    test('with names is confirmed for each, also for those that were not there', () => {
+    test('with names is confirmed for each, even if it was not subscribed', () => {
       const session = made().session();
       told(session, `${subscribe} a b`);
       assert.deepEqual(told(session, `${unsubscribe} a x b a`, 'PING'), [
@@ -64,7 +64,7 @@ for (const { subscribe, unsubscribe } of kinds) {
   });
 }
 
-test('channels and patterns are counted together, shard channels by themselves', () => {
+test('channels and patterns are counted together, and shard channels separately', () => {
   const session = made().session();
   assert.deepEqual(
     told(session, 'SUBSCRIBE a a', 'PSUBSCRIBE a', 'SSUBSCRIBE a b', 'SUBSCRIBE b'),
@@ -86,7 +86,7 @@ test('channels and patterns are counted together, shard channels by themselves',
   ]);
 });
 
-test('a RESP2 client is a subscriber until the last thing of any kind is left', () => {
+test('a RESP2 client is a subscriber until its last subscription of any kind ends', () => {
   const session = made().session();
   told(session, 'SUBSCRIBE a', 'PSUBSCRIBE b', 'SSUBSCRIBE c');
   for (const leave of ['UNSUBSCRIBE', 'PUNSUBSCRIBE']) {
@@ -103,7 +103,7 @@ test('a RESP2 client is a subscriber until the last thing of any kind is left', 
   ]);
 });
 
-test('a RESP3 client is answered as ever, and asks what it likes', () => {
+test('a RESP3 subscriber gets normal replies, and may run any command', () => {
   const session = made().session(3);
   assert.deepEqual(told(session, 'SUBSCRIBE a', 'PING', 'PING x', 'GET k', 'UNSUBSCRIBE', 'PING'), [
     { push: ['subscribe', 'a', 1] },
@@ -115,7 +115,7 @@ test('a RESP3 client is answered as ever, and asks what it likes', () => {
   ]);
 });
 
-test('confirmations within a transaction stand in its reply', () => {
+test('confirmations within a transaction are part of its reply', () => {
   const session = made().session();
   const lines = ['MULTI', 'SUBSCRIBE a', 'PING', 'UNSUBSCRIBE', 'PING'];
   told(session, ...lines);
@@ -138,7 +138,7 @@ test('a message to oneself comes after the reply that counts it', () => {
   ]);
 });
 
-test('RESET leaves everything without a word', () => {
+test('RESET ends all subscriptions without confirmations', () => {
   const session = made().session();
   told(session, 'SUBSCRIBE a', 'PSUBSCRIBE b', 'SSUBSCRIBE c');
   assert.deepEqual(told(session, 'RESET', 'PING', 'UNSUBSCRIBE', 'PUBSUB CHANNELS'), [
@@ -149,7 +149,7 @@ test('RESET leaves everything without a word', () => {
   ]);
 });
 
-test('channels that would be properties of an object are names like others', () => {
+test('channels named like JavaScript object properties are ordinary names', () => {
   const test = made();
   const session = test.session();
   told(session, 'SUBSCRIBE __proto__', 'PSUBSCRIBE constructor', 'SSUBSCRIBE __proto__');

@@ -83,12 +83,12 @@ test('COMMAND COUNT counts containers once and leaves out what is disabled', () 
   assert.equal(command('COUNT', registry), ':11');
 });
 
-test('COMMAND and COMMAND INFO tell of every command', () => {
+test('COMMAND and COMMAND INFO describe every command', () => {
   assert.ok(command('').startsWith('*12 *10 $7 command :-1 '));
   assert.equal(command(''), command('INFO'));
 });
 
-test('COMMAND INFO answers nil for a name that does not exist', () => {
+test('COMMAND INFO returns nil for an unknown name', () => {
   const told = command('INFO multi none config|get OBJECT|HELP');
   const multi = '*10 $5 multi :1 ~5 +noscript +loading +stale +fast +allow_busy :0 :0 :0';
   const help = '*10 $11 object|help :2 ~2 +loading +stale :0 :0 :0 ~2 +@keyspace +@slow ~0 ~0 ~0';
@@ -131,7 +131,7 @@ test('COMMAND GETKEYS finds the keys of a request', () => {
   assert.equal(command('GETKEYS memory usage k samples 3'), '*1 $1 k');
 });
 
-test('COMMAND GETKEYSANDFLAGS tells what the request does with each key', () => {
+test('COMMAND GETKEYSANDFLAGS reports how the request uses each key', () => {
   assert.equal(command('GETKEYSANDFLAGS set k v'), '*1 *2 $1 k ~2 +OW +update');
   assert.equal(command('GETKEYSANDFLAGS set k v get'), '*1 *2 $1 k ~3 +RW +access +update');
   assert.equal(command('GETKEYSANDFLAGS watch a'), '*1 *2 $1 a ~1 +RO');

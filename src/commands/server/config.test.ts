@@ -37,7 +37,7 @@ function engineWith(machine: Machine): TestEngine {
   return testEngine([configFamily(machine), transactionCommands]);
 }
 
-test('CONFIG GET takes several patterns and answers each name once, as written', () => {
+test('CONFIG GET takes several patterns and returns each name once, as written', () => {
   const engine = engineWith(new Machine());
   const { run } = engine;
   assert.deepEqual(run('CONFIG', 'GET', 'TIMEOUT', 'time*', 'slave-priority'), [
@@ -79,7 +79,7 @@ test('the slow log has no passwords that CONFIG SET was given', () => {
   );
 });
 
-test('CONFIG SET of a port replies when the server listens, and holds the session until then', () => {
+test('CONFIG SET of a port blocks the session until the server listens', () => {
   const machine = new Machine();
   const client = engineWith(machine).session();
   assert.equal(client.run('CONFIG', 'SET', 'port', '7000'), undefined);

@@ -67,7 +67,7 @@ test('an encoding does not change the digest', () => {
   }
 });
 
-test('a copy has the same digest, and lives and dies by itself', () => {
+test('a copy has the same digest, and is independent of the original', () => {
   const test = engine();
   const { run } = test;
   const { arena, reclaimer } = test.keyspace;
@@ -94,7 +94,7 @@ test('a copy has the same digest, and lives and dies by itself', () => {
   assert.equal(arena.usedBytes, bytesBefore);
 });
 
-test('a flushed database gives back every block of every type', () => {
+test('a flushed database frees every block of every type', () => {
   const test = engine();
   const { run } = test;
   const { arena, reclaimer } = test.keyspace;

@@ -34,7 +34,7 @@ function engineWith(machine: Machine): TestEngine {
 
 const emptyDigest = '0000000000000000000000000000000000000000';
 
-test('the digest is that of Redis, and of nothing zero', () => {
+test('the digest matches Redis, and is zero without data', () => {
   const test = engineWith(new Machine());
   assert.equal(test.run('DEBUG', 'DIGEST'), emptyDigest);
   test.run('SET', 'foo', 'bar');
@@ -50,7 +50,7 @@ test('the digest is that of Redis, and of nothing zero', () => {
   ]);
 });
 
-test('POPULATE makes what is not there, and tells nobody', () => {
+test('POPULATE creates missing keys, and publishes no events', () => {
   const test = engineWith(new Machine());
   test.run('SET', 'key:1', 'kept');
   test.feed();
@@ -67,7 +67,7 @@ test('POPULATE makes what is not there, and tells nobody', () => {
   });
 });
 
-test('OBJECT, SDSLEN and HTSTATS describe', () => {
+test('OBJECT, SDSLEN and HTSTATS describe internals', () => {
   const test = engineWith(new Machine());
   test.run('SET', 'a', 'text');
   assert.match(
@@ -104,7 +104,7 @@ test('PROTOCOL has a reply of each type', () => {
   assert.match(JSON.stringify(test.run('DEBUG', 'PROTOCOL', 'constructor')), /Wrong protocol type/);
 });
 
-test('what steers the server goes to its machine', () => {
+test('subcommands that control the server are passed to its machine', () => {
   const machine = new Machine();
   const test = engineWith(machine);
   assert.equal(test.run('DEBUG', 'SLEEP', '0.25'), 'OK');
@@ -115,7 +115,7 @@ test('what steers the server goes to its machine', () => {
   assert.match(JSON.stringify(test.run('DEBUG', 'CONFIG-REWRITE-FORCE-ALL')), /failed: nowhere/);
 });
 
-test('switches are switched', () => {
+test('test switches can be toggled', () => {
   const test = engineWith(new Machine());
   test.run('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
   assert.equal(test.keyspace.activeExpiry.isEnabled, false);
@@ -132,7 +132,7 @@ test('switches are switched', () => {
   assert.match(JSON.stringify(test.run('DEBUG', 'QUICKLIST-PACKED-THRESHOLD', '4gb')), /smaller/);
 });
 
-test('errors are as the client asked, unknown subcommands as Redis says', () => {
+test("ERROR returns the requested error, and unknown subcommands get Redis's message", () => {
   const test = engineWith(new Machine());
   assert.deepEqual(test.run('DEBUG', 'ERROR', 'FOO b\r\nar'), { error: 'FOO b  ar' });
   for (const parts of [['nothing'], ['DIGEST', 'x'], ['SLEEP']]) {

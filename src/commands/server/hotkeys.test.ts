@@ -24,7 +24,7 @@ function factsOf(reply: Plain): Map<string, Plain> {
   return new Map(pairs);
 }
 
-test('HOTKEYS tells which keys cost most, from START to STOP', () => {
+test('HOTKEYS reports the most expensive keys between START and STOP', () => {
   const server = collecting();
   const { run } = server;
   assert.equal(run('HOTKEYS', 'GET'), null);
@@ -73,7 +73,7 @@ test('HOTKEYS tells which keys cost most, from START to STOP', () => {
   assert.equal(run('HOTKEYS', 'GET'), null);
 });
 
-test('a collection ends by itself after its duration', () => {
+test('a collection ends automatically after its duration', () => {
   const server = collecting();
   const { run } = server;
   run('HOTKEYS', 'START', 'METRICS', 1, 'NET', 'DURATION', 3);
@@ -92,7 +92,7 @@ test('a collection ends by itself after its duration', () => {
   assert.equal(run('HOTKEYS', 'START', 'METRICS', 1, 'NET'), 'OK');
 });
 
-test('commands of a transaction count by themselves', () => {
+test('commands of a transaction are counted individually', () => {
   const { run } = collecting();
   run('HOTKEYS', 'START', 'METRICS', 1, 'NET');
   run('MULTI');
@@ -103,7 +103,7 @@ test('commands of a transaction count by themselves', () => {
   assert.deepEqual([hot[0], hot[2]], ['a', 'b']);
 });
 
-test('a sample stands for all, and its totals for what was measured', () => {
+test("sampled keys are scaled up, and the sample's totals are as measured", () => {
   const { run } = collecting();
   run('HOTKEYS', 'START', 'METRICS', 1, 'NET', 'SAMPLE', 10);
   for (let i = 0; i < 2000; i++) run('GET', 'k');
@@ -114,7 +114,7 @@ test('a sample stands for all, and its totals for what was measured', () => {
   assert.equal(facts.get('total-net-bytes'), told);
 });
 
-test('wrong words begin no collection', () => {
+test('invalid arguments start no collection', () => {
   const { run } = collecting();
   const errors: readonly (readonly [string, string])[] = [
     ['', 'METRICS parameter is required'],

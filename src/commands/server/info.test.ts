@@ -16,7 +16,7 @@ function engineWithSections(): TestEngine {
   return made;
 }
 
-test('INFO answers the sections asked for, as text for people', () => {
+test('INFO returns the requested sections, as verbatim text', () => {
   const engine = engineWithSections();
   engine.run('SET', 'a', '1');
   assert.equal(

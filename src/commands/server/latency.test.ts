@@ -33,7 +33,7 @@ test('LATENCY LATEST, HISTORY and GRAPH show what the monitor saw', () => {
   assert.equal(run('LATENCY', 'RESET', 'COMMAND', 'none'), 1);
 });
 
-test('LATENCY DOCTOR says what was seen, and what to do', () => {
+test('LATENCY DOCTOR reports its observations and advice', () => {
   const { engine: inner, nowMs, run } = engine();
   assert.match(String(run('LATENCY', 'DOCTOR')), /latency-monitor-threshold/);
   inner.latency.thresholdMs = 1;

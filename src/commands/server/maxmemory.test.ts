@@ -49,8 +49,8 @@ function mean(numbers: readonly number[]): number {
   return numbers.reduce((sum, number) => sum + number, 0) / numbers.length;
 }
 
-describe('where keys may go, they go until everything fits', () => {
-  test('allkeys-lru: those that were not used for long', () => {
+describe('if the policy allows it, keys are evicted until the data fits', () => {
+  test('allkeys-lru: the least recently used keys', () => {
     const gone = evictedBy('allkeys-lru');
     assert.ok(mean(gone) < keys / 4, String(mean(gone)));
   });
@@ -61,7 +61,7 @@ describe('where keys may go, they go until everything fits', () => {
     assert.ok(mean(gone) < keys / 4, String(mean(gone)));
   });
 
-  test('allkeys-lrm and volatile-lrm: those that were not changed for long, however often read', () => {
+  test('allkeys-lrm and volatile-lrm: the least recently modified keys, however often read', () => {
     const test = filled('allkeys-lrm');
     test.nowMs += 1000;
     for (let i = 0; i < 500; i++) test.run('GET', `k${i}`);
@@ -75,7 +75,7 @@ describe('where keys may go, they go until everything fits', () => {
     assert.ok(evictedBy('volatile-lrm').every((i) => i % 2 === 1));
   });
 
-  test('volatile-ttl: those that would end first', () => {
+  test('volatile-ttl: the keys that expire first', () => {
     const gone = evictedBy('volatile-ttl');
     assert.ok(gone.every((i) => i % 2 === 1));
     assert.ok(mean(gone) > (3 * keys) / 4, String(mean(gone)));
@@ -87,7 +87,7 @@ describe('where keys may go, they go until everything fits', () => {
     assert.ok(evictedBy('volatile-random').every((i) => i % 2 === 1));
   });
 
-  test('allkeys-lfu: those that are used little', () => {
+  test('allkeys-lfu: the least frequently used keys', () => {
     const test = filled('allkeys-lfu');
     for (let round = 0; round < 30; round++) {
       for (let i = 0; i < 300; i++) test.run('GET', `k${i}`);
@@ -108,7 +108,7 @@ test('an eviction is an event and a deletion for replicas', () => {
   assert.equal(test.feed()[0], `DEL ${event.slice('evicted '.length)}`);
 });
 
-test('where no key may go, commands that need memory are refused', () => {
+test('if no key can be evicted, commands that need memory are refused', () => {
   const test = filled('noeviction');
   lower(test, 100);
   assert.deepEqual(test.run('SET', 'new', 'y'), oom);

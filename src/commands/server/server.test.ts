@@ -92,7 +92,7 @@ test('a rewrite of the append-only log waits for the end of a transaction', () =
   assert.deepEqual(run('EXEC'), ['scheduled']);
 });
 
-test('the server tells its time, its role, its modules and when it saved', () => {
+test('the server reports its time, role, modules and last save', () => {
   const engine = engineWith(new Machine());
   engine.nowMs = 1_700_000_000_123;
   assert.match(String(engine.run('TIME')), /^1700000000,12300\d$/);
@@ -113,7 +113,7 @@ test('MODULE LOAD and UNLOAD are known, and refused as the configuration says', 
   }
 });
 
-test('LOLWUT draws as large as it is asked to, and tells the version', () => {
+test('LOLWUT draws at the requested size, and shows the version', () => {
   const { run } = engineWith(new Machine());
   assert.match(String(run('LOLWUT')), /Starling ver\. .* \(Redis ver\. 8\.8\.0\)\n$/);
   const lines = String(run('LOLWUT', 'VERSION', '6', '10', '3', '99')).split('\n');
@@ -125,7 +125,7 @@ test('LOLWUT draws as large as it is asked to, and tells the version', () => {
   assert.equal(String(run('LOLWUT', 'x', '3')).split('\n').length, 3 + 3);
 });
 
-test('SHUTDOWN takes its options in any order, and refuses contrary ones', () => {
+test('SHUTDOWN takes its options in any order, and refuses conflicting ones', () => {
   const machine = new Machine();
   const { run } = engineWith(machine);
   run('SHUTDOWN', 'now', 'NOSAVE', 'force');
@@ -142,7 +142,7 @@ test('SHUTDOWN takes its options in any order, and refuses contrary ones', () =>
   assert.equal(run('SHUTDOWN', 'ABORT'), 'OK');
 });
 
-test('MEMORY USAGE is what the key takes, with its places in the tables', () => {
+test("MEMORY USAGE includes the key's entries in the tables", () => {
   const { keyspace, run } = engineWith(new Machine());
   assert.equal(run('MEMORY', 'USAGE', 'none'), null);
   const before = keyspace.arena.usedBytes;
@@ -153,7 +153,7 @@ test('MEMORY USAGE is what the key takes, with its places in the tables', () => 
   assert.deepEqual(run('MEMORY', 'USAGE', 'key', 'SAMPLES', '-1'), { error: 'ERR syntax error' });
 });
 
-test('MEMORY STATS has as many pairs as it says', () => {
+test('MEMORY STATS has as many pairs as its header announces', () => {
   const session = engineWith(new Machine()).session(3);
   const { map } = session.run('MEMORY', 'STATS') as { map: [string, unknown][] };
   assert.equal(map.length, 28);
@@ -178,7 +178,7 @@ test('MEMORY DOCTOR finds peaks, fragmentation and large buffers', () => {
   assert.match(memoryReport(figures, 1), /Client buffers: 1\.00M/);
 });
 
-test('SAVE replies when the file is there, or that there is none', () => {
+test('SAVE replies once the file is written, or with an error', () => {
   const machine = new Machine();
   const { run } = engineWith(machine);
   assert.equal(run('SAVE'), 'OK');
@@ -188,7 +188,7 @@ test('SAVE replies when the file is there, or that there is none', () => {
   assert.deepEqual(run('SAVE'), { error: 'ERR Background save already in progress' });
 });
 
-test('SAVE is no change, though it leaves fewer changes than there were', () => {
+test('SAVE does not count as a change, although it resets the change counter', () => {
   const machine = new Machine();
   const test = engineWith(machine);
   const { stats } = test.engine;

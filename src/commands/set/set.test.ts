@@ -168,7 +168,7 @@ for (const [name, limits] of [
     assert.equal(run('SCARD', 's'), 20);
   });
 
-  test(`${name}: what SPOP gives is gone, told to replicas as SREM`, () => {
+  test(`${name}: SPOP removes what it returns, and is propagated as SREM`, () => {
     const test = engineWith(limits);
     const left = new Set(range(0, 20));
     test.run('SADD', 's', ...left);
@@ -219,7 +219,7 @@ test('SPOP of the last member deletes the key', () => {
   assert.equal(test.run('EXISTS', 's'), 0);
 });
 
-test('SPOP of many members is told in SREM commands of at most 1024', () => {
+test('SPOP of many members is propagated as SREM commands of at most 1024', () => {
   const test = engineWith({ integers: 0, entries: 0 });
   test.run('SADD', 's', ...range(0, 4000));
   test.feed();
@@ -230,7 +230,7 @@ test('SPOP of many members is told in SREM commands of at most 1024', () => {
   );
 });
 
-test('SPOP of all members is told as UNLINK where deletions of the server are lazy', () => {
+test('SPOP of all members is propagated as UNLINK with lazy server deletion', () => {
   const test = engine();
   test.keyspace.settings.lazyServerDel = true;
   test.run('SADD', 's', 'a', 'b');
@@ -299,7 +299,7 @@ test('SINTERCARD counts up to its limit, and checks its arguments in the order o
   assert.deepEqual(run('SINTERCARD', '1', 'a', 'LIMIT', 'x'), limit);
 });
 
-test('what is stored replaces whatever was there, and an empty result deletes it', () => {
+test('a stored result replaces any existing key, and an empty result deletes it', () => {
   const test = engine();
   for (const [command, event] of [
     ['SINTERSTORE', 'sinterstore'],
@@ -395,7 +395,7 @@ test('intersections, unions and differences are those of Sets, whatever the enco
   );
 });
 
-test('deleted sets of any history leave nothing in memory', () => {
+test('deleted sets leak no memory, after any operations', () => {
   const requests = fc.array(
     fc.oneof(
       { weight: 4, arbitrary: fc.tuple(fc.constant('SADD'), key, pool, pool, pool) },

@@ -61,7 +61,7 @@ test('unions, intersections and differences combine scores', () => {
   assert.equal(run('ZINTERCARD', 2, 'a', 'none'), 0);
 });
 
-test('what is no number counts as nothing', () => {
+test('a sum that is NaN counts as zero', () => {
   const { run } = open();
   run('ZADD', 'a', 'inf', 'x');
   run('ZADD', 'b', '-inf', 'x');
@@ -84,7 +84,7 @@ test('sets of every encoding take part with scores of 1', () => {
   assert.equal(run('OBJECT', 'ENCODING', 'd'), 'skiplist');
 });
 
-test('a stored result is as small as it may be, and replaces what was there', () => {
+test('a stored result has the smallest encoding, and replaces any existing key', () => {
   const engine = open();
   const { run } = engine;
   run('ZADD', 'a', 1, 'x', 2, 'y');
@@ -114,7 +114,7 @@ test('both ways of subtracting agree', () => {
   assert.deepEqual(run('ZDIFF', 32, 'a', 'b', ...small), odd);
 });
 
-test('whatever is built, stored or only replied, nothing is left over', () => {
+test('no operation leaks memory, whether its result is stored or only returned', () => {
   const engine = open();
   const { run } = engine;
   const { arena } = engine.keyspace;

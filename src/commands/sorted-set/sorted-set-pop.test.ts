@@ -4,7 +4,7 @@ import { testEngine } from '../../engine/testing.ts';
 import { genericCommands } from '../generic/generic.ts';
 import { sortedSetCommands } from './sorted-set.ts';
 
-test('a waiting client gets what comes, and it is propagated as a plain pop', () => {
+test('a blocked client gets a new member, which is propagated as a plain pop', () => {
   const engine = testEngine([sortedSetCommands, genericCommands]);
   const waiting = engine.session();
   const late = engine.session(3);
@@ -25,7 +25,7 @@ test('a waiting client gets what comes, and it is propagated as a plain pop', ()
   assert.deepEqual(engine.feed(), ['ZADD b 1 x 2 y 3 z 4 w', 'ZPOPMIN b', 'ZPOPMAX b 2']);
 });
 
-test('what is there is taken without waiting', () => {
+test('an available member is popped without blocking', () => {
   const engine = testEngine([sortedSetCommands, genericCommands]);
   const { run } = engine;
   run('ZADD', 'k', 1, 'x', 2, 'y', 3, 'z');

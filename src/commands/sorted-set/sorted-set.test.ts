@@ -29,7 +29,7 @@ for (const [encoding, maxListpackEntries] of [
     assert.deepEqual(run('ZRANGE', 'k', 0, -1, 'WITHSCORES'), expected);
   });
 
-  test(`${encoding}: ZADD with INCR and ZINCRBY reply the new score`, () => {
+  test(`${encoding}: ZADD with INCR and ZINCRBY return the new score`, () => {
     const { run } = open();
     assert.equal(run('ZADD', 'k', 'INCR', 1.5, 'a'), '1.5');
     assert.equal(run('ZINCRBY', 'k', 2, 'a'), '3.5');
@@ -111,7 +111,7 @@ for (const [encoding, maxListpackEntries] of [
     assert.deepEqual(run('ZREVRANGEBYLEX', 'l', '+', '[b', 'LIMIT', 0, 1), ['c']);
   });
 
-  test(`${encoding}: ZRANGESTORE stores in the place of anything, or deletes it`, () => {
+  test(`${encoding}: ZRANGESTORE replaces a key of any type, or deletes it`, () => {
     const { events, run } = bound(open());
     run('ZADD', 'k', 1, 'a', 2, 'b', 3, 'c');
     run('EXPIRE', 'k', 100);
@@ -166,7 +166,7 @@ for (const [encoding, maxListpackEntries] of [
     assert.deepEqual(run('ZPOPMAX', 'k'), ['a', 1]);
   });
 
-  test(`${encoding}: ZSCAN meets every member once`, () => {
+  test(`${encoding}: ZSCAN returns every member once`, () => {
     const { run } = open();
     for (let i = 0; i < 60; i++) run('ZADD', 'k', i + 0.1, `m${i}`);
     const met = new Map<string, string>();
@@ -268,7 +268,7 @@ test('wrong arguments are refused before anything is changed', () => {
   assert.equal(run('EXISTS', 'k', 'd'), 0);
 });
 
-test('ZRANGESTORE starts small where it does not know how many are to come', () => {
+test('ZRANGESTORE starts with the small encoding if the result size is unknown', () => {
   const engine = testEngine([sortedSetCommands]);
   const { run } = engine;
   const { zsets } = engine.keyspace.values;

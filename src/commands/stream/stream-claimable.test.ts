@@ -25,7 +25,7 @@ function delivered(): TestEngine {
 const claim = (ms: number, count = 0) =>
   ['XREADGROUP', 'GROUP', 'g', 'new', 'COUNT', count, 'CLAIM', ms, 'STREAMS', 's', '>'] as const;
 
-test('CLAIM gives what has been pending for long, the oldest first, and then new entries', () => {
+test('CLAIM returns long-pending entries, oldest first, and then new entries', () => {
   const server = delivered();
   const { run } = server;
   run('XCLAIM', 's', 'g', 'old', 0, '1-0', 'IDLE', 1500);
@@ -54,7 +54,7 @@ test('CLAIM gives what has been pending for long, the oldest first, and then new
   assert.equal(run(...claim(1500)), null);
 });
 
-test('COUNT holds for claimed and new entries together, deleted ones are passed over', () => {
+test('COUNT covers claimed and new entries together, and deleted ones are skipped', () => {
   const { run } = delivered();
   run('XDEL', 's', '1-0');
   assert.deepEqual(run(...claim(0, 1)), [['s', [['2-0', ['f', '2-0'], 2000, 1]]]]);
@@ -69,7 +69,7 @@ test('COUNT holds for claimed and new entries together, deleted ones are passed 
   ]);
 });
 
-test('CLAIM does not concern what a consumer has had, and is no word of XREAD', () => {
+test("CLAIM does not apply to a consumer's history, and is not an option of XREAD", () => {
   const { run } = delivered();
   const own = run('XREADGROUP', 'GROUP', 'g', 'old', 'CLAIM', 0, 'STREAMS', 's', '2');
   assert.deepEqual(own, [['s', [['3-0', ['f', '3-0']]]]]);
@@ -84,7 +84,7 @@ test('CLAIM does not concern what a consumer has had, and is no word of XREAD', 
   });
 });
 
-test('a consumer that waits with CLAIM is served when an entry has been pending for long', () => {
+test('a consumer blocked with CLAIM is served when an entry has been pending long enough', () => {
   const server = delivered();
   const { engine, run } = server;
   run('XREADGROUP', 'GROUP', 'g', 'old', 'STREAMS', 's', '>');
@@ -103,7 +103,7 @@ test('a consumer that waits with CLAIM is served when an entry has been pending 
   assert.deepEqual(pass(1), [[['s', [['1-0', ['f', '1-0'], 5000, 1]]]]]);
 });
 
-test('released entries are pending for nobody, and come first, in the order of their release', () => {
+test('released entries have no owner, and come first, in the order of their release', () => {
   const server = delivered();
   const { run } = server;
   assert.equal(run('XNACK', 's', 'g', 'FAIL', 'IDS', 2, '3-0', '9-0'), 1);
@@ -148,7 +148,7 @@ test('FATAL, RETRYCOUNT and FORCE set the number of deliveries', () => {
   assert.equal(deliveries('4-0'), 0);
 });
 
-test('a replica learns what was released from commands that every version knows', () => {
+test('releases are propagated as commands that every version knows', () => {
   const server = delivered();
   const replica = testEngine([streamCommands, genericCommands]);
   for (const id of ['1-0', '2-0', '3-0', '4-0']) replica.run('XADD', 's', id, 'f', id);
@@ -166,7 +166,7 @@ test('a replica learns what was released from commands that every version knows'
   assert.deepEqual(replica.run('XPENDING', 't', 'g', '-', '+', 1), [['1-0', '', -1, most]]);
 });
 
-test('a consumer may have no name', () => {
+test("a consumer's name may be empty", () => {
   const { run } = delivered();
   run('XNACK', 's', 'g', 'FAIL', 'IDS', 1, '1-0');
   assert.equal(run('XGROUP', 'CREATECONSUMER', 's', 'g', ''), 1);
@@ -174,7 +174,7 @@ test('a consumer may have no name', () => {
   assert.equal((run('XINFO', 'CONSUMERS', 's', 'g') as unknown[]).length, 2);
 });
 
-test('wrong words release nothing', () => {
+test('invalid arguments release nothing', () => {
   const { run } = delivered();
   const errors: readonly (readonly [string, string])[] = [
     ['s none FAIL IDS 1 1-0', "NOGROUP No such key 's' or consumer group 'none'"],
@@ -192,7 +192,7 @@ test('wrong words release nothing', () => {
   assert.deepEqual((run('XPENDING', 's', 'g') as unknown[])[3], [['old', '3']]);
 });
 
-test('the order of what is pending is kept through any changes of it', () => {
+test('the order of pending entries is kept through any changes', () => {
   const prng = new Prng(3);
   const server = testEngine([streamCommands, genericCommands]);
   const { run } = server;

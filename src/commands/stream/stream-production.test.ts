@@ -46,7 +46,7 @@ test('IDMPAUTO recognizes a message by its fields and values, in any order', () 
   }
 });
 
-test('messages are forgotten after their time, and where there are too many', () => {
+test('messages are forgotten after their duration, or when there are too many', () => {
   const server = newServer();
   const { run } = server;
   const add = (message: string) => run('XADD', 's', 'IDMP', 'p', message, '*', 'f', 'v');
@@ -65,7 +65,7 @@ test('messages are forgotten after their time, and where there are too many', ()
   assert.equal(factsOf(server)['idmp-duration'], 5);
 });
 
-test('streams without producers have the facts of Redis 7.2, and copies keep producers', () => {
+test("streams without producers have Redis 7.2's XINFO fields, and copies keep producers", () => {
   const server = newServer();
   server.run('XADD', 's', '1-1', 'f', 'v');
   assert.equal('idmp-duration' in factsOf(server), false);
@@ -93,7 +93,7 @@ test('replicas get a plain XADD, and remember the messages after a failover', ()
   assert.equal(factsOf(replica)['iids-tracked'], 0);
 });
 
-test('wrong words add nothing', () => {
+test('invalid arguments add nothing', () => {
   const { run } = newServer();
   const errors: readonly (readonly [string[], string])[] = [
     [
@@ -127,7 +127,7 @@ test('wrong words add nothing', () => {
   }
 });
 
-test('memory is what a simple list would remember, and all of it comes back', () => {
+test('remembered messages match a simple list, and all their memory is freed', () => {
   const prng = new Prng(5);
   const server = newServer();
   const { keyspace, run } = server;

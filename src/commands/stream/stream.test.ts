@@ -20,7 +20,7 @@ const noGroup = (key: string): { error: string } => ({
   error: `NOGROUP No such key '${key}' or consumer group 'g' in XREADGROUP with GROUP option`,
 });
 
-test('replicas get the ID that was chosen, and what a rough trimming has left', () => {
+test('the generated ID and the result of approximate trimming are propagated', () => {
   const made = engine();
   const { run } = made;
   assert.equal(run('XADD', 's', '5-*', 'a', 1), '5-0');
@@ -38,7 +38,7 @@ test('replicas get the ID that was chosen, and what a rough trimming has left', 
   ]);
 });
 
-test('a time that goes back does not take IDs with it', () => {
+test('IDs do not go back when the clock does', () => {
   const made = engine();
   made.nowMs = 1000;
   assert.equal(made.run('XADD', 's', '*', 'a', 1), '1000-0');
@@ -56,7 +56,7 @@ test('a time that goes back does not take IDs with it', () => {
   });
 });
 
-test('all who wait for a stream that is there get the new entry', () => {
+test('all clients blocked on an existing stream get the new entry', () => {
   const made = engine();
   made.run('XADD', 's', '1-1', 'a', 1);
   const first = made.session();
@@ -126,7 +126,7 @@ for (const [name, end] of [
   ['swapped away', ['SWAPDB', 0, 1]],
   ['without its group', ['XGROUP', 'DESTROY', 's', 'g']],
 ] as const) {
-  test(`a consumer that waits learns that its stream is ${name}`, () => {
+  test(`a blocked consumer learns that its stream is ${name}`, () => {
     const made = engine();
     made.run('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
     const consumer = made.session();
@@ -144,7 +144,7 @@ for (const [name, end] of [
   });
 }
 
-test('replicas learn for whom an entry is pending, and how far a group has read', () => {
+test("the owner of a pending entry and a group's read position are propagated", () => {
   const made = engine();
   const { run } = made;
   made.nowMs = 5000;
@@ -173,7 +173,7 @@ test('replicas learn for whom an entry is pending, and how far a group has read'
   ]);
 });
 
-test('the number of entries that a group has not read is told where it is known', () => {
+test("a group's lag is reported if it is known", () => {
   const { run } = engine();
   for (let i = 1; i <= 5; i++) run('XADD', 's', `${i}-0`, 'f', 'v');
   run('XGROUP', 'CREATE', 's', 'g', 0);
@@ -206,7 +206,7 @@ test('entries that were trimmed before a group read them do not count as lag', (
   assert.deepEqual(group.slice(8), ['entries-read', 4, 'lag', 1]);
 });
 
-test('what a primary says of its stream and groups is taken, where a client would be refused', () => {
+test("a primary's stream and group state is accepted even if a client's would be refused", () => {
   const made = engine();
   const { run } = made;
   run('XADD', 's', '9-1', 'f', 'v');
@@ -263,7 +263,7 @@ const idsOf = (made: TestEngine): unknown[] =>
 const pendingOf = (made: TestEngine, group: string): unknown =>
   (made.run('XPENDING', 's', group) as unknown[])[0];
 
-test('XDELEX deletes as far as groups are done with an entry, or takes their references away', () => {
+test('XDELEX deletes entries that groups are done with, or removes their references', () => {
   const made = shared();
   const { run } = made;
   assert.deepEqual(run('XDELEX', 's', 'ACKED', 'IDS', 4, '1-0', '2-0', '3-0', '9-0'), [1, 2, 2, 2]);
@@ -286,7 +286,7 @@ test('XACKDEL acknowledges, and deletes what no other group needs', () => {
   assert.equal(pendingOf(made, 'g'), 0);
 });
 
-test('trimming may keep to what all groups have acknowledged', () => {
+test('trimming can be limited to entries that all groups have acknowledged', () => {
   const made = shared();
   const { run } = made;
   assert.equal(run('XTRIM', 's', 'MAXLEN', 1, 'ACKED'), 1);
@@ -305,7 +305,7 @@ test('trimming may keep to what all groups have acknowledged', () => {
   ]);
 });
 
-test('the list of IDs has as many as it says, and one policy at most', () => {
+test('the ID list must match its count, and has at most one policy', () => {
   const { run } = shared();
   const error = (...args: (string | number)[]): string =>
     (run('XDELEX', 's', ...args) as { error: string }).error;
@@ -315,7 +315,7 @@ test('the list of IDs has as many as it says, and one policy at most', () => {
   assert.match(error('IDS', 1, 'x'), /^ERR Invalid stream ID/);
 });
 
-test('what was trimmed is not counted as unread', () => {
+test('trimmed entries are not counted as unread', () => {
   const { run } = engine();
   run('XGROUP', 'CREATE', 's', 'g', 0, 'MKSTREAM');
   for (let i = 1; i <= 5; i++) run('XADD', 's', `${i}-0`, 'a', i);

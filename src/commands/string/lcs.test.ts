@@ -11,15 +11,15 @@ function withWords(): ReturnType<typeof testEngine> {
   return engine;
 }
 
-test('without options the subsequence itself is replied', () => {
+test('without options the subsequence itself is returned', () => {
   assert.equal(withWords().run('LCS', 'a', 'b'), 'mytext');
 });
 
-test('LEN replies its length', () => {
+test('LEN returns its length', () => {
   assert.equal(withWords().run('LCS', 'a', 'b', 'LEN'), 6);
 });
 
-test('IDX replies the ranges that match, the last first', () => {
+test('IDX returns the matching ranges, last first', () => {
   const engine = withWords();
   const ranges = [
     [
@@ -58,7 +58,7 @@ test('missing keys are empty, integers are their digits', () => {
   assert.equal(run('LCS', 'n', 'm'), '246');
 });
 
-test('what cannot be answered is refused', () => {
+test('invalid requests are refused', () => {
   const engine = withWords();
   const { arena, databases } = engine.keyspace;
   const key = new TextEncoder().encode('list');
@@ -100,7 +100,7 @@ function isSubsequence(of: string, candidate: string): boolean {
   return at === candidate.length;
 }
 
-test('the reply is a common subsequence, as long as any, and its ranges spell it', () => {
+test('the reply is a longest common subsequence, and its ranges spell it', () => {
   const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '1'), maxLength: 24 });
   fc.assert(
     fc.property(word, word, (a, b) => {

@@ -28,7 +28,7 @@ describe('INCR, DECR, INCRBY, DECRBY', () => {
     assert.equal(engine.run('INCR', 'k'), 1);
   });
 
-  test('nothing but an integer can be counted', () => {
+  test('only an integer can be incremented', () => {
     const { run } = testEngine([stringCommands]);
     for (const value of ['', ' 1', '1 ', '+1', '01', '1.5', 'x', '9223372036854775808']) {
       run('SET', 'k', value);
@@ -49,7 +49,7 @@ describe('INCR, DECR, INCRBY, DECRBY', () => {
     assert.equal(run('INCRBY', 'low', max), -1);
   });
 
-  test('integers that were appended to count too', () => {
+  test('integers that were appended to can be incremented', () => {
     const { run } = testEngine([stringCommands]);
     run('APPEND', 'k', '4');
     run('APPEND', 'k', '1');

@@ -33,7 +33,7 @@ describe('APPEND', () => {
     assert.equal(engine.run('STRLEN', 'k'), 10);
   });
 
-  test('what the primary has made longer than the limit is as long here', () => {
+  test('a replica accepts a string that the primary has made longer than the limit', () => {
     const engine = testEngine([stringCommands]);
     engine.engine.maxBulkBytes = 10;
     const primary = engine.session();
@@ -54,7 +54,7 @@ describe('APPEND', () => {
 });
 
 describe('SETRANGE', () => {
-  test('what lies between the end and the offset is zero', () => {
+  test('the gap between the end and the offset is filled with zeros', () => {
     const { run } = testEngine([stringCommands]);
     assert.equal(run('SETRANGE', 'k', 3, 'ab'), 5);
     assert.equal(run('GET', 'k'), '\0\0\0ab');
@@ -62,7 +62,7 @@ describe('SETRANGE', () => {
     assert.equal(run('GET', 'k'), '\0xyzb');
   });
 
-  test('nothing to write changes nothing and makes no key', () => {
+  test('an empty write changes nothing and creates no key', () => {
     const engine = testEngine([stringCommands]);
     assert.equal(engine.run('SETRANGE', 'none', 9, ''), 0);
     engine.run('SET', 'k', 12345);
@@ -99,7 +99,7 @@ describe('GETRANGE', () => {
     assert.equal(run('STRLEN', 'k'), 6);
   });
 
-  test('before the beginning means the first byte, unless both are in the wrong order', () => {
+  test('an index before the start means the first byte, unless the range is reversed', () => {
     const { run } = testEngine([stringCommands]);
     run('SET', 'k', 'abc');
     assert.equal(run('GETRANGE', 'k', -100, -50), 'a');
@@ -108,7 +108,7 @@ describe('GETRANGE', () => {
   });
 });
 
-test('any history of edits gives what a string of its own would hold', () => {
+test('any edits give the same result as on a plain string', () => {
   const text = fc.oneof(
     fc.string({ unit: fc.constantFrom('a', '0', '7', '-'), maxLength: 30 }),
     fc.constant('x'.repeat(1020)),

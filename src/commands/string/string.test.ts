@@ -79,7 +79,7 @@ describe('SET and GET', () => {
     }
   });
 
-  test('SET replaces a value of any type and takes its expiry away', () => {
+  test('SET replaces a value of any type and removes its expiry', () => {
     const engine = started();
     withList(engine, 'k');
     engine.run('SET', 'k', 'v', 'EX', 100);
@@ -116,7 +116,7 @@ describe('SET and GET', () => {
     ]);
   });
 
-  test('overwriting and deleting leave nothing behind in the arena', () => {
+  test('overwriting and deleting leak nothing in the arena', () => {
     const engine = started();
     const { arena } = engine.keyspace;
     const before = arena.usedBytes;
@@ -129,7 +129,7 @@ describe('SET and GET', () => {
     assert.equal(arena.usedBytes, before);
   });
 
-  test('NX stores only under a new key, XX only under an old one', () => {
+  test('NX stores only a new key, and XX only an existing one', () => {
     const { run } = started();
     assert.equal(run('SET', 'k', '1', 'XX'), null);
     assert.equal(run('SET', 'k', '1', 'NX'), 'OK');
@@ -138,7 +138,7 @@ describe('SET and GET', () => {
     assert.equal(run('GET', 'k'), '3');
   });
 
-  test('GET replies the old value, whether or not the new one is stored', () => {
+  test('GET returns the old value, whether or not the new one is stored', () => {
     const engine = started();
     const { run } = engine;
     assert.equal(run('SET', 'k', 'a', 'GET'), null);
@@ -167,7 +167,7 @@ describe('SET and GET', () => {
     assert.equal(expiry(engine, 'k'), 1_000_500);
   });
 
-  test('a key is there until its time is over, the last millisecond included', () => {
+  test('a key exists up to and including the millisecond of its deadline', () => {
     const engine = started();
     engine.run('SET', 'k', 'v', 'PX', 100);
     engine.nowMs += 100;
@@ -209,7 +209,7 @@ describe('SET and GET', () => {
     assert.deepEqual(engine.run('GETEX', 'k', 'PX', 0), invalid('getex'));
   });
 
-  test('what is propagated does not depend on the time or on who asks', () => {
+  test('the propagated command does not depend on the time or the client', () => {
     const engine = started();
     const { run } = engine;
     engine.nowMs = 1_000_000;
@@ -230,7 +230,7 @@ describe('SET and GET', () => {
     ]);
   });
 
-  test('events tell of new keys, values and expiries, in this order', () => {
+  test('events are published for the new key, the value and the expiry, in this order', () => {
     const engine = started();
     engine.engine.seesNewKeys = true;
     engine.run('SET', 'k', 'v', 'EX', 10);
@@ -252,7 +252,7 @@ describe('SET and GET', () => {
 });
 
 describe('GETSET, GETDEL, GETEX', () => {
-  test('GETSET replies the old value and takes the expiry away', () => {
+  test('GETSET returns the old value and removes the expiry', () => {
     const engine = started();
     assert.equal(engine.run('GETSET', 'k', 'a'), null);
     engine.run('SET', 'k', 'b', 'EX', 10);
@@ -262,7 +262,7 @@ describe('GETSET, GETDEL, GETEX', () => {
     assert.deepEqual(engine.run('GETSET', 'list', 'x'), wrongType);
   });
 
-  test('GETDEL replies and deletes, and does neither to another type', () => {
+  test('GETDEL returns and deletes a string, and does neither to another type', () => {
     const engine = started();
     withList(engine, 'list');
     engine.run('SET', 'k', 'v');
@@ -272,7 +272,7 @@ describe('GETSET, GETDEL, GETEX', () => {
     assert.notEqual(record(engine, 'list'), 0);
   });
 
-  test('GETEX moves the expiry, takes it away, or leaves it', () => {
+  test('GETEX changes, removes or keeps the expiry', () => {
     const engine = started();
     engine.nowMs = 1_000_000;
     engine.run('SET', 'k', 'v');
@@ -288,7 +288,7 @@ describe('GETSET, GETDEL, GETEX', () => {
     assert.deepEqual(engine.events(), ['set k', 'expire k', 'persist k']);
   });
 
-  test('GETEX deletes a key when the time given is over', () => {
+  test('GETEX deletes a key if the given time has passed', () => {
     const engine = started();
     engine.run('SET', 'k', 'v');
     engine.feed();
@@ -297,7 +297,7 @@ describe('GETSET, GETDEL, GETEX', () => {
     assert.deepEqual(engine.feed(), ['DEL k']);
   });
 
-  test('GETEX knows none of the options that store', () => {
+  test('GETEX refuses the options of SET that store', () => {
     const { run } = started();
     for (const option of ['NX', 'XX', 'GET', 'KEEPTTL']) {
       assert.deepEqual(run('GETEX', 'k', option), syntax);
@@ -308,7 +308,7 @@ describe('GETSET, GETDEL, GETEX', () => {
 });
 
 describe('MGET, MSET, MSETNX', () => {
-  test('MGET replies null for what is not there or is no string', () => {
+  test('MGET returns null for missing and non-string keys', () => {
     const engine = started();
     withList(engine, 'list');
     engine.run('MSET', 'a', 1, 'b', 'x');
@@ -321,7 +321,7 @@ describe('MGET, MSET, MSETNX', () => {
     ]);
   });
 
-  test('of a key that MSET names twice the last value stays', () => {
+  test('if MSET names a key twice, the last value wins', () => {
     const engine = started();
     assert.equal(engine.run('MSET', 'a', 1, 'a', 2), 'OK');
     assert.equal(engine.run('GET', 'a'), '2');
@@ -381,7 +381,7 @@ describe('conditions on the value', () => {
     assert.deepEqual(run('DELEX', 'k', 'IFDNE', ''), short);
   });
 
-  test('DELIFEQ and DELEX delete only what they are to', () => {
+  test('DELIFEQ and DELEX delete only if their condition holds', () => {
     const engine = started();
     const { run } = engine;
     assert.equal(run('DELIFEQ', 'k', ''), 0);

@@ -14,7 +14,7 @@ function counter() {
   return { ...tested, tested, count, run: tested.run };
 }
 
-test('a window lets so many through, and then waits for its end', () => {
+test('a window admits requests up to its limit, and then none until it ends', () => {
   const { count, run, tested } = counter();
   const ask = () => count('BYINT', 1, 'UBOUND', 2, 'EX', 60, 'ENX');
   assert.deepEqual(
@@ -32,7 +32,7 @@ test('a window lets so many through, and then waits for its end', () => {
   assert.equal(run('GET', 'k'), '1');
 });
 
-test('bounds refuse, or with SATURATE hold', () => {
+test('a sum beyond the bounds is refused, or clamped with SATURATE', () => {
   const { count, run } = counter();
   run('SET', 'k', 50);
   assert.deepEqual(count('BYINT', 5, 'UBOUND', 30), [50, 0]);
@@ -44,7 +44,7 @@ test('bounds refuse, or with SATURATE hold', () => {
   assert.equal(run('GET', 'none'), null);
 });
 
-test('sums end at 64 bits, and changes too', () => {
+test('sums and increments are limited to 64 bits', () => {
   const { count, run } = counter();
   run('SET', 'k', '9223372036854775800');
   assert.deepEqual(count('BYINT', max), [9223372036854775800n, 0]);
@@ -55,7 +55,7 @@ test('sums end at 64 bits, and changes too', () => {
   assert.equal(run('GET', 'k'), max);
 });
 
-test('what cannot be counted is refused and changes nothing', () => {
+test('an invalid value is refused and changes nothing', () => {
   const { count, run } = counter();
   const refused: readonly (readonly [string, string])[] = [
     ['BYINT x', 'ERR Increment is not an integer or out of range'],

@@ -55,7 +55,7 @@ test('a truncated page is not the last one, and array indexes keep all 64 bits',
   assert.equal(array.page([[{ integer: '18446744073709551614' }, 'z']], '0', 1).next, undefined);
 });
 
-test('history joins what is new, and knows figures by their names', () => {
+test('history merges new rows, and finds metrics by name', () => {
   const part = { step: 1000, names: ['requests', 'lag'], rows: [[1000, 5, null]] };
   const history = new History().with(part).with({
     ...part,
@@ -70,7 +70,7 @@ test('history joins what is new, and knows figures by their names', () => {
   assert.equal(history.since(1500).times().length, 1);
 });
 
-test('keys are grouped at the next colon, and one alone stays a key', () => {
+test('keys are grouped at the next colon, and a single key is not grouped', () => {
   const keys = ['a:1:x', 'a:1:y', 'a:2', 'b', 'a:3:z'].map((name) => ({ name }));
   assert.deepEqual(grouped(keys, ''), [{ prefix: 'a:', count: 4 }, { name: 'b' }]);
   assert.deepEqual(grouped(keys.slice(0, 3), 'a:'), [
@@ -79,7 +79,7 @@ test('keys are grouped at the next colon, and one alone stays a key', () => {
   ]);
 });
 
-test('JSON gets lines, and its numbers keep all digits', () => {
+test('JSON is pretty-printed, and its numbers keep all digits', () => {
   assert.equal(
     indentedJson('{"a":[1.0,12345678901234567890,{}],"b":"{,:"}'),
     '{\n  "a": [\n    1.0,\n    12345678901234567890,\n    {}\n  ],\n  "b": "{,:"\n}',
@@ -89,7 +89,7 @@ test('JSON gets lines, and its numbers keep all digits', () => {
   assert.match(hexLines('\0Az', 16)[0], /^00000010 {2}00 41 7a .* ·Az$/);
 });
 
-test('what takes the time is counted between two looks', () => {
+test('command time is measured between two samples', () => {
   const at = (calls: number, usec: number): Info =>
     new Info(
       `cmdstat_get:calls=${calls},usec=${usec},failed_calls=0\r\ncmdstat_x:calls=1,usec=9\r\n`,
@@ -127,7 +127,7 @@ test('a Sentinel says which primary does not answer', () => {
   );
 });
 
-test('an edit of several commands is one transaction, or one script that looks first', () => {
+test('an edit of several commands is one transaction, or one script that checks first', () => {
   const { set, list } = containers;
   const element = { id: 'a', parts: ['a'] };
   assert.deepEqual(commandsOf('k', set.edit?.('k', element, ['b']) ?? { commands: [] }), [
@@ -150,13 +150,13 @@ test('pages of a value end where its elements do', () => {
   assert.equal(stream.page([['5-1', ['f', 'v']]], '+', 1).next, '(5-1');
 });
 
-test('a command that the slow log has cut is known as such', () => {
+test('a command that the slow log has truncated is marked', () => {
   assert.ok(isCut(['SET', 'k', 'aaa... (17 more bytes)']));
   assert.ok(isCut(['MSET', 'a', '... (40 more arguments)']));
   assert.ok(!isCut(['SET', 'k', 'more']));
 });
 
-test('users are read without the sums of their passwords', () => {
+test('users are read without their password hashes', () => {
   const [user] = readUsers(['user app on sanitize-payload #ab12 ~app:* resetchannels -@all +get']);
   assert.deepEqual(
     [user.name, user.login, user.commands, user.keys],

@@ -10,16 +10,16 @@ const bytes = fc.uint8Array({ maxLength: 30 }).map((part) => Buffer.from(part).t
 const text = fc.string({ unit: 'binary', maxLength: 20 }).map(byteText);
 const anything = fc.oneof(bytes, text);
 
-test('what is edited and not changed comes back byte for byte', () => {
+test('an unchanged value round-trips through the editor byte for byte', () => {
   fc.assert(fc.property(anything, (value) => assert.equal(bytesOfDraft(draftOf(value)), value)));
 });
 
-test('a field may hold quotes in escapes, and half an escape is wrong', () => {
+test('a field may contain escaped quotes, and an incomplete escape is invalid', () => {
   assert.equal(bytesOfDraft({ isEscaped: true, text: 'a"\\x00é' }), byteText('a"\0é'));
   assert.equal(bytesOfDraft({ isEscaped: true, text: 'a\\' }), undefined);
 });
 
-test('nothing that is shown as text is a control character or turns the line', () => {
+test('displayed text has no control or bidirectional override characters', () => {
   fc.assert(
     fc.property(anything, (value) => {
       for (const piece of piecesOf(value)) {
@@ -31,7 +31,7 @@ test('nothing that is shown as text is a control character or turns the line', (
   assert.equal(shownText('\xffé'), '\\xff\\xe9');
 });
 
-test('a text that was cut within a letter is still text', () => {
+test('a string truncated within a character is still text', () => {
   assert.deepEqual(piecesOf(byteText('zéé').slice(0, -1)), [
     { text: 'zé', isEscape: false },
     { text: '\\xc3', isEscape: true },
@@ -43,7 +43,7 @@ test('a copied command is the same command at the prompt', () => {
   fc.assert(fc.property(words, (args) => assert.deepEqual(splitWords(promptCommand(args)), args)));
 });
 
-test('a shell takes a copied command for the same words, and for nothing else', () => {
+test('a shell splits a copied command into the same words, and expands nothing', () => {
   const hostile = ["$(touch x)'; `id` \\", '!!', '-n', '*', '~', 'a b', '#', '|'];
   const line = shellCommand(['SET', ...hostile], '::1:6379');
   const show = `show() { for word in "$@"; do printf '%s\\n' "$word"; done; }`;

@@ -29,7 +29,7 @@ const node = (id: string, more: Partial<TopologyNode> = {}): TopologyNode => ({
   ...more,
 });
 
-test('each node stands below the one that it follows, and once', () => {
+test('each node appears once, below its primary', () => {
   const nodes = [
     node('c', { primary: 'b' }),
     node('b', { primary: 'a' }),
@@ -67,7 +67,7 @@ test('the last slots of a node go first', () => {
   assert.equal(slotCount(lastSlots(slots, 100)), 15);
 });
 
-test('a failover is started where each kind of topology takes it', () => {
+test('a failover is sent to the right node for each kind of topology', () => {
   const primary = node('p');
   const replica = node('r', { role: 'replica', primary: 'p', lag: 2048, state: 'loading' });
   const plan = failoverPlan({ kind: 'server', primary, replica });
@@ -81,7 +81,7 @@ test('a failover is started where each kind of topology takes it', () => {
   assert.deepEqual(sentinel.steps[0].command, ['SENTINEL', 'FAILOVER', 'main']);
 });
 
-test('a move names the slots, and how much goes with them', () => {
+test('a migration plan names the slots and the amount of data', () => {
   const plan = movePlan(node('a', { slots: [[0, 99]], memory: 1024 }), node('b'), 25);
   assert.match(plan.happens[0], /^25 slots \(about 256 B\) will move to b:1: 75–99\.$/);
   assert.deepEqual(plan.steps[0].command.slice(2), ['SLOTSRANGE', '75', '99', 'NODE', 'b']);
@@ -111,7 +111,7 @@ test('a dead node and a shard without a working replica are reported', () => {
   assert.deepEqual(textsOf(cluster([a, b])), []);
 });
 
-test('a node without a status is not taken for healthy, nor offered as a target', () => {
+test('a node without a status is neither healthy nor offered as a target', () => {
   const topology = cluster([a, b, node('c', { state: 'failed' })], [{ node: 'b:1', why: 'BUSY' }]);
   assert.ok(textsOf(topology).includes('No status from b:1: BUSY'));
   assert.deepEqual(reachablePrimaries(topology), [a]);

@@ -39,7 +39,7 @@ test('the first argument without a dash is the file', () => {
   assert.equal(line.options, '"loglevel" "verbose" \nport "1" ');
 });
 
-test('a single dash asks for standard input at either end of the line', () => {
+test('a single dash as the first or last argument selects standard input', () => {
   assert.equal(readCommandLine(['-']).readsStandardInput, true);
   assert.equal(readCommandLine(['-', '--port', '1']).readsStandardInput, true);
   assert.equal(readCommandLine(['my.conf', '--port', '1', '-']).readsStandardInput, true);

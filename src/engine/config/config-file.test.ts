@@ -91,7 +91,7 @@ test('options of the command line are read last', () => {
   assert.equal(value(outcome, 'save'), '');
 });
 
-test('standard input stands between the file and the options', () => {
+test('standard input is read between the file and the options', () => {
   const world = { args: ['--port', '3', '-'], standardInput: 'port 2\nhz 20\ntimeout 9' };
   const outcome = good('port 1\nhz 30\n', world);
   assert.equal(value(outcome, 'port'), '3');
@@ -99,7 +99,7 @@ test('standard input stands between the file and the options', () => {
   assert.deepEqual(outcome.logged, ['Reading config from stdin']);
 });
 
-test('save lines add up, replace the defaults, and an empty one forgets them all', () => {
+test('save lines accumulate and replace the defaults, and an empty one clears them', () => {
   assert.equal(value(good('port 1'), 'save'), '3600 1 300 100 60 10000');
   assert.equal(value(good('save 900 1\nsave 300 10 60 5'), 'save'), '900 1 300 10 60 5');
   assert.equal(value(good('save "900 1 300 10"'), 'save'), '900 1 300 10');
@@ -108,7 +108,7 @@ test('save lines add up, replace the defaults, and an empty one forgets them all
   assert.equal(value(good("save ''"), 'save'), '');
 });
 
-test('directives with several arguments take them as words or as one quoted text', () => {
+test('directives with several arguments take separate words or one quoted string', () => {
   assert.equal(value(good('bind 127.0.0.1 ::1'), 'bind'), '127.0.0.1 ::1');
   assert.equal(value(good('bind "127.0.0.1  ::1"'), 'bind'), '127.0.0.1 ::1');
   assert.equal(value(good('bind'), 'bind'), '');
@@ -130,20 +130,20 @@ test('an included file is read at once, and its failures name its own lines', ()
   assert.equal(complaint('port 1\n\ninclude bad.conf', { files }), fatal(2, 'port x', wrong));
 });
 
-test('after an include, a save line replaces what was said before', () => {
+test('after an include, a save line replaces the earlier ones', () => {
   const files = { 'i.conf': 'save 1 1\nsave 2 2' };
   const outcome = good('include i.conf\nsave 3 3\nsave 4 4', { files });
   assert.equal(value(outcome, 'save'), '4 4');
 });
 
-test('an include with wildcards reads what matches in order, and nothing is no error', () => {
+test('an include with wildcards reads the matches in order, and no match is no error', () => {
   const files = { 'd/a.conf': 'port 2\nhz 20\n', 'd/b.conf': 'port 3' };
   const outcome = good('include d/*.conf\ninclude none/*.conf', { files });
   assert.equal(value(outcome, 'port'), '3');
   assert.equal(value(outcome, 'hz'), '20');
 });
 
-test('a file that cannot be opened is a line of the log', () => {
+test('a file that cannot be opened is logged', () => {
   const log = "Fatal error, can't open config file 'gone.conf': No such file or directory";
   assert.deepEqual(load('include gone.conf').result, { log });
 });
@@ -153,7 +153,7 @@ test('a file that includes itself ends with a failure', () => {
   assert.equal(said, fatal(1, 'include main.conf', 'Too many levels of include'));
 });
 
-test('a bad line is quoted with its number and what is wrong with it', () => {
+test('an invalid line is quoted with its number and the reason', () => {
   const bad = 'Bad directive or wrong number of arguments';
   const failures: readonly (readonly [line: string, why: string])[] = [
     ['nosuch 1', bad],
@@ -178,7 +178,7 @@ test('a bad line is quoted with its number and what is wrong with it', () => {
   }
 });
 
-test('a misspelt directive is answered with the one that was probably meant', () => {
+test('a misspelt directive gets a suggestion', () => {
   const bad = 'Bad directive or wrong number of arguments';
   const meant = {
     maxmemmory: 'maxmemory',
@@ -191,7 +191,7 @@ test('a misspelt directive is answered with the one that was probably meant', ()
   }
 });
 
-test('a bad line has a reason for callers who have written no file', () => {
+test('an invalid line has a reason for callers that use no file', () => {
   const reasons = {
     'maxmemmory 1': "there is no directive 'maxmemmory'. Did you mean 'maxmemory'?",
     'nosuch 1': "there is no directive 'nosuch'",
@@ -211,7 +211,7 @@ test('line numbers of command-line options continue after those of the file', ()
   assert.equal(said, fatal(2, 'port "--bla"', why));
 });
 
-test('a log file that cannot be opened and a replica in a cluster are found at the end', () => {
+test('an unusable log file and replicaof in cluster mode are detected at the end', () => {
   const head = '\n*** FATAL CONFIG FILE ERROR (Redis 7.2.6) ***\n';
   const log = "Can't open the log file: No such file or directory\n";
   assert.equal(complaint('logfile /bad/log\n'), head + log);
@@ -220,7 +220,7 @@ test('a log file that cannot be opened and a replica in a cluster are found at t
   assert.equal(complaint(text), head + cluster);
 });
 
-test('a cluster has one database, and hz is bent to its bounds', () => {
+test('a cluster has one database, and hz is clamped to its range', () => {
   const outcome = good('cluster-enabled yes\nhz 1000');
   assert.equal(value(outcome, 'databases'), '1');
   assert.equal(value(outcome, 'hz'), '500');
@@ -229,7 +229,7 @@ test('a cluster has one database, and hz is bent to its bounds', () => {
   ]);
 });
 
-test('lines that are no directives are kept for those who understand them', () => {
+test('lines that are not directives are kept for their own parsers', () => {
   const { lines } = good(
     'rename-command get ""\nrename-command SET get\nuser a on +@all\nuser b off\n' +
       'loadmodule /m.so 1 "2 3"\nmod.X a b\nlua-replicate-commands yes\nsentinel\n',
@@ -261,7 +261,7 @@ test('a renamed command leaves its name free and takes the new one', () => {
   assert.equal(taken, fatal(2, 'rename-command set A', 'Target command name already exists'));
 });
 
-test('a line that is wrong is shown without its passwords', () => {
+test('an invalid line is shown without its passwords', () => {
   const count = 'wrong number of arguments';
   const quotes = 'Unbalanced quotes in configuration line';
   const user = "Error in user declaration 'bad': no";
@@ -281,7 +281,7 @@ test('a line that is wrong is shown without its passwords', () => {
   }
 });
 
-test('directives of the old ports to Windows are read over, and named in the log', () => {
+test('directives of the old Windows ports are skipped and logged', () => {
   const outcome = good('maxheap 1gb\nheapdir C:\\heap\npersistence-available yes\n');
   assert.match(outcome.logged.join('\n'), /'maxheap' .*no effect.*\n.*'heapdir' /);
   assert.equal(value(outcome, 'save'), '3600 1 300 100 60 10000');
@@ -289,7 +289,7 @@ test('directives of the old ports to Windows are read over, and named in the log
   assert.match(complaint('persistence-available 1\n'), /must be 'yes' or 'no'/);
 });
 
-test('a path of Windows that is quoted in the wrong way is answered with the right one', () => {
+test('a wrongly quoted Windows path gets the correct form as a hint', () => {
   const hint = 'must be doubled inside double quotes: "C:\\\\data", or "C:/data".';
   const world = { hasBackslashes: true };
   assert(complaint('databases "C:\\redis"\n', world).includes(hint));

@@ -134,7 +134,7 @@ function give(config: Config, [name, value]: readonly [DirectiveName, string]): 
   else config.decide(name, value);
 }
 
-test('every value is shown as it was given, but for what several may mean', () => {
+test('every value is shown as given, except those with several spellings', () => {
   fc.assert(
     fc.property(setting, (one) => {
       const config = newConfig();
@@ -164,7 +164,7 @@ test('what CONFIG GET shows is accepted by CONFIG SET and changes nothing', () =
   );
 });
 
-test('a rewritten file gives the same values, whatever stood in it before', () => {
+test('a rewritten file gives the same values, whatever it contained before', () => {
   const junk = fc.constantFrom(
     '# c',
     '',

@@ -97,7 +97,7 @@ test('values are shown in their canonical form', () => {
   assert.equal(value('client-output-buffer-limit'), limits);
 });
 
-test('a value that does not fit is refused in the words of Redis, and nothing changes', () => {
+test("an invalid value is refused with Redis's message, and nothing changes", () => {
   const { config, set } = bench();
   config.decide('enable-protected-configs', 'yes');
   const before = config.get(['*']);
@@ -199,7 +199,7 @@ test('the first bad name or directive of a call is reported, as it was written',
   assert.equal(value('slave-priority'), '6');
 });
 
-test('protected directives open to all or to local clients only', () => {
+test('protected directives can be enabled for all clients or local ones only', () => {
   const { config } = bench();
   const pairs = [['dbfilename', 'x.rdb']] as const;
   const refused = failed('dbfilename', "can't set protected config");
@@ -221,7 +221,7 @@ test('a server that is loading refuses the directives that would disturb it', ()
   assert.equal(config.set([['loglevel', 'debug']], loading), undefined);
 });
 
-test('dir is the path that the change of directory gave, and goes back with the others', () => {
+test('dir is the resolved working directory, and is rolled back with the others', () => {
   const { config, set, value } = bench();
   config.decide('enable-protected-configs', 'yes');
   assert.equal(set('dir', 'data'), undefined);
@@ -245,7 +245,7 @@ test('a hook runs once per call, for changed directives only', () => {
   assert.equal(runs, 2);
 });
 
-test('specials and files of TLS are applied even when they are set to what they are', () => {
+test('special directives and TLS files are applied even if their value is unchanged', () => {
   const { config, set, value } = bench();
   const applied: string[] = [];
   for (const name of ['bind', 'tls-cert-file', 'port', 'oom-score-adj-values'] as const) {
@@ -258,7 +258,7 @@ test('specials and files of TLS are applied even when they are set to what they 
   assert.deepEqual(applied, ['bind', 'tls-cert-file']);
 });
 
-test('when a hook fails, all values go back and all hooks run again', () => {
+test('when a hook fails, all values are rolled back and all hooks run again', () => {
   const { config, logged, set, value } = bench();
   const seen: string[] = [];
   config.onApply(['maxmemory'], () => {
@@ -296,7 +296,7 @@ test('a watcher reads at once and after every change', () => {
   assert.equal(kept, 10);
 });
 
-test('CONFIG GET answers names as they are written and globs in the order of the table', () => {
+test('CONFIG GET returns names as written, and glob matches in table order', () => {
   const { config } = bench();
   const names = (...patterns: string[]): string[] => config.get(patterns).map(([name]) => name);
   assert.deepEqual(names('MAXmemory', 'nosuch', 'maxmemory'), ['MAXmemory']);
@@ -313,7 +313,7 @@ test('CONFIG GET answers names as they are written and globs in the order of the
   assert.deepEqual(names('__proto__', 'constructor', '', 'hz\0'), []);
 });
 
-test('what the server decides needs no leave', () => {
+test('changes made by the server itself need no permission', () => {
   const { config, value } = bench();
   config.decide('replicaof', '10.0.0.1', '6380');
   assert.deepEqual(config.replicaOf(), { host: '10.0.0.1', port: 6380 });
@@ -325,7 +325,7 @@ test('what the server decides needs no leave', () => {
   assert.throws(() => config.decide('maxclients', '0'));
 });
 
-test('scores that the kernel may refuse are warned of', () => {
+test('OOM scores that the kernel may refuse cause a warning', () => {
   const { logged, set } = bench();
   assert.equal(set('oom-score-adj-values', '1 2 3'), undefined);
   assert.deepEqual(logged, []);
@@ -333,7 +333,7 @@ test('scores that the kernel may refuse are warned of', () => {
   assert.equal(logged.length, 1);
 });
 
-test('secrets are known as such by every name', () => {
+test('secrets are recognized under every alias', () => {
   const { config } = bench();
   for (const name of ['requirepass', 'MASTERAUTH', 'masteruser']) {
     assert.equal(config.isSensitive(name), true);

@@ -413,14 +413,14 @@ test('every directive has the name and the default of Redis 7.2, or is one of ou
   assert.deepEqual(linesOf(withoutDir), expected.sort());
 });
 
-test('the directives that Redis does not have can be set: tools set all but those they know of', () => {
+test("Starling's own directives are settable, because tools set all that they do not know", () => {
   const rows: Record<string, DirectiveRow> = directives;
   for (const line of own.trim().split('\n')) {
     assert.ok(!rows[line.split(' ', 1)[0]].flags?.includes('immutable'), line);
   }
 });
 
-test('a hidden directive answers to its exact name only', () => {
+test('a hidden directive matches only its exact name', () => {
   const names = hiddenLines.map((line) => line.split(' ', 1)[0]);
   assert.deepEqual(linesOf(newConfig().get(names)), hiddenLines);
   const globs = names.map((name) => `${name}*`);

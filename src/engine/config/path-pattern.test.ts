@@ -31,18 +31,18 @@ test('every part of a path may have wildcards', () => {
   assert.deepEqual(found('./conf.d/2*'), ['./conf.d/2.conf']);
 });
 
-test('nothing that matches is no error', () => {
+test('a pattern without matches is no error', () => {
   assert.deepEqual(found('*.none'), []);
   assert.deepEqual(found('nowhere/*.conf'), []);
   assert.deepEqual(found('x.txt/*'), []);
 });
 
-test('wildcards are seen', () => {
+test('wildcards are detected', () => {
   assert.equal(hasWildcard('/etc/redis.conf'), false);
   for (const path of ['a*', 'a?', 'a[b']) assert.equal(hasWildcard(path), true);
 });
 
-test('a pattern may begin with a share of Windows', () => {
+test('a pattern may begin with a Windows share', () => {
   const listed = matchingPaths('//files/conf/*.conf', (folder) =>
     folder === '//files/conf' ? ['a.conf', 'b.txt'] : undefined,
   );

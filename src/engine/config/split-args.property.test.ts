@@ -25,7 +25,7 @@ const blanks = fc.string({
   maxLength: 2,
 });
 
-test('what is quoted is split into the same words', () => {
+test('quoted words split into the same words', () => {
   const line = fc.array(fc.tuple(bytes, blanks), { maxLength: 5 });
   fc.assert(
     fc.property(line, (words) => {
@@ -38,7 +38,7 @@ test('what is quoted is split into the same words', () => {
   );
 });
 
-test('any line is split or refused, and what comes out can be written again', () => {
+test('any line is split or refused, and the result can be quoted again', () => {
   fc.assert(
     fc.property(bytes, (line) => {
       const words = splitArgs(line);

@@ -26,7 +26,7 @@ test('arguments are split at spaces, except inside quotes', () => {
   for (const [line, words] of good) assert.deepEqual(splitArgs(line), words, JSON.stringify(line));
 });
 
-test('a quote that stays open or is followed by a letter makes the line unreadable', () => {
+test('an unclosed quote, or one followed by a character, makes the line invalid', () => {
   for (const line of [
     '"a',
     "'a",

@@ -40,7 +40,7 @@ test('a command meets only the gates that are on and concern it', () => {
   assert.equal(gatesOf(get) & gateBits.loading, gateBits.loading);
 });
 
-describe('of several reasons the first in the list is told', () => {
+describe('of several reasons, the first in the list is reported', () => {
   test('disk before role before loading', () => {
     const { engine, run } = made();
     engine.isLoading = true;
@@ -56,7 +56,7 @@ describe('of several reasons the first in the list is told', () => {
   });
 });
 
-test('EXEC answers for what it would run', () => {
+test('EXEC is checked against the commands that it would run', () => {
   for (const [name, answer] of [
     ['get', 'OK'],
     ['set', { error: `EXECABORT Transaction discarded because of: ${disk.error}` }],

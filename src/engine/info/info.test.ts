@@ -26,7 +26,7 @@ test('sections are lines of name and value with a blank line between them', () =
   );
 });
 
-test('sections are asked for by name in any case, come in their own order, and once', () => {
+test('sections are selected by name in any case, and appear once, in their own order', () => {
   assert.deepEqual(shown(), ['SERVER', 'CPU']);
   assert.deepEqual(shown('CPU', 'Server', 'cpu'), ['SERVER', 'CPU']);
   assert.deepEqual(shown('default', 'commandstats'), ['SERVER', 'CPU', 'COMMANDSTATS']);
@@ -36,7 +36,7 @@ test('sections are asked for by name in any case, come in their own order, and o
   assert.equal(infoText(sections, ['nothing']), '');
 });
 
-test('bytes are shown to people with the unit that fits', () => {
+test('byte counts are shown with a suitable unit', () => {
   assert.equal(humanBytes(0), '0B');
   assert.equal(humanBytes(1023), '1023B');
   assert.equal(humanBytes(1024), '1.00K');

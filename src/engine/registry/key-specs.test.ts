@@ -60,7 +60,7 @@ test('a count argument says how many keys follow', () => {
   assert.deepEqual(keys(specs, 'zunionstore d 2 a b weights 1 2'), [1, 3, 4]);
 });
 
-test('of a count that 32 bits do not hold the low 32 count', () => {
+test('a count that exceeds 32 bits is truncated to its low 32 bits', () => {
   const specs = { keySpecs: [countedKeys(1, 'RO')] };
   assert.deepEqual(keys(specs, 'zunion 4294967298 a b'), [2, 3]);
   assert.deepEqual(keys(specs, 'zunion 9223372032559808513 a b'), [2]);
@@ -101,7 +101,7 @@ test('shard channels are routed and are no keys', () => {
   assert.deepEqual([...into.indexes.subarray(0, into.count)], [1, 2]);
 });
 
-test('more keys than the list first holds', () => {
+test("more keys than the list's initial capacity", () => {
   const many = Array.from({ length: 100 }, (_, i) => `k${i}`).join(' ');
   const found = keys({ keySpecs: [keysFrom(1, 'RO')] }, `mget ${many}`);
   assert.deepEqual(
@@ -140,7 +140,7 @@ test('BITFIELD only reads while its operations are all GET', () => {
   assert.deepEqual(uses(table, 'bitfield k get u8'), ['RW access update']);
 });
 
-test('a count that its spec refuses counts by the digits it begins with', () => {
+test('a count that its spec refuses is parsed from its leading digits', () => {
   const union = { keySpecs: [countedKeys(1, 'RO')], keyFinder: keyFinders.counted };
   assert.deepEqual(keys(union, 'zunion 2x a b'), [2, 3]);
   assert.deepEqual(uses(union, 'zunion +2 a b'), ['', '']);

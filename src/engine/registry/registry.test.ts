@@ -115,7 +115,7 @@ test('flags imply ACL categories', () => {
   );
 });
 
-test('an unknown flag word is a bug', () => {
+test('an unknown flag is a bug', () => {
   assert.throws(() => compiled({ flags: 'writes' }), /every flag/);
 });
 

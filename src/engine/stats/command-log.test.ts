@@ -49,7 +49,7 @@ test('the latest entries are kept, newest first, and IDs continue after a reset'
   assert.equal(log.latest(1)[0].id, 5);
 });
 
-test('32 arguments are kept, or 31 and how many there were more', () => {
+test('32 arguments are kept, or 31 and the number of the rest', () => {
   const words = Array.from({ length: 33 }, (_, i) => String(i));
   assert.equal(logged(...words.slice(0, 32)).length, 32);
   assert.deepEqual(logged(...words), [...words.slice(0, 31), '... (2 more arguments)']);

@@ -13,7 +13,7 @@ test('few keys have exact sums', () => {
   assert.equal(keys.total, 12);
 });
 
-test('heavy keys are found among many more than there are places', () => {
+test('heavy keys are found among many more keys than counters', () => {
   const prng = new Prng(7);
   const keys = new HeavyKeys(100);
   const truth = new Map<string, number>();

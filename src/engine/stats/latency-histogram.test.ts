@@ -8,7 +8,7 @@ function histogramOf(...us: number[]): LatencyHistogram {
   return histogram;
 }
 
-test('levels of the distribution double, and say how many calls took at most so long', () => {
+test("the distribution's levels double, and have cumulative counts", () => {
   assert.deepEqual(histogramOf(1, 1, 2, 3, 100, 5000).distribution(), [
     [1, 2],
     [2, 3],
@@ -18,7 +18,7 @@ test('levels of the distribution double, and say how many calls took at most so 
   ]);
 });
 
-test('what takes longer than a second is counted as a second', () => {
+test('latencies above a second are counted as a second', () => {
   assert.deepEqual(histogramOf(0, 2_000_000).distribution(), [
     [1, 1],
     [1_073_741, 2],
@@ -40,7 +40,7 @@ test('a percentile is the highest value of the bucket that it falls into', () =>
   assert.equal(new LatencyHistogram().percentileUs(50), 0);
 });
 
-test('calls are counted up to levels, those of several commands together, and since a moment', () => {
+test('calls are counted up to each level, across commands, and since a checkpoint', () => {
   const sum = new LatencyHistogram();
   sum.sum([histogramOf(5, 90), undefined, histogramOf(30_000)]);
   assert.deepEqual(sum.atMost([10, 100, 50_000]), [1, 2, 3]);

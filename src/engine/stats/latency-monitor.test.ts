@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { analyze, LatencyMonitor, latencySamplesMax } from './latency-monitor.ts';
 
-test('events below the threshold, and all events without one, are forgotten', () => {
+test('events below the threshold, and all events without one, are ignored', () => {
   const monitor = new LatencyMonitor();
   monitor.sample('command', 9_000_000, 0);
   monitor.thresholdMs = 10;
@@ -15,7 +15,7 @@ test('events below the threshold, and all events without one, are forgotten', ()
   });
 });
 
-test('of each second the worst is kept, and of all seconds the latest', () => {
+test('the worst sample of each second is kept, for the latest seconds', () => {
   const monitor = new LatencyMonitor();
   monitor.thresholdMs = 1;
   for (const ms of [5, 9, 7]) monitor.sample('command', ms * 1000, 1500);
@@ -29,7 +29,7 @@ test('of each second the worst is kept, and of all seconds the latest', () => {
   assert.equal(series?.maxMs, 9);
 });
 
-test('resetting forgets one event or all, and says how many', () => {
+test('a reset clears one event or all, and returns the count', () => {
   const monitor = new LatencyMonitor();
   monitor.thresholdMs = 1;
   for (const event of ['a', 'b', 'c']) monitor.sample(event, 2000, 0);
@@ -39,7 +39,7 @@ test('resetting forgets one event or all, and says how many', () => {
   assert.equal(monitor.events.size, 0);
 });
 
-test('a series is summed up', () => {
+test('a series is summarized', () => {
   const samples = [
     { atSeconds: 10, ms: 10 },
     { atSeconds: 12, ms: 30 },

@@ -48,7 +48,7 @@ networkConformance('node network, with TLS in I/O threads', async () => {
   return nodeTrial(await secured);
 });
 
-test('all of that went through both threads of each', async () => {
+test('those tests used both threads of each pool', async () => {
   for (const both of [threaded, secured]) {
     const { threads = [] } = (await both)?.network ?? {};
     assert.equal(threads.length, 2);
@@ -71,7 +71,7 @@ async function echo(trial: Trial, ended: (why: Failure) => void): Promise<Listen
 }
 
 test(
-  'a thread that ends takes its connections with it and no others, and new ones are served',
+  'an exiting thread closes only its own connections, and new ones are served',
   on(
     () => nodeTrial({}),
     async (trial) => {
@@ -118,7 +118,7 @@ test(
 );
 
 test(
-  'threads start by themselves once this one has been busy for a while, and connections go there',
+  'threads start automatically under sustained load, and take over connections',
   on(
     () => nodeTrial({}),
     async (trial) => {

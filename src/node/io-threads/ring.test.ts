@@ -51,7 +51,7 @@ test('records arrive whole and in order, whatever their lengths and however full
   assert.ok(writer.isRead);
 });
 
-test('a reader that sleeps is woken once, and does not sleep when something has come', () => {
+test('a sleeping reader is woken once, and does not sleep if data is pending', () => {
   const memory = makeRing();
   const writer = new RingWriter(memory);
   const reader = new RingReader(memory);
@@ -68,7 +68,7 @@ test('a reader that sleeps is woken once, and does not sleep when something has 
   assert.equal(writer.publish(), false);
 });
 
-test('a writer that was refused is told when there is room', () => {
+test('a refused writer is notified when there is space', () => {
   const memory = makeRing();
   const writer = new RingWriter(memory);
   const reader = new RingReader(memory);

@@ -89,7 +89,7 @@ function echo(connection: Connection): ConnectionHandler {
 }
 
 test(
-  'nothing is lost or overtaken while connections move to and fro under load',
+  'nothing is lost or reordered while connections move between threads under load',
   on(
     () => nodeTrial({}),
     async (trial) => {

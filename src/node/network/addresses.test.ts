@@ -54,7 +54,7 @@ async function farServer(t: TestContext): Promise<{ port: number; goesOn: () => 
   return { port, goesOn: () => child.kill('SIGCONT') };
 }
 
-test('a far address has time to answer', { skip: process.platform !== 'linux' }, async (t) => {
+test('a distant address has time to connect', { skip: process.platform !== 'linux' }, async (t) => {
   const { goesOn, port } = await farServer(t);
   const network = nodeNetwork(findSocketInternals());
   const connected = new Promise<Connection | Failure>((done) => {

@@ -53,7 +53,7 @@ test('this version of Node has all socket internals', () => {
 });
 
 test(
-  'the file of a unix socket has the mode that was asked for, and replaces a leftover',
+  'a Unix socket file has the requested mode, and replaces a stale one',
   { skip: onWindows && 'a pipe has no file' },
   on(
     () => nodeTrial({}),
@@ -70,7 +70,7 @@ test(
 );
 
 test(
-  'a unix socket in a folder that does not exist is refused as that',
+  'a Unix socket in a missing directory is refused with that reason',
   { skip: onWindows && 'a pipe is in no folder' },
   on(
     () => nodeTrial({}),
@@ -86,7 +86,7 @@ test(
 );
 
 test(
-  'IPv6 and IPv4 can listen on one port, each for itself',
+  'IPv6 and IPv4 can listen separately on one port',
   on(
     () => nodeTrial({}),
     async (trial) => {
@@ -118,7 +118,7 @@ test(
 );
 
 test(
-  'short reads but the first go to who takes them, by their token, and long ones do not',
+  'short reads after the first go to their handler by token, and long ones do not',
   { skip: onWindows && 'socket internals are not used there' },
   on(
     () => nodeTrial({ network: nodeNetwork(findSocketInternals()) }),
@@ -178,7 +178,7 @@ const echoProgram = `
   network.listen(at, accepted, ({ port }) => console.log('port ' + port));`;
 
 test(
-  'those who come together wait in the queue of a busy server, more than it was asked for',
+  'simultaneous connections queue at a busy server, beyond the requested backlog',
   { skip: process.platform !== 'linux' },
   on(
     () => nodeTrial({}),
@@ -207,7 +207,7 @@ test(
 );
 
 test(
-  'running out of file descriptors refuses connections, and service goes on',
+  'running out of file descriptors refuses connections, and the server continues',
   { skip: onWindows && 'there is no such limit' },
   on(
     () => nodeTrial({}),

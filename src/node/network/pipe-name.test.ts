@@ -4,7 +4,7 @@ import { pipeName } from './pipe-name.ts';
 
 const folder = 'C:\\data';
 
-test('a path of a socket becomes the name of a pipe, the same however it is written', () => {
+test('a socket path maps to the same pipe name however it is written', () => {
   const name = '\\\\.\\pipe\\C:/data/redis.sock';
   for (const path of ['redis.sock', '.\\redis.sock', 'c:/data/redis.sock', '/data/redis.sock']) {
     assert.equal(pipeName(folder, path).toLowerCase(), name.toLowerCase());
@@ -12,12 +12,12 @@ test('a path of a socket becomes the name of a pipe, the same however it is writ
   assert.equal(pipeName(folder, '\\\\files\\share\\a b'), '\\\\.\\pipe\\//files/share/a b');
 });
 
-test('the name of a pipe stays', () => {
+test('a pipe name is unchanged', () => {
   assert.equal(pipeName(folder, '\\\\.\\pipe\\redis'), '\\\\.\\pipe\\redis');
   assert.equal(pipeName(folder, '//./pipe/redis'), '\\\\.\\pipe\\redis');
 });
 
-test('long paths have names that Windows takes, each its own', () => {
+test('long paths map to distinct names that Windows accepts', () => {
   const name = pipeName(folder, `${'x'.repeat(250)}a`);
   assert.ok(name.startsWith('\\\\.\\pipe\\') && name.length <= 256);
   assert.equal(name, pipeName(folder, `${'X'.repeat(250)}a`));

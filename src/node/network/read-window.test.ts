@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReadWindow } from './read-window.ts';
 
-test('the window grows to the whole buffer while reads are quick, and shrinks when they last', () => {
+test('the window grows to the whole buffer while reads are fast, and shrinks when slow', () => {
   const whole = new Uint8Array(131_072);
   const window = new ReadWindow(whole);
   const lengths = (ms: number, times: number): number[] =>

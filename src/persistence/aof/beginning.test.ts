@@ -11,7 +11,7 @@ function begins(text: string): boolean {
   return isBeginning(bytes, 2, 2 + text.length);
 }
 
-test('each part of a command from its first byte on is a beginning, the whole is none', () => {
+test('every proper prefix of a command is recognized, but not the whole command', () => {
   const random = new Prng(5);
   const letters = '\r\n$*1a\0';
   for (let round = 0; round < 300; round++) {
@@ -28,7 +28,7 @@ test('each part of a command from its first byte on is a beginning, the whole is
   }
 });
 
-test('what no server writes is no beginning', () => {
+test('bytes that no server writes are not a command prefix', () => {
   const cases = [
     '*2\n$6\nSELECT\n$1\n0\n',
     '*2\r\n$6\r\nSELECT\n',

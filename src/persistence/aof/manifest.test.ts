@@ -59,13 +59,13 @@ test('a rewrite turns earlier files into history, listed oldest first, then the 
   assert.equal(withoutHistory(manifest).history.length, 0);
 });
 
-test('a rewrite of a log that is off keeps no incremental file', () => {
+test('a rewrite while the AOF is off keeps no incremental file', () => {
   const manifest = withRewritten(withNewIncrement(withNewBase(emptyManifest, name, true), name), 0);
   assert.deepEqual(manifest.increments, []);
   assert.equal(manifest.incrementSequence, 1);
 });
 
-test('an old log becomes the base under its own name', () => {
+test('an old-format AOF becomes the base under its own name', () => {
   const text = formatManifest(withOldLogAsBase(emptyManifest, name));
   assert.equal(text, 'file appendonly.aof seq 1 type b\n');
 });
@@ -83,7 +83,7 @@ test('comments, surrounding spaces and fields of later versions are ignored', ()
   assert.equal(isEmpty(parsed('# nothing else\n')), true);
 });
 
-test('what is wrong with a manifest is said in the words of Redis', () => {
+test("an invalid manifest gets Redis's error message", () => {
   const bad = 'Invalid AOF manifest file format';
   const base = 'file b seq 1 type b\n';
   const cases: readonly (readonly [string, string, number, string | undefined])[] = [
@@ -120,7 +120,7 @@ test('what is wrong with a manifest is said in the words of Redis', () => {
   }
 });
 
-test('whatever the changes, a manifest is read back as it was', () => {
+test('a manifest round-trips after any changes', () => {
   const change = fc.constantFrom<(manifest: Manifest) => Manifest>(
     (manifest) => withNewBase(manifest, name, true),
     (manifest) => withNewBase(manifest, 'x y', false),
@@ -139,7 +139,7 @@ test('whatever the changes, a manifest is read back as it was', () => {
   );
 });
 
-test('any text is a manifest or is refused', () => {
+test('any text is either parsed as a manifest or refused', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
       parseManifest(text);

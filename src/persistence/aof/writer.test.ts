@@ -144,7 +144,7 @@ function requestOf(word: string): string {
 
 const select = '*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n';
 
-test('always: what is written is synced at once', () => {
+test('always: each write is synced immediately', () => {
   const { change, file, writer } = make('always');
   change('a');
   change('b');
@@ -153,7 +153,7 @@ test('always: what is written is synced at once', () => {
   assert.deepEqual([writer.fileBytes, writer.logBytes], [file.content.length, file.content.length]);
 });
 
-test('always: what cannot be written or synced ends the process', () => {
+test('always: a failed write or fsync exits the process', () => {
   const full = make('always');
   full.file.writes.push(failure('ENOSPC'));
   full.change('a');
@@ -193,7 +193,7 @@ test('everysec: one background fsync per second', () => {
   ]);
 });
 
-test('everysec: what was written last is synced when nothing follows', () => {
+test('everysec: the last write is synced even if nothing follows', () => {
   const { change, file, time, writer } = make('everysec');
   change('a');
   time.nowMs += 1000;
@@ -220,7 +220,7 @@ test('everysec: writes are postponed during an fsync and resume when it ends', (
   assert.deepEqual([writer.isBehind, writer.delayedSyncs], [false, 0]);
 });
 
-test('everysec: a sync that lasts too long is not waited for', () => {
+test('everysec: writes stop waiting for an fsync that takes too long', () => {
   const { change, file, log, time, writer } = make('everysec');
   time.nowMs += 1000;
   change('a');
@@ -257,7 +257,7 @@ test('on a full disk, unwritten data is kept and the error is logged every 30 se
   assert.equal(file.content, select + requestOf('a'));
 });
 
-test('half a write is taken back', () => {
+test('a partial write is truncated', () => {
   const { change, file, log, writer } = make('no');
   change('a');
   file.writes.push(5, failure('ENOSPC'));
@@ -269,7 +269,7 @@ test('half a write is taken back', () => {
   assert.equal(file.content, select + requestOf('a') + requestOf('b'));
 });
 
-test('half a write that cannot be taken back is completed', () => {
+test('a partial write that cannot be truncated is completed', () => {
   const { change, file, log, writer } = make('no');
   file.writes.push(5, failure('ENOSPC'));
   file.truncateFailure = failure('EIO');
@@ -293,7 +293,7 @@ test('a failed background fsync is an error until one succeeds', () => {
   assert.equal(writer.problem, undefined);
 });
 
-test('everysec: a wall clock that is set back does not end the syncs', () => {
+test('everysec: setting the wall clock back does not stop fsyncs', () => {
   const { change, file, time } = make('everysec');
   time.nowMs += 1000;
   change('a');
@@ -304,7 +304,7 @@ test('everysec: a wall clock that is set back does not end the syncs', () => {
   assert.deepEqual(file.calls, ['write', 'begin datasync', 'write', 'begin datasync']);
 });
 
-test('what a failed sync may have lost is synced once a new base has it', () => {
+test('data that a failed fsync may have lost counts as synced once a new base has it', () => {
   const { change, file, time, writer } = make('everysec');
   time.nowMs += 1000;
   change('a');
@@ -323,7 +323,7 @@ test('what a failed sync may have lost is synced once a new base has it', () => 
   assert.deepEqual([writer.isDoubtful, writer.syncedAt], [false, writer.endAt]);
 });
 
-test('nothing is synced while a snapshot is written, where that is wanted', () => {
+test('no-appendfsync-on-rewrite skips fsyncs while a snapshot is written', () => {
   for (const policy of ['always', 'everysec'] as const) {
     const { change, file, time } = make(policy, true);
     time.nowMs += 1000;
@@ -332,7 +332,7 @@ test('nothing is synced while a snapshot is written, where that is wanted', () =
   }
 });
 
-test('a new file takes what follows, once the one before is on the disk', () => {
+test('writes go to a new file once the previous one is on disk', () => {
   const { change, file, woken, writer } = make('everysec');
   change('a');
   const next = new TestFile();
@@ -347,7 +347,7 @@ test('a new file takes what follows, once the one before is on the disk', () => 
   assert.equal(writer.logBytes, file.content.length + next.content.length);
 });
 
-test('closing writes and syncs what there is', () => {
+test('closing writes and syncs pending data', () => {
   const { change, file, writer } = make('everysec');
   change('a');
   writer.close();

@@ -24,11 +24,11 @@ function loaded(file: Uint8Array): Keyspace {
 for (const name of ['redis-7.0', 'redis-7.2']) {
   const digest = latin1(golden(`${name}.digest`), 0, 40);
 
-  test(`the file of ${name} has the digest that the server told`, () => {
+  test(`the file of ${name} has the digest that the server reported`, () => {
     assert.equal(digestOf(loaded(golden(`${name}.rdb`))), digest);
   });
 
-  test(`the data of ${name} are the same after they were written in both versions`, () => {
+  test(`the data of ${name} round-trips in both RDB versions`, () => {
     const keyspace = loaded(golden(`${name}.rdb`));
     for (const version of Object.values(rdbVersions)) {
       assert.equal(digestOf(loaded(saved(keyspace, { version }))), digest);

@@ -11,7 +11,7 @@ function writtenOf(length: number, options: Partial<OutputOptions>): number {
   return output.written;
 }
 
-test('strings are compressed from the length on that is asked for', () => {
+test('strings are compressed from the configured length on', () => {
   assert.equal(writtenOf(20, {}), 21);
   assert.ok(writtenOf(64, {}) < 20);
   assert.equal(writtenOf(255, { compressedBytesMin: 256 }), 257);

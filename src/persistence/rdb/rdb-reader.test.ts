@@ -54,7 +54,7 @@ function time(ms: number): string {
   return latin1(bytes, 0, 8);
 }
 
-test('what is no RDB file, or of an unknown version, is refused', () => {
+test('an invalid signature or an unknown version is refused', () => {
   const lineFor = (header: string): string | undefined =>
     feedAll(testReader(testKeyspace(1)), latin1Bytes(`${header}\xff`)).error?.lines[0];
   assert.equal(lineFor('RADIS0011'), 'Wrong signature trying to load DB from file');
@@ -105,7 +105,7 @@ test('bytes after the end of the RDB are not consumed', () => {
   assert.equal(reader.position, file.length);
 });
 
-test('expiries are read in both units, and keys whose time is over are left out', () => {
+test('expiry times are read in both units, and expired keys are skipped', () => {
   const keyspace = testKeyspace(1);
   const later = Math.floor(testNowMs / 1000) + 10;
   const seconds = String.fromCharCode(
@@ -131,7 +131,7 @@ test('expiries are read in both units, and keys whose time is over are left out'
   assert.deepEqual([all.keysLoaded, all.keysExpired], [5, 0]);
 });
 
-test('access clocks are restored for the policy that is in force', () => {
+test('access clocks are restored for the current eviction policy', () => {
   const keyspace = testKeyspace(1);
   const text = `\xf8\x41\x00${pair('a', '1')}\xf9\x63${pair('b', '2')}${pair('c', '3')}`;
   read(text, { keyspace });
@@ -146,7 +146,7 @@ test('access clocks are restored for the policy that is in force', () => {
   assert.equal(accessClock(frequent.arena, recordOf(frequent, 'c')), frequent.clockOfNewKeys);
 });
 
-test('a key that is there twice is an error, unless the later one is to win', () => {
+test('a duplicate key is an error, unless duplicates may overwrite', () => {
   const line = "RDB has duplicated key 'a' in DB 0";
   assert.equal(errorOf(pair('a', '1') + pair('a', '2')), line);
   const arena = new PoisonedArena();
@@ -160,7 +160,7 @@ test('a key that is there twice is an error, unless the later one is to win', ()
   assert.equal(arena.usedBytes, before);
 });
 
-test('a database that is not there is an error', () => {
+test('an out-of-range database is an error', () => {
   assert.match(`${errorOf(`\xfe\x04${pair('a', '1')}`)}`, /^FATAL: Data file was created with/);
   assert.equal(errorOf(`\xfe\x03${pair('a', '1')}`), undefined);
 });
@@ -172,7 +172,7 @@ test('hints are skipped', () => {
   );
 });
 
-test('what belongs to modules and functions is refused by name', () => {
+test('module and function data is refused by name', () => {
   // The id of the type "abcdefghi", version 1, ten bits of it.
   const id = 'abcdefghi'.split('').reduce((sum, letter) => {
     return (sum << 6n) | BigInt(26 + letter.charCodeAt(0) - 97);
@@ -246,7 +246,7 @@ test('empty keys are skipped and reported, the first ten by name', () => {
   );
 });
 
-test('room is made for the keys that a file announces, as far as it can have them', () => {
+test('space is reserved for the announced keys, up to what the file can hold', () => {
   const bytesFor = (hint: string, fileBytes: number): number => {
     const keyspace = testKeyspace(2);
     assert.equal(read(hint, { keyspace, fileBytes }).error, undefined);

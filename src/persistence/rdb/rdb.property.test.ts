@@ -38,7 +38,7 @@ function typesIn(keyspace: Keyspace): ReadonlySet<ValueType> {
   return new Set(found.map((ref) => typeOf(keyspace.arena, ref)));
 }
 
-test('what was written is read back, in both versions and in slices of any size', () => {
+test('data round-trips in both versions and in slices of any size', () => {
   fc.assert(
     fc.property(
       seeds,
@@ -60,7 +60,7 @@ test('what was written is read back, in both versions and in slices of any size'
   );
 });
 
-test('a file may come in pieces that end anywhere', () => {
+test('a file may arrive in pieces of any size', () => {
   const { file, keyspace } = smallOfAllTypes();
   const expected = digestOf(keyspace);
   const loaded = testKeyspace(2);
@@ -74,7 +74,7 @@ test('a file may come in pieces that end anywhere', () => {
   }
 });
 
-test('a file may come byte by byte', () => {
+test('a file may arrive byte by byte', () => {
   const keyspace = testKeyspace(3);
   fillAtRandom(keyspace, new Prng(3), 20);
   const file = saved(keyspace);

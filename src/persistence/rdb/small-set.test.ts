@@ -13,7 +13,7 @@ function readerOf(members: readonly string[], cut: number) {
   return { input, reader: new SmallSetReader(input), listpack: new RdbString() };
 }
 
-test('members become a listpack, and none that is there twice goes unseen', () => {
+test('members become a listpack, and every duplicate is detected', () => {
   const member = fc.oneof(
     fc.constantFrom('', 'a', 'b', 'member:1:x', 'member:2:x'),
     fc.string({ maxLength: 60 }),
@@ -39,13 +39,13 @@ test('members become a listpack, and none that is there twice goes unseen', () =
   );
 });
 
-test('different members of usual names are not looked at again', () => {
+test('distinct members with typical names need no second check', () => {
   const { listpack, reader } = readerOf(['user:1:a', 'user:2:a', 'user:10:a', 'x', 'y'], 0);
   assert.ok(reader.read(5, 64, listpack) > 0);
   assert.equal(reader.mayRepeat, false);
 });
 
-test('integers and long members are left to others', () => {
+test('integers and long members are left to the general reader', () => {
   for (const other of ['12', '-9223372036854775808', 'm'.repeat(21)]) {
     const { input, listpack, reader } = readerOf(['a', other], 0);
     assert.equal(reader.read(2, 20, listpack), 0);

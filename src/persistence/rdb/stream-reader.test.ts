@@ -91,7 +91,7 @@ test('streams of all RDB types are read with their metadata', () => {
   assert.deepEqual(read(valueTypes.streamListpacks3, '\x00'.repeat(10)).told, []);
 });
 
-test('what producers have sent is remembered', () => {
+test('the state of idempotent producers is restored', () => {
   const remembered = (value: string): string[] => {
     const keyspace = testKeyspace(1);
     const before = keyspace.arena.usedBytes;
@@ -143,7 +143,7 @@ test('nodes whose counts, flags or lengths are wrong are refused', () => {
   assert.equal(read(valueTypes.streamListpacks3, empty).problem, 'Empty listpack inside stream');
 });
 
-test('parts that contradict those before them are refused, and nothing is left', () => {
+test('inconsistent parts are refused, and nothing leaks', () => {
   const cases: readonly (readonly [string, string])[] = [
     [`\x02${node()}${node()}${facts}\x00`, 'Listpack re-added with existing key'],
     [

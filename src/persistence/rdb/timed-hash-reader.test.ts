@@ -90,7 +90,7 @@ for (const [name, [header, type, value]] of Object.entries(layouts)) {
     `${header}${String.fromCharCode(type)}${string('key')}${value}\xff${'\0'.repeat(8)}`,
   );
 
-  test(`${name} is read, wherever the pieces of the file end`, () => {
+  test(`${name} is read, however the file is split`, () => {
     for (let at = 9; at <= file.length; at++) {
       const keyspace = testKeyspace(2);
       assert.equal(feedAll(testReader(keyspace), file, [at]).error, undefined);
@@ -100,7 +100,7 @@ for (const [name, [header, type, value]] of Object.entries(layouts)) {
     }
   });
 
-  test(`${name} is read from a payload, and a part of it refused`, () => {
+  test(`${name} is read from a payload, and refused if truncated`, () => {
     const keyspace = testKeyspace(2);
     const reader = new PayloadReader(keyspace);
     const before = keyspace.arena.usedBytes;
@@ -120,7 +120,7 @@ for (const [name, [header, type, value]] of Object.entries(layouts)) {
   });
 }
 
-test('what is written is the layout of Redis 7.4, and 7.2 without times', () => {
+test('the writer uses the layout of Redis 7.4, or of 7.2 without expiry times', () => {
   const keyspace = testKeyspace(2);
   const [, type, value] = layouts['a table'];
   const file = latin1Bytes(
@@ -145,7 +145,7 @@ test('what is written is the layout of Redis 7.4, and 7.2 without times', () => 
   assert.equal(plain.slice(-10, -8), '\x0b\x00');
 });
 
-test('fields that are there twice, and times out of reach, are refused', () => {
+test('duplicate fields and out-of-range times are refused', () => {
   const refused = (type: number, value: string): string => {
     const reader = new PayloadReader(testKeyspace(2));
     const bytes = latin1Bytes(`key${String.fromCharCode(type)}${value}\x0c\0${'\0'.repeat(8)}`);

@@ -142,7 +142,7 @@ test('strings are read in all encodings', () => {
   assert.equal(text('\xc3\x81\xff\xff\xff\xff\xff\xff\xff\xff\x05'), 'A string is too long');
 });
 
-test('a ziplist is a list, of all encodings that entries had', () => {
+test('a ziplist loads as a list, with all entry encodings', () => {
   const bytes = ziplist(...ziplistEntries.map(([entry]) => entry));
   const elements = ziplistEntries.map(([, text]) => text);
   assert.deepEqual(read(valueTypes.listZiplist, string(bytes)), {
@@ -163,7 +163,7 @@ test('a list is read element by element', () => {
   assert.deepEqual(read(valueTypes.list, value), { type: 'list', encoding: 'listpack', elements });
 });
 
-test('a quicklist may have plain nodes, and nodes without elements are left out', () => {
+test('a quicklist may have plain nodes, and empty nodes are skipped', () => {
   const none = string(`${word(7)}\x00\x00\xff`);
   const one = string(`${word(9)}\x01\x00\x05\x01\xff`);
   const value = `\x03\x02${none}\x01${string('plain')}\x02${one}`;
@@ -178,7 +178,7 @@ test('a quicklist may have plain nodes, and nodes without elements are left out'
   assert.equal(read(valueTypes.listQuicklist2, '\x01\x01\x00'), broken);
 });
 
-test('hashes were zipmaps and ziplists', () => {
+test('hashes load from zipmaps and ziplists', () => {
   const elements = ['a', '1', 'bc', ''];
   const hash = { type: 'hash', encoding: 'listpack', elements };
   const zipmap = '\x02\x01a\x01\x021..\x02bc\x00\x00\xff';
@@ -195,7 +195,7 @@ test('hashes were zipmaps and ziplists', () => {
   assert.deepEqual(sorted(read(valueTypes.hashZiplist, string(pairs), one)), sorted(large));
 });
 
-test('sorted sets had scores in digits, and were ziplists', () => {
+test('sorted sets load from text scores and ziplists', () => {
   const elements = ['b', '-Infinity', 'a', '1.5', 'c', '2'];
   const zset = { type: 'zset', encoding: 'listpack', elements };
   const digits = `\x03${string('a')}\x031.5${string('b')}\xff${string('c')}\x012`;
@@ -206,7 +206,7 @@ test('sorted sets had scores in digits, and were ziplists', () => {
   assert.equal(read(valueTypes.zset, nan), 'Zset with NAN score detected');
 });
 
-test('a large sorted set is put in order, however it comes', () => {
+test('a large sorted set is sorted, whatever its order in the file', () => {
   const members = Array.from({ length: 300 }, (_, i) => ({ score: i >> 2, name: `m${1000 + i}` }));
   const expected = members.flatMap(({ name, score }) => [name, `${score}`]);
   const orders = [
@@ -230,7 +230,7 @@ test('a large sorted set is put in order, however it comes', () => {
   assert.equal(read(valueTypes.zset2, `\x41\x2c${short}`), '');
 });
 
-test('sets get the encoding that their members ask for', () => {
+test('sets get the encoding that their members need', () => {
   const setOf = (...members: string[]): string =>
     String.fromCharCode(0x40 | (members.length >> 8), members.length & 255) +
     members.map(string).join('');
@@ -258,7 +258,7 @@ test('sets get the encoding that their members ask for', () => {
   assert.equal(encodingFor('1', 'm', '1'), duplicate);
 });
 
-test('sorted sets that are not in order are put right when they grow, or refused if sanitized', () => {
+test('unordered sorted sets are repaired when they grow, or refused if sanitized', () => {
   const broken = 'Zset ziplist integrity check failed.';
   const pairs = (...entries: string[]): string => string(ziplist(...entries));
   const falling = pairs('\x01a', '\xf3', '\x01b', '\xf2', '\x01c', '\xf2');
@@ -277,7 +277,7 @@ test('sorted sets that are not in order are put right when they grow, or refused
   assert.equal(read(valueTypes.zsetZiplist, twice), broken);
 });
 
-test('ziplists and zipmaps that are broken are refused', () => {
+test('corrupt ziplists and zipmaps are refused', () => {
   const whole = ziplist('\x01a', '\xf2');
   const refused = 'Hash ziplist integrity check failed.';
   const broken = [
@@ -302,7 +302,7 @@ test('ziplists and zipmaps that are broken are refused', () => {
   assert.match(`${read(valueTypes.hashZipmap, string(twice))}`, /^Hash zipmap with dup elements/);
 });
 
-test('what has no counterpart here is refused by name', () => {
+test('unsupported types are refused by name', () => {
   assert.match(`${read(valueTypes.module, '\x00')}`, /belongs to a module/);
   assert.match(`${read(valueTypes.modulePreRelease, '\x00')}`, /^Pre-release module format/);
   assert.equal(read(99, '\x00'), 'Unknown RDB encoding type 99');

@@ -18,7 +18,7 @@ function guarded(isAuthenticated: boolean): { server: TestServer; client: TestCl
 const packets = [64 * 1024, 1];
 
 describe('accepting clients', () => {
-  test('is for maxclients at a time', () => {
+  test('is limited by maxclients', () => {
     const server = new TestServer({ maxclients: '2' });
     const first = server.connect();
     assert.equal(server.connect().ask('PING'), '+PONG\r\n');
@@ -31,7 +31,7 @@ describe('accepting clients', () => {
     assert.deepEqual([stats.connectionsReceived, stats.connectionsRejected], [3, 1]);
   });
 
-  test('from elsewhere needs a password or the end of protected mode', () => {
+  test('from other hosts needs a password, or protected mode off', () => {
     const server = new TestServer();
     const far = { kind: 'tcp', host: '10.1.2.3', port: 5 } as const;
     assert.match(server.connect(far).heard(), /^-DENIED Redis is running in protected mode/);
@@ -44,7 +44,7 @@ describe('accepting clients', () => {
     assert.match(server.connect(far).ask('PING'), /^-NOAUTH/);
   });
 
-  test('sets the time after which silence is probed, as it is now', () => {
+  test('applies the current tcp-keepalive', () => {
     const server = new TestServer({ 'tcp-keepalive': '60' });
     assert.equal(server.connect().link.keepAliveSeconds, 60);
     server.configure({ 'tcp-keepalive': '0' });
@@ -53,7 +53,7 @@ describe('accepting clients', () => {
 });
 
 describe('idle clients', () => {
-  test('are closed after the timeout, but not those who wait, listen or watch', () => {
+  test('are closed after the timeout, unless blocked, subscribed or monitoring', () => {
     const server = new TestServer({ timeout: '10' });
     const idle = server.connect();
     const busy = server.connect();
@@ -120,7 +120,7 @@ describe('requests of an unauthenticated client', () => {
     }
   });
 
-  test('pile up to 1 MiB at most while they have to wait', () => {
+  test('accumulate to at most 1 MiB while they wait', () => {
     for (const each of [64 * 1024, 1000]) {
       for (const [extra, isOpen] of [
         [-1, true],
@@ -168,7 +168,7 @@ test('lines are limited to 64 KiB for every client', () => {
 describe('client-query-buffer-limit', () => {
   const limit = 1024 * 1024;
 
-  test('holds to the byte for a request that is not complete', () => {
+  test('is exact to the byte for an incomplete request', () => {
     for (const [extra, isOpen] of [
       [-1, true],
       [0, true],
@@ -187,7 +187,7 @@ describe('client-query-buffer-limit', () => {
     }
   });
 
-  test('counts commands that are queued', () => {
+  test('counts queued commands', () => {
     const server = new TestServer({ 'client-query-buffer-limit': '1mb' });
     const client = server.connect();
     client.ask('MULTI');
@@ -220,7 +220,7 @@ describe('unread replies', () => {
     }
   });
 
-  test('of a normal client end it at the hard limit, to the byte', () => {
+  test('close a normal client exactly at the hard limit', () => {
     for (const [bytes, isOpen] of [
       [99_999, true],
       [100_000, false],
@@ -240,7 +240,7 @@ describe('unread replies', () => {
     }
   });
 
-  test('of a pipeline end it while the pipeline runs, and nothing is sent', () => {
+  test('close a client in the middle of a pipeline, and nothing is sent', () => {
     const server = new TestServer({ 'client-output-buffer-limit': 'normal 100000 0 0' });
     server.connect().ask('SET', 'big', 'x'.repeat(10_000));
     const client = server.connect();
@@ -250,7 +250,7 @@ describe('unread replies', () => {
     assert.equal(server.connect().ask('GET', 'n'), '$1\r\n9\r\n', 'what came after was not run');
   });
 
-  test('of one command end it, but the command and its transaction are done', () => {
+  test('of one command close the client, but the command and its transaction complete', () => {
     const server = new TestServer({ 'client-output-buffer-limit': 'normal 100000 0 0' });
     const writer = server.connect();
     for (let i = 0; i < 20; i++) writer.ask('RPUSH', 'l', 'x'.repeat(10_000));
@@ -285,7 +285,7 @@ describe('unread replies', () => {
     }
   });
 
-  test('end a subscriber by the limit of its class, in the middle of a publication', () => {
+  test('close a subscriber at the limit of its class, in the middle of a PUBLISH', () => {
     const server = new TestServer({ 'client-output-buffer-limit': 'pubsub 100000 0 0' });
     const [slow, quick, publisher] = [server.connect(), server.connect(), server.connect()];
     for (const client of [slow, quick]) client.ask('SUBSCRIBE', 'c');
@@ -297,7 +297,7 @@ describe('unread replies', () => {
     assert.equal(slow.isOpen, false);
   });
 
-  test('end it after the seconds of the soft limit, with or without traffic', () => {
+  test("close the client after the soft limit's seconds, with or without traffic", () => {
     const server = new TestServer({ 'client-output-buffer-limit': 'normal 0 50000 3' });
     const client = server.connect();
     client.link.read(0);
@@ -330,7 +330,7 @@ describe('memory retained for clients', () => {
     },
   };
   for (const [what, take] of Object.entries(greedy)) {
-    test(`has a bound: ${what}`, () => {
+    test(`is bounded: ${what}`, () => {
       const server = new TestServer();
       const { engine } = server.server;
       const [modest, half, more] = [server.connect(), server.connect(), server.connect()];
@@ -349,7 +349,7 @@ describe('memory retained for clients', () => {
     });
   }
 
-  test('is given back with what it was for', () => {
+  test('is released with the state that needed it', () => {
     const server = new TestServer();
     const client = server.connect();
     const { heapUse } = server.server.engine;
@@ -373,7 +373,7 @@ describe('memory retained for clients', () => {
   });
 });
 
-test('maxmemory-clients closes who holds most, but not who asked to stay', () => {
+test('maxmemory-clients evicts the largest client, unless it has NO-EVICT', () => {
   const server = new TestServer({ 'maxmemory-clients': '500000' });
   const [small, large, staying] = [server.connect(), server.connect(), server.connect()];
   assert.equal(staying.ask('CLIENT', 'NO-EVICT', 'ON'), '+OK\r\n');
@@ -393,7 +393,7 @@ test('an incomplete request is reported as parsed arguments plus remaining bytes
   assert.match(line, / qbuf=1000 qbuf-free=\d+ argv-mem=27 /);
 });
 
-test('what clients hold is counted as it changes', () => {
+test('client memory is accounted as it changes', () => {
   const made = new TestServer({ maxmemory: '1gb' });
   const { clientMemory, engine } = made.server;
   const agrees = (): boolean => {
@@ -413,7 +413,7 @@ test('what clients hold is counted as it changes', () => {
   assert.ok(agrees());
 });
 
-test('a client that waits for a stream hears at once that it expired or was evicted', () => {
+test('a client blocked on a stream is notified at once when it expires or is evicted', () => {
   const noGroup = /^-NOGROUP No such key 's' or consumer group 'g'/;
   const ways: Record<string, (client: TestClient) => string> = {
     expired: (client) => client.ask('PEXPIRE', 's', '50'),

@@ -50,7 +50,7 @@ describe('requests', () => {
     assert.equal(server.connect().ask('EXISTS', 'k'), ':0\r\n');
   });
 
-  test('of a transaction that closes its own client run, but are not answered any more', () => {
+  test('of a transaction that closes its own client run, but get no reply', () => {
     const server = new TestServer();
     const client = server.connect();
     const id = client.ask('CLIENT', 'ID').slice(1, -2);
@@ -63,7 +63,7 @@ describe('requests', () => {
     assert.equal(server.connect().ask('EXISTS', 'k'), ':1\r\n');
   });
 
-  test('see the time that a command before them took, in one packet too', () => {
+  test('see the time that an earlier command took, even within one packet', () => {
     const server = new TestServer();
     server.server.config.decide('enable-debug-command', 'yes');
     const client = server.connect();
@@ -72,7 +72,7 @@ describe('requests', () => {
     assert.equal(client.heard(), '+OK\r\n+OK\r\n:0\r\n');
   });
 
-  test('that break the protocol are refused with what came before them answered', () => {
+  test('that violate the protocol are refused after earlier ones are answered', () => {
     const server = new TestServer();
     const client = server.connect();
     client.send('PING\r\n*x\r\nPING\r\n');
@@ -81,7 +81,7 @@ describe('requests', () => {
     assert.match(server.connect().ask('INFO', 'errorstats'), /errorstat_ERR:count=1\r\n/);
   });
 
-  test('that come while the session waits run after it, in order', () => {
+  test('that arrive while the session is blocked run afterwards, in order', () => {
     const server = new TestServer();
     const client = server.connect();
     client.send(requestOf('BLPOP', 'l', '0') + requestOf('ECHO', 'a'));
@@ -91,7 +91,7 @@ describe('requests', () => {
     assert.equal(client.heard(), '*2\r\n$1\r\nl\r\n$1\r\nx\r\n$1\r\na\r\n$1\r\nb\r\n');
   });
 
-  test('of a browser end the connection at once', () => {
+  test('from a browser close the connection immediately', () => {
     const server = new TestServer();
     const client = server.connect();
     client.send('GET / HTTP/1.1\r\nHost: localhost\r\nSET k v\r\n\r\n');
@@ -117,7 +117,7 @@ describe('replies', () => {
     assert.equal(client.heard(), message.repeat(1000));
   });
 
-  test('of a client that is closing leave before its end', () => {
+  test('of a closing client are sent before it is closed', () => {
     const client = new TestServer().connect();
     client.link.read(0);
     client.send(requestOf('ECHO', 'x'.repeat(100_000)) + requestOf('QUIT'));
@@ -128,7 +128,7 @@ describe('replies', () => {
 });
 
 describe('a session that is closed by another', () => {
-  test('is gone at once, with all that it was in the middle of', () => {
+  test('is removed immediately, with all its pending state', () => {
     const server = new TestServer();
     const { engine } = server.server;
     const victim = server.connect();
@@ -152,7 +152,7 @@ describe('a session that is closed by another', () => {
     assert.equal(victim.heard(), '');
   });
 
-  test('gets no reply any more, though it had one coming in this very event', () => {
+  test('gets no more replies, even one produced in the same event', () => {
     const server = new TestServer();
     const waiting = server.connect();
     waiting.say('BLPOP', 'l', '0');
@@ -168,7 +168,7 @@ describe('a session that is closed by another', () => {
     assert.equal(killer.ask('LLEN', 'l'), ':1\r\n', 'what it waited for was not taken');
   });
 
-  test('may be the one that asks: its reply leaves, and nothing after it is run', () => {
+  test('may be the caller: its reply is sent, and nothing after it runs', () => {
     const server = new TestServer();
     const client = server.connect();
     client.send(requestOf('CLIENT', 'KILL', 'SKIPME', 'no', 'ID', '1') + requestOf('INCR', 'n'));
@@ -177,7 +177,7 @@ describe('a session that is closed by another', () => {
     assert.equal(server.connect().ask('EXISTS', 'n'), ':0\r\n');
   });
 
-  test('is closed once, also when the other side ends at the same moment', () => {
+  test('is closed once, even if the peer closes at the same moment', () => {
     const server = new TestServer();
     const client = server.connect();
     server.connect().ask('CLIENT', 'KILL', 'ID', '1');
@@ -200,7 +200,7 @@ describe('the line of CLIENT LIST', () => {
     assert.match(unix.ask('CLIENT', 'INFO'), / addr=\/tmp\/s:0 laddr=\/tmp\/s:0 .* flags=U /);
   });
 
-  test('counts bytes of requests that wait, and room only while it is needed', () => {
+  test('counts the bytes of pending requests, and free space only while it is needed', () => {
     const server = new TestServer();
     const client = server.connect();
     const other = server.connect();
@@ -219,7 +219,7 @@ describe('the line of CLIENT LIST', () => {
     assert.equal(field('qbuf'), 0);
   });
 
-  test('shows no more room for what is announced than follows from what has arrived', () => {
+  test('shows no more free space for an announced length than the received bytes justify', () => {
     const server = new TestServer();
     const client = server.connect();
     const other = server.connect();
@@ -239,7 +239,7 @@ describe('the line of CLIENT LIST', () => {
     }
   });
 
-  test('shows the use of reply buffers, which is forgotten', () => {
+  test('shows the peak use of reply buffers, which is later reset', () => {
     const server = new TestServer();
     const client = server.connect();
     const other = server.connect();

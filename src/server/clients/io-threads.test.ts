@@ -21,13 +21,13 @@ function startedWith(processors: number, ioThreads?: string): readonly string[] 
   return started;
 }
 
-test('without io-threads there are some for a busy server, if the machine has room', () => {
+test('without io-threads a busy server gets threads if the machine has spare CPUs', () => {
   assert.deepEqual(startedWith(2), ['ready']);
   assert.deepEqual(startedWith(4), ['3 when busy', 'ready']);
   assert.deepEqual(startedWith(64), ['5 when busy', 'ready']);
 });
 
-test('io-threads 0 and 1 mean none, more than that means so many with that of the commands', () => {
+test('io-threads counts the main thread, so 0 and 1 mean none', () => {
   assert.deepEqual(startedWith(64, '0'), ['ready']);
   assert.deepEqual(startedWith(64, '1'), ['ready']);
   assert.deepEqual(startedWith(2, '4'), ['3 at once']);

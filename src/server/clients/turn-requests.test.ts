@@ -46,7 +46,7 @@ function heardBy(
   return talkers.map((talker) => `${talker.heard()} ${talker.isOpen}`);
 }
 
-test('clients hear the same, whether their requests come in one turn or in many', () => {
+test('clients get the same replies whether their requests arrive in one turn or many', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 90 }), (steps) => {
       assert.deepEqual(heardBy(steps, true), heardBy(steps, false));
@@ -55,7 +55,7 @@ test('clients hear the same, whether their requests come in one turn or in many'
   );
 });
 
-test('who is killed by an earlier request of the turn runs nothing more', () => {
+test('a client killed by an earlier request of the turn runs nothing more', () => {
   const server = new TestServer();
   const [killer, killed] = [server.connect(), server.connect()];
   server.inOneTurn(() => {
@@ -67,7 +67,7 @@ test('who is killed by an earlier request of the turn runs nothing more', () => 
   assert.equal(killed.isOpen, false);
 });
 
-test('a request that was read runs, though its client is gone in the same turn', () => {
+test('a request that was read runs, even if its client disconnects in the same turn', () => {
   const server = new TestServer();
   const [leaving, staying] = [server.connect(), server.connect()];
   server.inOneTurn(() => {

@@ -7,7 +7,7 @@ function dataStateOf(link: { state: string; lastIoMs: number; downSinceMs: numbe
   return new ServerDataState({ replication: { link } } as unknown as Server);
 }
 
-test('a primary that was lost between two ticks counts as heard just now', () => {
+test('a primary lost between two ticks counts as just seen', () => {
   const link = { state: 'connect', lastIoMs: 7, downSinceMs: 0 };
   const holdings = dataStateOf(link);
   holdings.primaryChanged();

@@ -92,7 +92,7 @@ test('a pause shows its reason, scope and remaining time', () => {
   assert.deepEqual(fields(...names), ['none', 'none', '0']);
 });
 
-test('the slow log is counted, and its entries are cut as configured', () => {
+test('the slow log is counted, and its entries are truncated as configured', () => {
   const { ask, fields } = made({
     'slowlog-log-slower-than': '0',
     'slowlog-entry-max-argc': '3',

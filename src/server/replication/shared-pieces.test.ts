@@ -46,7 +46,7 @@ const step = fc.record({
   who: fc.nat(senders - 1),
 });
 
-test('every replica sends what was made, however slow the others are', () => {
+test('every replica is sent the whole payload, however slow the others are', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const maker = new Maker();

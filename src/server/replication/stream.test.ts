@@ -59,7 +59,7 @@ const unit = fc.oneof(
 );
 const cuts = fc.array(fc.nat(1000), { maxLength: 15 });
 
-test('a stream is applied, and handed on, the same way however it is cut', () => {
+test('a stream is applied and forwarded identically however it is split', () => {
   fc.assert(
     fc.property(fc.array(unit, { maxLength: 12 }), cuts, fc.nat(40), (units, at, missing) => {
       const text = units.join('');
@@ -82,14 +82,14 @@ test('a stream is applied, and handed on, the same way however it is cut', () =>
   );
 });
 
-test('line ends between units are no part of the stream', () => {
+test('newlines between units are not counted as part of the stream', () => {
   const set = requestOf('SET', 'a', 'b');
   const { bytes, complaints } = apply(`\n\n${set}\n${set}\n`, [1, 5, 40]);
   assert.equal(bytes, set + set);
   assert.deepEqual(complaints, []);
 });
 
-test('a command that cannot be run ends the stream in front of it', () => {
+test('the stream stops before a command that cannot be run', () => {
   const good = requestOf('SET', 'a', 'b');
   const inUnit = requestOf('MULTI') + good + requestOf('NO-SUCH', 'x') + requestOf('EXEC');
   for (const bad of [requestOf('NO-SUCH', 'x'), requestOf('SET', 'a'), inUnit]) {
@@ -102,7 +102,7 @@ test('a command that cannot be run ends the stream in front of it', () => {
   }
 });
 
-test('what is no request ends the stream', () => {
+test('a protocol error ends the stream', () => {
   const { bytes, complaints } = apply(`${requestOf('SET', 'a', 'b')}SET a c\r\n`, []);
   assert.equal(bytes, requestOf('SET', 'a', 'b'));
   assert.match(complaints[0], /master stream corruption/);

@@ -23,7 +23,7 @@ function filesOf(...names: string[]) {
   return backupFiles(names.map((name) => ({ name, sizeBytes: 1 })));
 }
 
-test('names say what the files are, and other files are none', () => {
+test('file names identify backup files, and other files are ignored', () => {
   const atMs = Date.UTC(2026, 11, 21, 14, 2, 59, 123);
   assert.equal(snapshot(atMs, 17), '2026-12-21T14-02-59.123Z-0123abcd-17-7.rdb');
   assert.equal(changes(atMs, 17), '2026-12-21T14-02-59.123Z-0123abcd-17.aof');
@@ -35,7 +35,7 @@ test('names say what the files are, and other files are none', () => {
   }
 });
 
-test('a second is restored from the latest snapshot that leads there without a gap', () => {
+test('a second is restored from the latest snapshot that reaches it without a gap', () => {
   const files = filesOf(
     snapshot(10_500, 1),
     changes(15_100, 1),
@@ -56,13 +56,13 @@ test('a second is restored from the latest snapshot that leads there without a g
   assert.deepEqual(names(9), { before: undefined, after: 10 });
 });
 
-test('the stale snapshot of a former primary loses to a change log that goes on', () => {
+test('the stale snapshot of a former primary loses to a change log that continues', () => {
   const files = filesOf(snapshot(10_500, 1), changes(40_000, 1), snapshot(30_200, 1, 'ffffffff'));
   const plan = planRestore(files, 30);
   assert.equal('snapshot' in plan && plan.snapshot.atMs, 10_500);
 });
 
-test('where changes end, those of another server go on behind the same mark', () => {
+test("another server's change log continues after the same mark", () => {
   const marked = (atMs: number, number: number, of: string, mark: number) =>
     changesName({ atMs, stream: of, number, mark: String(mark).padStart(12, '0') });
   const other = 'ffff0000';
@@ -87,7 +87,7 @@ test('where changes end, those of another server go on behind the same mark', ()
   assert.deepEqual([first.untilMs, second.untilMs], [20_000, 20_000]);
 });
 
-test('a name of a stream may be used again', () => {
+test('a stream ID may be reused', () => {
   const later = 10 * hourMs;
   const files = filesOf(
     snapshot(10_500, 1),
@@ -107,7 +107,7 @@ test('a name of a stream may be used again', () => {
   );
 });
 
-test('old snapshots are thinned out, and none goes that kept changes need', () => {
+test('old snapshots are pruned, except those that retained changes need', () => {
   const retention = { hourly: 2, daily: 3, weekly: 0, monthly: 0, changesMs: 0 };
   const nowMs = 1000 * dayMs + 5;
   const hours = Array.from({ length: 24 * 10 }, (_, i) => snapshot(nowMs - (i + 1) * hourMs));
@@ -133,7 +133,7 @@ test('old snapshots are thinned out, and none goes that kept changes need', () =
   );
 });
 
-test('changes end behind a second or in front of a command, between whole units', () => {
+test('changes are cut after a second or before a command, between whole units', () => {
   const request = (...words: string[]): string =>
     `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
   const encoded = (text: string): Uint8Array => encodeChanges([latin1Bytes(text)], 'name');
@@ -162,7 +162,7 @@ test('changes end behind a second or in front of a command, between whole units'
   assert(!new ChangesScan(undefined).add(first.subarray(0, first.length - 3)));
 });
 
-test('a time is read as people write it', () => {
+test('times are parsed in common formats', () => {
   const offset = (): number => hourMs;
   assert.equal(secondOf('1970-01-02 01:00:05', offset), 86_405);
   assert.equal(secondOf('1970-01-02T00:00:05Z', offset), 86_405);

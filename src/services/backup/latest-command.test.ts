@@ -7,7 +7,7 @@ import { changesName, snapshotName } from './names.ts';
 import { encodeChanges } from './segment.ts';
 import type { BackupStore } from './store.ts';
 
-test('a command is found behind a snapshot whose own changes ended before it', () => {
+test('a command is found after a snapshot whose own change log ended before it', () => {
   const [first, second] = ['aaaa0001', 'bbbb0001'];
   const contents = new Map<string, Uint8Array>();
   const add = (name: string, word: string): void => {

@@ -12,7 +12,7 @@ function textOf(bytes: Uint8Array): string {
 
 const set = textOf(encodeRequest(['SET', 'k', '\r\n#REPL:1\r\n']));
 
-test('changes and their times are taken from a log, without what it says of its streams', () => {
+test('changes and their times are taken from an AOF, without its offset annotations', () => {
   const id = 'a'.repeat(40);
   const log = `#REPL:1000:0:${id}\r\n#TS:1700000000\r\n${set}#REPL:1040\r\n${set}`;
   const changes = changesIn(latin1Bytes(log));
@@ -20,7 +20,7 @@ test('changes and their times are taken from a log, without what it says of its 
   assert.equal(textOf(changes), `#TS:1700000000\r\n${set}${set}`);
 });
 
-test('a piece that does not end between two units is none', () => {
+test('a piece that does not end between two units is invalid', () => {
   for (const rest of ['#TS:17', set.slice(0, -1), 'SET', '*', '\0\0\0']) {
     assert.equal(changesIn(latin1Bytes(set + rest)), undefined, rest);
   }

@@ -4,7 +4,7 @@ import type { Failure } from '../../platform/failure.ts';
 import type { BackupStore } from './store.ts';
 import { readWholeFile } from './whole-file.ts';
 
-test('a file is read in pieces that any store answers, whatever its size', () => {
+test('a file of any size is read in ranges that any store supports', () => {
   const mebibyte = 1024 * 1024;
   for (const sizeBytes of [0, 1, 8 * mebibyte, 20 * mebibyte]) {
     const content = new Uint8Array(sizeBytes).fill(7);

@@ -11,7 +11,7 @@ function move(members: readonly ClusterMember[], reuses: boolean): void {
   new AddressPool().reassign(machines, reuses);
 }
 
-test('a replica follows its primary to an address of which it hears by gossip first', () => {
+test('a replica follows its primary to a new address that it first learns from gossip', () => {
   const cluster = new TestCluster(1);
   const [primary, , , replica] = cluster.members;
   cluster.ask(replica, 'CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
@@ -34,7 +34,7 @@ test('a replica takes over if its primary moves and dies before the new link is 
   assert.ok(cluster.until(() => isPrimary(replica)) < 6000);
 });
 
-test('a dead primary is replaced with its own data although another one has its address', () => {
+test('a dead primary is replaced by its own replica although another node has its address', () => {
   const cluster = new TestCluster(1);
   const [dead, other, , replica] = cluster.members;
   cluster.ask(dead, 'SET', firstShardKey, 'kept');
@@ -47,7 +47,7 @@ test('a dead primary is replaced with its own data although another one has its 
   assert.ok(replica.machine.lines.some((line) => line.includes('WRONGNODE')));
 });
 
-test('if all nodes move at once, one node that is told to meet the others restores the cluster', () => {
+test('if all nodes move at once, CLUSTER MEET on one node restores the cluster', () => {
   const cluster = new TestCluster(1);
   const [first, ...others] = cluster.members;
   cluster.ask(first, 'SET', firstShardKey, 'kept');

@@ -19,7 +19,7 @@ function tell(ends: readonly OrdealEnd[]): string {
 }
 
 for (const keeping of ['always', 'everysec', 'no', 'saves'] as const satisfies Keeping[]) {
-  test(`what was promised is there again, whatever the disk does (${keeping})`, (context) => {
+  test(`acknowledged data is recovered after any disk fault (${keeping})`, (context) => {
     const ends = Array.from({ length: seeds }, (_, i) => ordeal(1 + i, keeping));
     const findings = ends.flatMap(({ finding }) => finding ?? []);
     assert.deepEqual(findings.slice(0, 10), []);

@@ -38,6 +38,6 @@ function scenarioOf(seed: number): Scenario {
   };
 }
 
-test('a server that is promoted while it loads continues no history', () => {
+test('a server promoted while loading starts a new history', () => {
   for (const seed of [4, 5, 6]) assert.deepEqual(play(scenarioOf(seed)).violations, []);
 });

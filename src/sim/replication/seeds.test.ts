@@ -22,7 +22,7 @@ test(`no invariant is broken in ${count} scenarios`, () => {
   for (let seed = first; seed < first + count; seed++) assertGood(draw(seed, undefined));
 });
 
-test('no seed fails again', () => {
+test('seeds that once failed now pass', () => {
   const list = readFileSync(new URL('../../../../test/seeds.txt', import.meta.url), 'latin1');
   for (const line of list.split('\n')) {
     const [seed, profile] = line.split(' ');
@@ -39,7 +39,7 @@ test('the same seed twice gives the same hash over all effects', () => {
   }
 });
 
-test('an ensemble reaches rare branches of replication', () => {
+test('a run of many seeds reaches rare branches of replication', () => {
   const ensemble = new Ensemble();
   for (let seed = 1; seed <= 12; seed++) ensemble.play(draw(seed, 'all'));
   assert.ok(ensemble.marks.missing.length < ensemble.marks.counts.size / 2);

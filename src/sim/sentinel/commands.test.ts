@@ -56,7 +56,7 @@ class Console {
 
 const asked = new Console();
 
-test('a primary is shown, found by its name, and known as down to nobody', () => {
+test('a primary is listed, found by name, and not reported as down', () => {
   const fields = asked.fields('SENTINEL', 'MASTER', 'mymaster');
   const names = ['name', 'ip', 'port', 'flags', 'num-slaves', 'num-other-sentinels', 'quorum'];
   const expected = ['mymaster', '10.0.0.1', '6379', 'master', '2', '2', '2'];
@@ -74,7 +74,7 @@ test('a primary is shown, found by its name, and known as down to nobody', () =>
   assert.equal((asked.ask('SENTINEL', 'SENTINELS', 'mymaster') as Answer[]).length, 2);
 });
 
-test('a client that was written for Valkey finds a primary by its new names', () => {
+test("a Valkey client finds a primary with Valkey's command names", () => {
   const place = asked.ask('SENTINEL', 'GET-PRIMARY-ADDR-BY-NAME', 'mymaster');
   assert.deepEqual(place, ['10.0.0.1', '6379']);
   assert.equal(asked.fields('SENTINEL', 'PRIMARY', 'mymaster').get('ip'), '10.0.0.1');
@@ -83,7 +83,7 @@ test('a client that was written for Valkey finds a primary by its new names', ()
   assert.deepEqual(asked.ask(...down), [0, '*', 0]);
 });
 
-test('a vote is given once in an epoch, and is in the file before it is told', () => {
+test('a Sentinel votes once per epoch, and saves the vote before replying', () => {
   const vote = ['SENTINEL', 'is-master-down-by-addr', '10.0.0.1', '6379'];
   assert.deepEqual(asked.ask(...vote, '5', 'me'), [0, 'me', 5]);
   assert.match(asked.file, /^sentinel leader-epoch mymaster 5$/m);
@@ -92,7 +92,7 @@ test('a vote is given once in an epoch, and is in the file before it is told', (
   assert.deepEqual(asked.ask(...vote, '6', 'you'), [0, 'you', 6]);
 });
 
-test('what cannot be written is no success, and a vote that cannot be written is not given', () => {
+test('a change that cannot be saved fails, and a vote that cannot be saved is not given', () => {
   const [sentinel] = asked.group.sentinels;
   const vote = ['SENTINEL', 'is-master-down-by-addr', '10.0.0.1', '6379', '7'];
   sentinel.isDiskFull = true;
@@ -105,7 +105,7 @@ test('what cannot be written is no success, and a vote that cannot be written is
   assert.deepEqual(asked.ask(...vote, 'you'), [0, 'me', 7]);
 });
 
-test('settings are changed, written, and refused in the words of Redis', () => {
+test("settings are changed and saved, or refused with Redis's messages", () => {
   const set = ['SENTINEL', 'SET', 'mymaster'];
   assert.equal(asked.ask(...set, 'down-after-milliseconds', '1500', 'quorum', '3'), 'OK');
   assert.match(asked.file, /^sentinel monitor mymaster 10.0.0.1 6379 3$/m);
@@ -144,7 +144,7 @@ test('a server that refuses its messages is disconnected until it allows them', 
   assert.equal(flags(), 'master');
 });
 
-test('the Sentinel itself is configured', () => {
+test('SENTINEL CONFIG configures the Sentinel itself', () => {
   const config = ['SENTINEL', 'CONFIG'];
   assert.equal(asked.ask(...config, 'SET', 'announce-port', '7777'), 'OK');
   assert.deepEqual(asked.ask(...config, 'GET', 'announce-p*'), ['announce-port', '7777']);
@@ -158,7 +158,7 @@ test('the Sentinel itself is configured', () => {
   assert.equal(asked.fields('SENTINEL', 'DEBUG').get('INFO-PERIOD'), '5000');
 });
 
-test('primaries come and go, and what a data server has is not there', () => {
+test('primaries can be added and removed, and data commands are unknown', () => {
   assert.equal(asked.ask('SENTINEL', 'MONITOR', 'two', '10.0.0.9', '1', '1'), 'OK');
   assert.equal(
     asked.ask('SENTINEL', 'MONITOR', 'two', '10.0.0.9', '1', '1'),
@@ -185,7 +185,7 @@ test('primaries come and go, and what a data server has is not there', () => {
   assert.match(info, /master0:name=mymaster,status=ok,address=10.0.0.1:6379,slaves=2,sentinels=3/);
 });
 
-test('a vote holds after a restart', () => {
+test('a vote survives a restart', () => {
   const console = new Console();
   const [one, other] = ['a'.repeat(40), 'b'.repeat(40)];
   const vote = (id: string): Answer =>

@@ -21,7 +21,7 @@ test('a primary dies, a replica takes over, and the old one comes back as a repl
   assert.equal(old.isPrimary, false);
 });
 
-test('an old primary leads on when the new one comes back without data, and follows it', () => {
+test('the old primary continues if the new one restarts empty and replicates from it', () => {
   const group = new Group(9, { shards: [2] });
   group.settle();
   const [old, heir] = group.servers;
@@ -38,7 +38,7 @@ test('an old primary leads on when the new one comes back without data, and foll
   assert.equal(old.isPrimary, true);
 });
 
-test('servers that an operator lets change places stay so, whatever their priority', () => {
+test('servers whose roles an operator swapped keep them, whatever their priority', () => {
   const serverLines = (i: number): string[] => [`replica-priority ${i === 0 ? 100 : 0}`];
   const group = new Group(10, { shards: [2], serverLines });
   group.settle();
@@ -51,7 +51,7 @@ test('servers that an operator lets change places stay so, whatever their priori
   assert.equal(heir.isPrimary, true);
 });
 
-test('a primary that leads again just before it is called down for its role stays', () => {
+test('a server that is a primary again just before it is marked down for its role stays', () => {
   const group = new Group(13, { shards: [2], sentinels: 1, quorum: 1 });
   group.settle();
   const [old, heir] = group.servers;
@@ -107,7 +107,7 @@ test('a replica with the data comes before an empty one that was made a primary'
   assert.equal(group.primary, full);
 });
 
-test('a primary that hangs is replaced, and follows when it goes on', () => {
+test('a hung primary is replaced, and becomes a replica when it resumes', () => {
   const group = new Group(2);
   group.settle();
   const old = group.primary;
@@ -118,7 +118,7 @@ test('a primary that hangs is replaced, and follows when it goes on', () => {
   assert.equal(old.isPrimary, false);
 });
 
-test('a primary that hangs is noticed although it was asked for INFO last', () => {
+test('a hung primary is detected even if INFO was the last request sent to it', () => {
   const group = new Group(8, { sentinels: 1, quorum: 1 });
   group.settle();
   const old = group.primary;
@@ -132,7 +132,7 @@ test('a primary that hangs is noticed although it was asked for INFO last', () =
   assert.ok(tookMs < 3000, `${tookMs} ms`);
 });
 
-test('a server is the same one by its name and by its address', () => {
+test("a server's host name and address identify the same instance", () => {
   const group = new Group(1, { usesNames: true });
   group.settle();
   const old = group.primary;
@@ -145,7 +145,7 @@ test('a server is the same one by its name and by its address', () => {
   assert.ok(group.sentinels.every((sentinel) => group.knowsAll(sentinel)));
 });
 
-test('a later failover overrules one that its Sentinel slept through', () => {
+test('a later failover supersedes one whose Sentinel was suspended', () => {
   const serverLines = (i: number): string[] => [`replica-priority ${i === 0 ? 10 : 100}`];
   const group = new Group(6, { serverLines });
   group.settle();
@@ -169,7 +169,7 @@ test('a later failover overrules one that its Sentinel slept through', () => {
   assert.ok(!sleeper.machine.lines.some((line) => line.includes('+failover-end')));
 });
 
-test('a primary that only loads its data after a restart is replaced if that takes too long', () => {
+test('a primary that takes too long to load its data after a restart is replaced', () => {
   const slow = ['enable-debug-command yes', 'key-load-delay 4000'];
   slow.push('loading-process-events-interval-bytes 1024');
   const group = new Group(7, { serverLines: (i) => (i === 0 ? slow : []) });
@@ -202,9 +202,9 @@ test('without a majority of Sentinels nothing happens', () => {
   assert.ok(group.servers.every(({ isPrimary }) => !isPrimary));
 });
 
-test('a planned failover loses no write that was answered', () => handOver(new Group(4)));
+test('a planned failover loses no acknowledged write', () => handOver(new Group(4)));
 
-test('nor does it where servers know each other by names that the Sentinels do not tell', () => {
+test('a planned failover loses no write if servers use names that Sentinels do not report', () => {
   const group = new Group(4, { usesNames: true });
   const words = ['SENTINEL', 'CONFIG', 'SET', 'announce-hostnames', 'no'];
   for (const { machine } of group.sentinels) group.order(machine, sentinelPort, words);
@@ -262,7 +262,7 @@ test('no client stays at a primary that has handed over, whichever Sentinel it a
   assert.ok(client.isClosed);
 });
 
-test('who waits for a job when a Sentinel changes the primary is closed without an error', () => {
+test('a client blocked on a queue is disconnected without an error in a failover', () => {
   const group = new Group(4);
   group.settle();
   const [leader] = group.sentinels;
@@ -277,7 +277,7 @@ test('who waits for a job when a Sentinel changes the primary is closed without 
   group.until(() => group.isAgreed() && group.primary.machine.address !== address);
 });
 
-test('a primary that hangs when it is asked to hand over does not do so when it goes on', () => {
+test('a primary that hangs when asked to hand over does not hand over when it resumes', () => {
   const group = new Group(4);
   group.settle();
   const old = group.primary;
@@ -309,7 +309,7 @@ function groupWithLostWrite() {
   return { group, heir, old };
 }
 
-test('lost writes are told once, and planned failovers that follow lose none', () => {
+test('lost writes are reported once, and later planned failovers lose none', () => {
   const { group, heir, old } = groupWithLostWrite();
   group.world.wire.heal(old.machine, heir.machine);
   old.machine.resume();
@@ -326,7 +326,7 @@ test('lost writes are told once, and planned failovers that follow lose none', (
   }
 });
 
-test('a Sentinel with a full disk does not fill its log with that', () => {
+test('a Sentinel with a full disk does not flood its log', () => {
   const group = new Group(1);
   group.settle();
   const [{ machine }] = group.sentinels;
@@ -337,7 +337,7 @@ test('a Sentinel with a full disk does not fill its log with that', () => {
   assert.equal(complaints.length, 3);
 });
 
-test('Sentinels tell of lost writes that a full disk does not take, and of their end', () => {
+test('Sentinels report lost writes that a full disk cannot store, and their resolution', () => {
   const { group, heir, old } = groupWithLostWrite();
   old.isDiskFull = true;
   group.world.wire.heal(old.machine, heir.machine);

@@ -22,7 +22,7 @@ const replies = [
 ];
 const push = '>2\r\n+invalidate\r\n*1\r\n$1\r\nk\r\n';
 
-test('replies of every kind are counted, however they are cut', () => {
+test('replies of every kind are counted, however they are split', () => {
   for (let seed = 0; seed < 300; seed++) {
     const random = new Prng(seed);
     const counter = new ReplyCounter();

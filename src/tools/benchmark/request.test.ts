@@ -6,7 +6,7 @@ import { Request } from './request.ts';
 
 const one = latin1Bytes('k:{tag}:__rand_int__ ');
 
-test('every request of a batch gets numbers of its own, and the tag of the node', () => {
+test("every request of a batch gets its own numbers, and the node's hash tag", () => {
   const request = new Request(one, { pipeline: 3, numberMax: 1000 }).copy();
   request.setTag('abc');
   request.drawNumbers(new Prng(1));
@@ -15,7 +15,7 @@ test('every request of a batch gets numbers of its own, and the tag of the node'
   for (const word of words) assert.match(word, /^k:\{abc\}:000000000\d{3}$/);
 });
 
-test('without a range the marks stay, and 0 is the only number below 0', () => {
+test('without a range the placeholders stay, and a range of 0 gives 0', () => {
   const plain = new Request(one, { pipeline: 1, numberMax: undefined });
   plain.drawNumbers(new Prng(1));
   assert.deepEqual([...plain.bytes], [...one]);

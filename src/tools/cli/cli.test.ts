@@ -165,7 +165,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
   before(() => server.listen());
   after(() => server.close());
 
-  test('prints a reply raw into a pipe and formatted for a person', async () => {
+  test('prints a reply raw to a pipe and formatted to a terminal', async () => {
     assert.deepEqual(await run(['list']), { out: 'a"\n1\n', err: '', code: 0 });
     const shown = await run(['list'], { env: { FAKETTY: '1' } });
     assert.equal(shown.out, '1) "a\\""\n2) 1) (integer) 1\n');
@@ -178,7 +178,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
     assert.equal((await run(['-e', 'ping'])).code, 0);
   });
 
-  test('a refused connection is told and fails', async () => {
+  test('a refused connection is reported and fails', async () => {
     assert.deepEqual(await runAt(1, ['ping']), {
       out: '',
       err: 'Could not connect to Redis at 127.0.0.1:1: Connection refused\n',
@@ -190,12 +190,12 @@ describe('starling-cli', { concurrency: 4 }, () => {
     assert.equal(missing.code, 1);
   });
 
-  test('a server that hangs up is told and fails', async () => {
+  test('a server that disconnects is reported and fails', async () => {
     const gone = await run(['hangup']);
     assert.deepEqual(gone, { out: '', err: 'Error: Server closed the connection\n', code: 1 });
   });
 
-  test('a refused password is told, but the command is sent', async () => {
+  test('a refused password is reported, but the command is sent', async () => {
     const refused = await run(['-a', 'wrong', '--no-auth-warning', 'ping']);
     assert.deepEqual(refused, { out: 'PONG\n', err: 'AUTH failed: WRONGPASS no\n', code: 0 });
     assert.equal((await run(['ping'], { env: { REDISCLI_AUTH: 'secret' } })).err, '');
@@ -214,14 +214,14 @@ describe('starling-cli', { concurrency: 4 }, () => {
     assert.deepEqual([untagged.code, untagged.out], [1, '']);
   });
 
-  test('quoted arguments are unquoted when asked for', async () => {
+  test('quoted arguments are unquoted on request', async () => {
     assert.equal((await run(['--quoted-input', 'echo', '"\\x00a"'])).out, '\x00a\n');
     assert.equal((await run(['echo', '"\\x00a"'])).out, '"\\x00a"\n');
     const open = await run(['--quoted-input', 'echo', '"a']);
     assert.deepEqual([open.out, open.code], ['Invalid quoted string\n', 1]);
   });
 
-  test('RESP3 is asked for by -3 and by --json', async () => {
+  test('-3 and --json select RESP3', async () => {
     assert.equal((await run(['-3', '--no-raw', 'map'])).out, '1# "k" => (double) 2.50\n');
     assert.equal((await run(['--json', 'map'])).out, '{"k":2.50}\n');
   });
@@ -264,7 +264,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
     assert.equal(elsewhere.out, 'PONG\n');
   });
 
-  test('pages of text are printed as they are', async () => {
+  test('text replies are printed verbatim', async () => {
     const info = await run(['--no-raw', 'info']);
     assert.equal(info.out, '# Server\r\nredis_version:7.2.0\r\n');
   });
@@ -311,7 +311,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
     assert.deepEqual([cut.err, cut.code], ['Error reading replies from server\n', 1]);
   });
 
-  test('--rdb saves the data set, --functions-rdb fails where there is no filter', async () => {
+  test('--rdb saves the data set, and --functions-rdb fails without server support', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'starling-rdb-'));
     const file = join(folder, 'é.rdb');
     const saved = await run(['--rdb', file]);
@@ -325,13 +325,13 @@ describe('starling-cli', { concurrency: 4 }, () => {
     assert.match(refused.err, /Failed requesting functions only RDB from server, aborting\n$/);
   });
 
-  test('PSYNC shows the stream behind the data set', async () => {
+  test('PSYNC shows the stream after the RDB payload', async () => {
     const { out, err } = await run(['psync', '?', '-1']);
     assert.equal(out, 'Entering replica output mode...  (press Ctrl-C to quit)\n"w\\xff"\n');
     assert.match(err, /^PSYNC replied \+FULLRESYNC m+ 5\nFull resync with master, discarding 5 /);
   });
 
-  test('letters beyond ASCII reach the server as the bytes that were typed', async () => {
+  test('non-ASCII characters reach the server as the bytes that were typed', async () => {
     const typed = 'pässwörd';
     const bytes = Buffer.from(typed).toString('latin1');
     for (const setting of [{ args: ['-a', typed] }, { args: [], env: { REDISCLI_AUTH: typed } }]) {
@@ -360,7 +360,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
 });
 
 describe('starling-cli -c', () => {
-  test('goes where MOVED and ASK send it', async () => {
+  test('follows MOVED and ASK redirects', async () => {
     const target = new FakeServer((words) =>
       words[0] === 'ASKING' ? '+OK\r\n' : bulk(`here: ${words.join(' ')}`),
     );

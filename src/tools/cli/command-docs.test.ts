@@ -49,7 +49,7 @@ test('COMMAND DOCS reads the same from RESP2 and RESP3', () => {
   );
 });
 
-test('COMMAND adds what the documentation does not know', () => {
+test('COMMAND supplies what the documentation lacks', () => {
   const table = reply([
     ['del', -2, [], 1, -1, 1],
     ['newcommand', -3, [], 1, 1, 1],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Completion } from './completion.ts';
 
-test('TAB goes through the candidates, the typed line and round again', () => {
+test('TAB cycles through the candidates and the typed line', () => {
   const completion = new Completion('ge', ['GET', 'GETBIT']);
   const shown = Array.from({ length: 5 }, () => completion.next());
   assert.deepEqual(
@@ -15,7 +15,7 @@ test('TAB goes through the candidates, the typed line and round again', () => {
   );
 });
 
-test('without candidates every TAB rings and leaves the line', () => {
+test('without candidates TAB rings the bell and leaves the line', () => {
   const completion = new Completion('nope', []);
   for (let i = 0; i < 3; i++) assert.deepEqual(completion.next(), { line: 'nope', rings: true });
 });

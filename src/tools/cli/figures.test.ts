@@ -6,7 +6,7 @@ import { spectrumLine } from './modes/latency-spectrum.ts';
 import { humanBytes, Info, statLine } from './modes/stat.ts';
 import { padFixed } from './printf.ts';
 
-test('a stat line stands under its headings', () => {
+test('a stat line is aligned with its headings', () => {
   const info = new Info(
     '# Clients\r\nconnected_clients:3\r\nblocked_clients:1\r\nused_memory:1572864\r\n' +
       'rdb_bgsave_in_progress:1\r\ntotal_connections_received:9\r\n' +
@@ -28,7 +28,7 @@ test('bytes are shortened to a unit', () => {
   ]);
 });
 
-test('latency is summed up in each format', () => {
+test('latency is summarized in each format', () => {
   const none: LatencySummary = { min: 0, max: 0, total: 0, count: 0 };
   const summary = [3, 1, 4].reduce(addSample, none);
   assert.equal(latencyLine(summary, 'standard'), 'min: 1, max: 4, avg: 2.67 (3 samples)');
@@ -42,7 +42,7 @@ test('the spectrum colours a column by its share of the samples', () => {
   assert.equal(line, '\x1b[38;5;0m\x1b[48;5;0m.\x1b[48;5;10m-\x1b[48;5;30m*\x1b[0m\n');
 });
 
-test('percentages are filled with zeros, and a division by zero is shown', () => {
+test('percentages are padded with zeros, and a division by zero is shown', () => {
   assert.deepEqual(
     [0, 5.126, 100, Number.NaN].map((value) => padFixed(value, 5)),
     ['00.00', '05.13', '100.00', ' -nan'],

@@ -36,13 +36,13 @@ test('standard output numbers, indents and quotes', () => {
   );
 });
 
-test('standard output aligns the numbers of ten and more', () => {
+test('standard output aligns indexes of two or more digits', () => {
   const shown = show(`*10${' :5'.repeat(9)} *1 :6`, 'standard').split('\n');
   assert.equal(shown[0], ' 1) (integer) 5');
   assert.equal(shown[9], '10) 1) (integer) 6');
 });
 
-test('standard output tells the types of RESP3', () => {
+test('standard output shows RESP3 types', () => {
   assert.equal(show('_'.replace('_', '$-1'), 'standard'), '(nil)\n');
   assert.equal(show('#t', 'standard'), '(true)\n');
   assert.equal(show('#f', 'standard'), '(false)\n');

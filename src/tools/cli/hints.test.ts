@@ -61,13 +61,13 @@ test('a word counts when a space follows it', () => {
   assert.equal(help.hint('SET key '), 'value [NX|XX] [GET] [EX seconds|KEEPTTL]');
 });
 
-test('optional arguments come in any order, the one that was begun first', () => {
+test('optional arguments come in any order, starting with the one that was begun', () => {
   assert.equal(help.hint('SET k v get '), '[NX|XX] [EX seconds|KEEPTTL]');
   assert.equal(help.hint('SET k v EX '), 'seconds [NX|XX] [GET]');
   assert.equal(help.hint('SET k v EX 5 nx '), '[GET]');
 });
 
-test('what may be repeated is offered again and again', () => {
+test('repeatable arguments are offered repeatedly', () => {
   assert.equal(help.hint('ZADD k 1 m '), '[score member ...]');
   assert.equal(help.hint('ZADD k 1 m 2 '), 'member [score member ...]');
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { History, isSensitive } from './history.ts';
 
-test('lines with a password are not for the history', () => {
+test('lines with a password are not saved in the history', () => {
   for (const line of [
     'AUTH secret',
     'auth user secret',
@@ -20,7 +20,7 @@ test('lines with a password are not for the history', () => {
   }
 });
 
-test('lines that only look like it are', () => {
+test('lines that only resemble them are saved', () => {
   for (const line of [
     'GET auth',
     'ACL LIST',
@@ -33,7 +33,7 @@ test('lines that only look like it are', () => {
   }
 });
 
-test('the file keeps the last hundred lines, without repetitions and secrets, for its owner', () => {
+test('the file keeps the last 100 lines, without repeats or secrets, for its owner only', () => {
   const folder = mkdtempSync(join(tmpdir(), 'starling-history-'));
   const file = join(folder, 'history');
   try {

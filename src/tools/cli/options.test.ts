@@ -57,7 +57,7 @@ test('-h asks for help only as the last word', () => {
   assert.equal(parse('--version').invocation.kind, 'version');
 });
 
-test('what the table does not have, or lacks its value, is refused', () => {
+test('unknown options and missing values are refused', () => {
   for (const line of ['--nope', '-p7000 ping', '--', '-', '-X', '-xe']) {
     const word = line.split(' ')[0];
     assert.equal(messageOf(line), `Unrecognized option or bad number of args for: '${word}'`);
@@ -65,14 +65,14 @@ test('what the table does not have, or lacks its value, is refused', () => {
   assert.equal(messageOf('-p 70000 ping'), 'Invalid server port.');
 });
 
-test('the option that was probably meant is named', () => {
+test('a misspelt option gets a suggestion', () => {
   const meant = { '--port 7000': '-p', '--port=7000': '-p', '--bigkey': '--bigkeys' };
   for (const [line, option] of Object.entries(meant)) {
     assert.match(messageOf(line), new RegExp(`\\nDid you mean ${option}\\?$`));
   }
 });
 
-test('pairs that contradict each other are refused', () => {
+test('conflicting options are refused', () => {
   assert.equal(messageOf('-2 -3 ping'), 'Options -2 and -3 are mutually exclusive.');
   assert.equal(messageOf('-c -s path ping'), 'Options -c and -s are mutually exclusive.');
   assert.equal(messageOf('-x -X tag set'), 'Options -x and -X are mutually exclusive.');
@@ -87,13 +87,13 @@ test('the format follows the output unless it is given', () => {
   assert.equal(optionsOf('--show-pushes no ping', { terminal: true }).showPushes, false);
 });
 
-test('JSON prefers RESP3 but does not insist on it', () => {
+test('JSON prefers RESP3 but does not require it', () => {
   assert.equal(optionsOf('--json ping').protocol, 'preferred');
   assert.equal(optionsOf('-3 --json ping').protocol, 'resp3');
   assert.equal(optionsOf('--json -2 ping').forceResp2, true);
 });
 
-test('a password on the command line is warned of and wins over the environment', () => {
+test('a password on the command line causes a warning and overrides the environment', () => {
   const password = 'hidden';
   assert.equal(optionsOf('ping', { password }).password, 'hidden');
   assert.equal(optionsOf('-a open ping', { password }).password, 'open');
@@ -118,7 +118,7 @@ test('a script is debugged only if there is one', () => {
   }
 });
 
-test('the words of a cluster command stand behind its name or among the options', () => {
+test('the arguments of a cluster command follow its name or are among the options', () => {
   const check = (line: string, words: readonly string[]): void => {
     const options = optionsOf(line);
     assert.equal(options.mode, 'cluster');

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { PipedLines } from './piped-lines.ts';
 
-test('lines come out byte for byte however they arrive, the last one without its end', async () => {
+test('lines are returned byte for byte however they arrive, even an unterminated one', async () => {
   const input = new PassThrough();
   const lines = new PipedLines(input, false);
   for (const byte of Buffer.from('one\n\ntwo \xff\r\nlast', 'latin1')) input.write(Buffer.of(byte));
@@ -13,7 +13,7 @@ test('lines come out byte for byte however they arrive, the last one without its
   assert.deepEqual(read, ['one', '', 'two \xff\r', 'last', undefined, undefined]);
 });
 
-test('the beginning of input is noticed without taking it, also by several who wait', async () => {
+test('the start of input is detected without consuming it, also by several waiters', async () => {
   const input = new PassThrough();
   const lines = new PipedLines(input, false);
   const waiting = [lines.begun(), lines.begun()];

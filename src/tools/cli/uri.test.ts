@@ -33,7 +33,7 @@ test('a unix URI names a socket', () => {
   });
 });
 
-test('what is no such URI is refused in words', () => {
+test('an invalid URI is refused with a message', () => {
   for (const [uri, message] of [
     ['http://host', 'Invalid URI scheme'],
     ['redis://a:b%@host', 'Incomplete URI encoding'],

@@ -8,7 +8,7 @@ const byteString = fc
   .uint8Array({ maxLength: 40 })
   .map((bytes) => Buffer.from(bytes).toString('latin1'));
 
-test('what is quoted is read back byte for byte', () => {
+test('quoted words round-trip byte for byte', () => {
   fc.assert(
     fc.property(fc.array(byteString, { maxLength: 5 }), (words) => {
       assert.deepEqual(splitWords(words.map(quoteText).join(' ')), words);
@@ -25,7 +25,7 @@ test('no line makes the reader fail or loop', () => {
   );
 });
 
-test('text that Node can express survives the way in and out', () => {
+test('text that Node can represent round-trips', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => {
       assert.equal(textToUtf8(utf8ToText(text)), text);

@@ -15,7 +15,7 @@ function shown(assignments: readonly Assignment<NodeAddress>[]): string {
   return assignments.map(({ replica, primary }) => `${name(replica)}>${name(primary)}`).join(' ');
 }
 
-test('the slots are shared out as redis-cli does', () => {
+test('slots are distributed as redis-cli does', () => {
   const ends = (count: number): number[] =>
     allocate(places(Array.from({ length: count }, (_, i) => `a${i}`).join(' ')), 0).shares.map(
       ({ last }) => last,
@@ -25,7 +25,7 @@ test('the slots are shared out as redis-cli does', () => {
   assert.deepEqual(ends(7), [2340, 4680, 7021, 9361, 11702, 14042, 16383]);
 });
 
-test('primaries come from the hosts in turn, replicas stand on other hosts', () => {
+test('primaries are taken from the hosts in turn, and replicas are on other hosts', () => {
   const { shares, assignments } = allocate(places('a1 a2 b1 b2 c1 c2'), 1);
   assert.deepEqual(
     shares.map(({ node }) => name(node)),
@@ -54,7 +54,7 @@ test('replicas that share a host with their primary are swapped', () => {
   assert.equal(shown(separateHosts(bad, new Prng(1))), 'b2>a1 a2>b1');
 });
 
-test('the layout is kept where no swap makes it better', () => {
+test('the layout is kept if no swap improves it', () => {
   const { assignments } = allocate(places('a1 a2 a3 a4 a5 a6'), 1);
   assert.equal(separateHosts(assignments, new Prng(1)), assignments);
 });

@@ -8,7 +8,7 @@ test('slots are ranges in brackets', () => {
   assert.equal(slotText(slotsOf()), '');
 });
 
-test('a node is described in the words of redis-cli', () => {
+test('a node is described as redis-cli does', () => {
   const primary = nodeOf('id', { slots: [[0, 1]], flags: ['myself', 'master'] });
   const lines = ['  M: id id:7000', '     slots:[0-1] (2 slots) master'];
   assert.equal(describeNode(primary, 0, 2), lines.join('\n'));

@@ -16,7 +16,7 @@ const nodeOf = (id: string, role: string, health: string): Words => [
   ...['role', role, 'replication-offset', 1, 'health', health],
 ];
 
-test('a dead primary is replaced where another one of its shard serves the slots', () => {
+test('a dead primary is replaced if another node of its shard serves the slots', () => {
   const shard = (slots: number[], ...nodes: Words[]): Words => ['slots', slots, 'nodes', nodes];
   const shards = [
     shard([0, 9], nodeOf('a', 'master', 'fail'), nodeOf('b', 'master', 'online')),

@@ -11,7 +11,7 @@ const table = [
   '',
 ].join('\n');
 
-test('a line of CLUSTER NODES tells address, role, slots and open slots', () => {
+test('a line of CLUSTER NODES gives the address, role, slots and open slots', () => {
   const [first, second, third] = readNodes(table) ?? [];
   assert.deepEqual([first.host, first.port, first.busPort], ['10.0.0.1', 7000, 17_000]);
   assert.deepEqual(first.slots.ranges(), [
@@ -25,19 +25,19 @@ test('a line of CLUSTER NODES tells address, role, slots and open slots', () => 
   assert.deepEqual([third.host, third.primaryId, third.slots.size], ['::1', a, 0]);
 });
 
-test('anything else is no table of nodes', () => {
+test('any other text is not a node table', () => {
   assert.equal(readNodes('+OK'), undefined);
   assert.equal(readNodes(`${a} nowhere master - 0 0 1 connected`), undefined);
 });
 
-test('nodes that agree have the same view, in whatever order they tell it', () => {
+test('nodes that agree have the same view, in whatever order they list it', () => {
   const nodes = readNodes(table) ?? [];
   assert.equal(slotView(nodes), slotView([...nodes].reverse()));
   assert.notEqual(slotView(nodes), slotView(nodes.slice(1)));
   assert.equal(slotView(nodes.slice(2)), undefined);
 });
 
-test('a place is a host and a port, and may have a bus port', () => {
+test('an address is a host and a port, and may have a bus port', () => {
   assert.deepEqual(readAddress('host:7000'), { host: 'host', port: 7000, busPort: 17_000 });
   assert.deepEqual(readAddress('::1:7000@5'), { host: '::1', port: 7000, busPort: 5 });
   for (const text of ['host', 'host:', 'host:port', '']) assert.equal(readAddress(text), undefined);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Pace } from './pace.ts';
 
-test('batches grow while they are quick, to a limit', () => {
+test('batches grow while they are fast, up to a limit', () => {
   const pace = new Pace(undefined);
   assert.equal(pace.keys, 10);
   pace.note(10, 1);
@@ -29,7 +29,7 @@ test('only several slow batches in a row make them smaller', () => {
   assert.equal(pace.keys, 10);
 });
 
-test('the number that the user wants stays', () => {
+test('a batch size set by the user is fixed', () => {
   const pace = new Pace(7);
   for (let i = 0; i < 10; i++) pace.note(7, i % 2 === 0 ? 1 : 1000);
   assert.equal(pace.keys, 7);

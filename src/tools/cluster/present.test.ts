@@ -10,7 +10,7 @@ function replicaOf(port: number, link = 'up'): string {
   return `role:slave\r\nmaster_host:h\r\nmaster_port:${port}\r\nmaster_link_status:${link}\r\n`;
 }
 
-test('a server is told as an operator needs it', () => {
+test("a server's state is described for an operator", () => {
   const said = told(
     'role:master\r\nconnected_slaves:2\r\nsync_writes_state:on\r\n',
     'role:master\r\nconnected_slaves:0\r\n',
@@ -31,7 +31,7 @@ test('a server is told as an operator needs it', () => {
   assert.deepEqual(present([{ address: 'h:0', error: 'Refused' }]), ['h:0  UNREACHABLE: Refused']);
 });
 
-test('writes that were left behind come with what to do, also at a server that leads again', () => {
+test('lost writes are shown with advice, also on a server that is a primary again', () => {
   const lost = 'lost_writes_commands:40\r\n';
   const primary = `role:master\r\nconnected_slaves:1\r\n${lost}`;
   const [line, ...advice] = told(primary);

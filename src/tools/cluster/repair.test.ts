@@ -187,7 +187,7 @@ function interrupted(step: number): Model {
 const kinds = (steps: readonly Step<ClusterNode>[]): string[] =>
   steps.map((step) => step.do).filter((kind) => kind !== 'say');
 
-test('a move that was interrupted anywhere is mended, and finished if it had begun', () => {
+test('a migration interrupted at any step is repaired, and finished if it had begun', () => {
   const plans = [1, 2, 3, 4, 5].map((step) => {
     const model = interrupted(step);
     const steps = repair(model);
@@ -197,7 +197,7 @@ test('a move that was interrupted anywhere is mended, and finished if it had beg
   assert.deepEqual(plans.slice(1, 4), ['move', 'move', 'move']);
 });
 
-test('a move whose target was replaced is finished with the successor', () => {
+test('a migration whose target was replaced is finished with the successor', () => {
   const model = interrupted(3);
   // No primary has this ID any more.
   model.get('a').migratingTo = 'former';
@@ -206,7 +206,7 @@ test('a move whose target was replaced is finished with the successor', () => {
   check(model, steps);
 });
 
-test('a slot that is migrating to nowhere is closed', () => {
+test('a migrating slot without a target is closed', () => {
   const model = interrupted(2);
   model.get('b').importingFrom = '';
   const steps = repair(model);

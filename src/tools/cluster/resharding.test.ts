@@ -49,7 +49,7 @@ test('an empty node gets its share from all others', () => {
   assert.deepEqual(planned([1, 1, 1, 1], nodes), ['b>d 1366', 'c>d 1365', 'a>d 1365']);
 });
 
-test('weights decide who gets how much', () => {
+test("weights determine each node's share", () => {
   assert.deepEqual(planned([2, 1, 1]), ['b>a 1366', 'c>a 1365']);
   assert.deepEqual(planned([0, 1, 1]), ['a>c 2731', 'a>b 2730']);
 });

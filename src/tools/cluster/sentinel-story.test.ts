@@ -21,7 +21,7 @@ function storyOf(events: Told, stepMs = 1): string[] {
   return timeline(entries, names).map((line) => line.slice('1970-01-01 00:00:00.000  '.length));
 }
 
-test('the events of Sentinels become the story of a failover', () => {
+test('Sentinel events become the timeline of a failover', () => {
   const events: Told = [
     [a, '+sdown', 'master shop 10.0.0.1 6379'],
     [b, '+sdown', 'master shop 10.0.0.1 6379'],
@@ -45,7 +45,7 @@ test('the events of Sentinels become the story of a failover', () => {
   ]);
 });
 
-test('a planned failover tells who asked, why nobody handed over, and what that cost', () => {
+test('a planned failover shows who requested it, why there was no handover, and the loss', () => {
   const events: Told = [
     [a, '+failover-requested', 'master shop 10.0.0.1 6379 by 10.0.0.9:5000'],
     [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 no answer within 750 ms'],
@@ -62,7 +62,7 @@ test('a planned failover tells who asked, why nobody handed over, and what that 
   ]);
 });
 
-test('a primary that lives on as a replica has not failed', () => {
+test('a primary that continues as a replica has not failed', () => {
   const events: Told = [
     [a, '+sdown', 'master shop 10.0.0.1 6379 #role slave'],
     [a, '+odown', 'master shop 10.0.0.1 6379 #quorum 2/2 #role slave'],
@@ -73,7 +73,7 @@ test('a primary that lives on as a replica has not failed', () => {
   ]);
 });
 
-test('a dead primary is not back, nor silent a second time, because it was replaced', () => {
+test('replacing a dead primary does not show it as back, or as down again', () => {
   const old = 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379';
   const events: Told = [
     [a, '+sdown', 'master shop 10.0.0.1 6379'],
@@ -93,7 +93,7 @@ test('a dead primary is not back, nor silent a second time, because it was repla
   ]);
 });
 
-test('two requests that end in one move say so; one that was given up does not count', () => {
+test('two requests that end in one switch are reported, but an aborted one is not', () => {
   const requests: Told = [
     [a, '+failover-requested', 'master shop 10.0.0.1 6379 by 10.0.0.8:5000'],
     [b, '+failover-requested', 'master shop 10.0.0.1 6379 by 10.0.0.9:5000'],
@@ -108,7 +108,7 @@ test('two requests that end in one move say so; one that was given up does not c
   assert.equal(storyOf([...requests, givenUp, move]).at(-1), moved);
 });
 
-test('a handover that follows another one closely is told, though it has the same heir', () => {
+test('a handover soon after another is reported, even with the same successor', () => {
   const heir = (from: string): string => `slave 10.0.0.3:6379 10.0.0.3 6379 @ shop ${from} 6379`;
   const events: Told = [
     [a, '+selected-slave', heir('10.0.0.1')],
@@ -126,7 +126,7 @@ test('a handover that follows another one closely is told, though it has the sam
   ]);
 });
 
-test('a primary that hung in a planned failover is not a new fault when it is called down', () => {
+test('a primary that hung in a planned failover is no new fault when it is marked down', () => {
   const old = 'slave 10.0.0.1:6379 10.0.0.1 6379 @ shop 10.0.0.2 6379';
   const missed: Told = [
     [a, '+failover-without-handover', 'master shop 10.0.0.1 6379 no answer within 750 ms'],

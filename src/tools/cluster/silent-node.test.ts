@@ -44,7 +44,7 @@ async function run(...args: readonly string[]): Promise<string> {
   return said;
 }
 
-test('a node that says nothing is named, and the others are heard in time', async () => {
+test('an unresponsive node is named, and the others are read in time', async () => {
   const silent = await listen(() => '');
   let nodes = '';
   const near = await listen((request) => {
@@ -76,7 +76,7 @@ test('a node that says nothing is named, and the others are heard in time', asyn
   assert.ok(seconds < 30, `${seconds} seconds`);
 });
 
-test('a connection that is not made in time is given up', async () => {
+test('a connection attempt times out', async () => {
   const port = await listen(() => '');
   const tls = { ...defaultTlsOptions(), isOn: true };
   const opening = Connection.open({ host: '127.0.0.1', port, socketPath: undefined, tls }, 50);

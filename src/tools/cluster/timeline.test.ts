@@ -12,7 +12,7 @@ function entry(atMs: number, witness: string, event: string, node: string, detai
   return { atMs, witness, event, node, detail };
 }
 
-test('the journals of all nodes become one story', () => {
+test('the journals of all nodes are merged into one timeline', () => {
   const lines = timeline(
     [
       entry(3000, c, 'vote-granted', d, 'offset=5'),
@@ -33,7 +33,7 @@ test('the journals of all nodes become one story', () => {
   ]);
 });
 
-test('who was cut off learns late of a new primary, and it gets no second line', () => {
+test('a partitioned node that learns of a new primary late adds no second line', () => {
   const entries = [
     entry(1000, b, 'promoted', b),
     entry(60_000, a, 'promoted', b),
@@ -45,37 +45,37 @@ test('who was cut off learns late of a new primary, and it gets no second line',
   assert.equal(lines.length, 2);
 });
 
-test('a replica is no primary, which needs no line of its own', () => {
+test("a replica's loss of the primary role gets no line of its own", () => {
   const entries = [entry(1000, a, 'follows', a), entry(1500, b, 'demoted', a)];
   assert.equal(timeline(entries, places).length, 1);
   assert.equal(timeline(entries.slice(1), places).length, 1);
 });
 
-test('a Sentinel that learns late of a new address tells nothing new', () => {
+test('a Sentinel that learns of a new address late adds no line', () => {
   const moves = ['x -> y', 'x -> y', 'y -> x', 'x -> y'].map((way, i) => {
     return entry(i * 60_000, ids[i], 'switched', 'shop', way);
   });
   assert.equal(timeline(moves, places).length, 3);
 });
 
-test('what happens again gets a line again', () => {
+test('a repeated event gets a new line', () => {
   const entries = [1000, 1100, 60_000].map((atMs) => entry(atMs, b, 'suspected', a));
   assert.equal(timeline(entries, places).length, 3);
 });
 
-test('there is a sentence for every event that nodes note', () => {
+test('there is a message for every event that nodes record', () => {
   for (const event of journalEvents) {
     const [line] = timeline([entry(0, a, event, b)], places, true);
     assert.doesNotMatch(line, new RegExp(`: ${event}`), event);
   }
 });
 
-test('an unknown node is called by the beginning of its id', () => {
+test('an unknown node is shown by the prefix of its ID', () => {
   const [line] = timeline([entry(0, a, 'news', 'f'.repeat(40), 'x')], places);
   assert.match(line, / {2}ffffffff\.\.\.: news \(x\)$/);
 });
 
-test('a node that alone misses the others is the one that is cut off, and down for itself', () => {
+test('a node that alone cannot reach the others is shown as partitioned and down', () => {
   const lines = timeline(
     [
       entry(1000, a, 'suspected', b),

@@ -88,7 +88,7 @@ class Twins {
   }
 }
 
-test('an array has what its twin has, from wherever it is read, and leaves nothing behind', () => {
+test('an array matches its model from any start index, and leaks nothing', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), index, index, (steps, one, other) => {
       const twins = new Twins();
@@ -118,7 +118,7 @@ test('an array has what its twin has, from wherever it is read, and leaves nothi
   );
 });
 
-test('elements take little room, however they are spread and in whatever order they come', () => {
+test('elements take little space, however they are spread and in any insertion order', () => {
   for (const gap of [1, 2, 3, 50, 4096, 1_000_000]) {
     for (const isDown of [false, true]) {
       const { arena, arrays, before, root } = new Twins();

@@ -12,7 +12,7 @@ function open(): TestEngine & { readonly ask: (line: string) => Plain } {
   return Object.assign(tested, { ask: (line: string) => tested.run(...line.split(' ')) });
 }
 
-test('values stand at their indexes, and nothing stands between', () => {
+test('values are stored at their indexes, and the gaps are empty', () => {
   const { ask } = open();
   assert.equal(ask('ARSET a 3 x y'), 2);
   assert.equal(ask('ARMSET a 4 z 0 first 5000 far'), 2);
@@ -49,7 +49,7 @@ test('the last index is 2^64 - 2, and beyond it nothing is written', () => {
   assert.deepEqual(ask('ARINSERT a x'), { error: 'ERR insert index overflow' });
 });
 
-test('insertions go on where the last one ended, or where they are told to', () => {
+test('insertions continue after the last one, or at the requested index', () => {
   const { ask } = open();
   assert.deepEqual([ask('ARNEXT a'), ask('ARSEEK a 5'), ask('ARINSERT a x y')], [0, 0, 1]);
   assert.deepEqual([ask('ARSEEK a 10'), ask('ARINSERT a z'), ask('ARNEXT a')], [1, 10, 11]);
@@ -83,7 +83,7 @@ test('elements are found by their text', () => {
   assert.deepEqual(ask('ARGREP none - + EXACT nocase'), []);
 });
 
-test('numbers are added up, compared and joined by their bits', () => {
+test('numbers are summed, compared and combined bitwise', () => {
   const { ask } = open();
   ask('ARMSET a 0 0.1 1 0.2 2 text 3 12 4 -7.9 5 1e3');
   assert.equal(ask('AROP a 0 9 SUM'), '1004.4');
@@ -93,7 +93,7 @@ test('numbers are added up, compared and joined by their bits', () => {
   assert.deepEqual([ask('AROP a 2 2 SUM'), ask('AROP none 0 1 USED')], [null, 0]);
 });
 
-test('what changes an array is told, and goes to replicas as it came', () => {
+test('changes to an array publish events, and are propagated verbatim', () => {
   const tested = open();
   const { ask } = tested;
   for (const line of [
@@ -113,7 +113,7 @@ test('what changes an array is told, and goes to replicas as it came', () => {
   assert.match(JSON.stringify(ask('ARGET s 0')), /WRONGTYPE/);
 });
 
-test('ARINFO tells of slices', () => {
+test('ARINFO reports slices', () => {
   const { ask } = open();
   ask('ARMSET a 0 x 1 y 100 z 9000 far');
   const facts = (ask('ARINFO a FULL') as readonly Plain[]).map(String);

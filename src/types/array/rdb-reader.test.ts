@@ -12,7 +12,7 @@ import { arraysOf } from './tag.ts';
 
 const key = Buffer.from('key');
 
-test('doubles are the texts that they were, whatever stands beside them', () => {
+test('doubles keep their original text, whatever their neighbours are', () => {
   const doubles = [1e-30, 5, 0.5, 1e30, -2];
   const elements = doubles.flatMap((value, index) => {
     const bytes = Buffer.alloc(8);

@@ -83,7 +83,7 @@ function dump(engine: TestEngine, key: string): Uint8Array {
   return latin1Bytes(engine.run('DUMP', key) as string).fill(0, -8);
 }
 
-test('a file that arrives in fragments gives values that go on like the originals', () => {
+test('a file that arrives in fragments gives values that behave like the originals', () => {
   const prng = new Prng(1);
   for (const scale of [1, 40, large]) {
     const [original, copy] = [newEngine(), newEngine()];

@@ -24,7 +24,7 @@ function filled({ run }: TestEngine, count: number, ...options: string[]): numbe
   });
 }
 
-test('an element has its vector, about, and the next one with its name replaces it', () => {
+test('an element keeps its approximate vector, and one with the same name replaces it', () => {
   const { run } = newServer();
   const blob = Buffer.from(Float32Array.of(3, 0, -4).buffer);
   assert.equal(run('VADD', 'v', 'FP32', blob, 'a'), 1);
@@ -41,13 +41,13 @@ test('an element has its vector, about, and the next one with its name replaces 
   assert.equal(run('EXISTS', 'v'), 0);
 });
 
-test('a vector without end has no direction, as in Redis', () => {
+test('an infinite vector has no direction, as in Redis', () => {
   const { run } = newServer();
   run('VADD', 'v', 'VALUES', 3, 'inf', 1, 2, 'a');
   assert.deepEqual((run('VEMB', 'v', 'a', 'RAW') as string[]).slice(2), ['inf', '0']);
 });
 
-test('a search finds nearly all that a look at every element finds, after removals too', () => {
+test('a search finds nearly all results of an exhaustive scan, also after removals', () => {
   for (const quantization of ['Q8', 'NOQUANT', 'BIN']) {
     const server = newServer();
     const { run } = server;
@@ -90,7 +90,7 @@ test('a filter chooses by attributes', () => {
   }
 });
 
-test('with REDUCE vectors are as short as wanted, and asked for as they were given', () => {
+test('REDUCE shortens vectors, and queries use the original dimension', () => {
   const { run } = newServer();
   for (const [name, vector] of [
     ['a', [1, 2, 3, 4]],
@@ -110,7 +110,7 @@ test('with REDUCE vectors are as short as wanted, and asked for as they were giv
   assert.deepEqual(run('VADD', 'new', ...wide), { error: 'ERR invalid vector specification' });
 });
 
-test('elements in order, at random, and how they are linked', () => {
+test('elements are listed in order and at random, and their links are shown', () => {
   const server = newServer();
   const { run } = server;
   filled(server, 25);
@@ -128,7 +128,7 @@ test('elements in order, at random, and how they are linked', () => {
   assert.equal(run('TYPE', 'v'), 'vectorset');
 });
 
-test('no random elements are wanted: the key is not looked at', () => {
+test('a count of zero random elements does not look up the key', () => {
   const engine = testEngine([vectorSetCommands, stringCommands]);
   const { run } = engine;
   run('SET', 'text', 'x');

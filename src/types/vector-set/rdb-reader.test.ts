@@ -40,7 +40,7 @@ function read(payload: Uint8Array): { keyspace: ReturnType<typeof testKeyspace>;
   return { keyspace, ref: reader.read(bytes, 0, key.length, key.length, bytes.length) };
 }
 
-test('what Redis has written is read, and written so that it can be read again', () => {
+test('a payload from Redis is read, and round-trips', () => {
   for (const [hex, digest, count] of written) {
     let payload: Uint8Array = Buffer.from(hex, 'hex');
     for (let round = 0; round < 3; round++) {
@@ -56,7 +56,7 @@ test('what Redis has written is read, and written so that it can be read again',
   }
 });
 
-test('a payload of which a byte is wrong leaves nothing behind, or a set that works', () => {
+test('a payload with a corrupt byte leaks nothing, or gives a working set', () => {
   for (const [hex] of written) {
     for (let at = 0; at < hex.length / 2 - 10; at++) {
       for (const change of [1, 0x80, 0xff]) {

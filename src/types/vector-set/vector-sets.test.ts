@@ -90,7 +90,7 @@ function linksOf(set: TestSet, ref = set.ref): Map<string, string[]> {
   return links;
 }
 
-test('links go both ways, and no node is alone, however many come and go', () => {
+test('links are bidirectional and no node is isolated, after any additions and removals', () => {
   const set = new TestSet();
   const names = new Set<string>();
   for (let i = 0; i < 3000; i++) {

@@ -158,7 +158,7 @@ function randomValue(random: Prng): string {
   return kinds[Math.min(random.below(20), kinds.length - 1) % kinds.length]();
 }
 
-test('a stream does what a sorted array of entries does', () => {
+test('a stream behaves like a sorted array of entries', () => {
   for (let seed = 1; seed <= 25; seed++) {
     const random = new Prng(seed);
     const twin = new Twin(random);

@@ -267,7 +267,7 @@ for (const [name, maxListpackEntries] of [
   });
 }
 
-test('a sorted set becomes large beyond either limit, small only when it is told to', () => {
+test('a sorted set becomes large beyond either limit, and small only on request', () => {
   const twin = new Twin(4);
   const { arena, ref, values } = twin;
   values.zsets.maxListpackValueBytes = 5;
@@ -318,7 +318,7 @@ test('the sign of zero is kept in a large sorted set only', () => {
   }
 });
 
-test('a sorted set that is made for its first pairs stays where it is, and is not too large', () => {
+test('a sorted set sized for its first pairs does not move, and is not too large', () => {
   const score = fc.oneof(fc.integer(), fc.double({ noNaN: true }), fc.maxSafeInteger());
   const pairs = fc.uniqueArray(
     fc.tuple(score, fc.string({ maxLength: 30, unit: 'binary-ascii' })),
@@ -354,7 +354,7 @@ test('a sorted set that is made for its first pairs stays where it is, and is no
   );
 });
 
-test('members are taken from either end in order, some at a time, as others come', () => {
+test('members are popped from either end in order, in batches, while others are added', () => {
   const random = new Prng(5);
   const twin = new Twin(0);
   for (let i = 0; i < 600; i++) twin.put(random.below(50), `member:${i}`, 0);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clientsText } from './figures.ts';
 
-test('clients are equal whether or not a reply has left already', () => {
+test('clients compare equal whether or not a reply has been sent yet', () => {
   const line = (id: number, events: string): string =>
     `id=${id} addr=/socket:0 name=one flags=U db=0 age=3 events=${events} cmd=get resp=2`;
   const expected = 'name=one flags=U db=0 events=r cmd=get resp=2';

@@ -134,11 +134,11 @@ async function starlingFollows(t: TestContext, kind: string): Promise<void> {
   await assertSame(expected, await fromLog(t, starling, primary), "the primary's rewritten log");
 }
 
-test('everything that Redis 8.8 writes reaches all followers', { skip: skipWithoutLatest }, (t) =>
+test('all writes of Redis 8.8 reach replicas, AOFs and backups', { skip: skipWithoutLatest }, (t) =>
   starlingFollows(t, redisLatest),
 );
 
-test('everything that Valkey 9 writes reaches all followers', { skip: skipWithoutValkey }, (t) =>
+test('all writes of Valkey 9 reach replicas, AOFs and backups', { skip: skipWithoutValkey }, (t) =>
   starlingFollows(t, valkey),
 );
 

@@ -4,7 +4,7 @@ import { Prng } from '../../../src/base/prng.ts';
 import { Generator } from './generator.ts';
 import { isHarmless } from './guards.ts';
 
-test('no request makes a server look for another host', () => {
+test('no request makes a server connect to another host', () => {
   assert.equal(isHarmless(['MIGRATE', '127.0.0.1', 'x', 'k', '0', '10']), false);
   assert.equal(isHarmless(['migrate', '127.0.0.1', 'x', 'k', '0', 'soon', 'COPY']), true);
   const generator = new Generator(new Prng(5), 'both', () => true);

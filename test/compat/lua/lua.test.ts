@@ -40,7 +40,7 @@ function comparable(output: string): string[] {
 
 const isMissing = spawnSync('lua5.1', ['-v']).error !== undefined;
 
-test('drawn programs print the same as with PUC Lua 5.1', { skip: isMissing }, () => {
+test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'starling-lua-'));
   const file = join(folder, 'program.lua');
   try {

@@ -7,7 +7,7 @@ import { escaped, queryText, signedHeaders } from './signature.ts';
 const nowMs = Date.UTC(2026, 11, 21, 14, 2, 59);
 const empty = createHash('sha256').digest('hex');
 
-test('a signature is that of the documented steps, done with other hashes', () => {
+test('a signature matches the documented steps computed with independent hashes', () => {
   const credentials = { accessKey: 'AKIA', secretKey: 'x'.repeat(70), sessionToken: '' };
   const request = {
     method: 'GET',
@@ -34,7 +34,7 @@ test('a signature is that of the documented steps, done with other hashes', () =
   assert.equal(escaped('a-b_c.d~ü'), 'a-b_c.d~%FC');
 });
 
-test('answers are read, and tell whether to try again', () => {
+test('responses are parsed, and determine whether to retry', () => {
   assert.deepEqual(elements('<A><B>1</B></A><A>2</A><A>', 'A'), ['<B>1</B>', '2']);
   assert.equal(element('<K>a&amp;b&#x2F;&#47;&no;</K>', 'K'), 'a&b//&no;');
   assert.deepEqual(

@@ -15,6 +15,6 @@ test('a fifth of the keys gets four fifths of the requests', () => {
   assert.ok(Math.abs(low / draws - 0.8) < 0.02, String(low));
 });
 
-test('the line tells how many reads found something', () => {
+test('the line shows the number of hits', () => {
   assert.equal(lruLine(3, 1), '4 Gets/sec | Hits: 3 (75.00%) | Misses: 1 (25.00%)\n');
 });
