@@ -56,17 +56,17 @@ export const exceptions: readonly Exception[] = [
   {
     rule: 'purity',
     path: 'src/sim/main.ts',
-    reason: 'the program that runs seeds reads its arguments',
+    reason: 'the simulator program reads its command line',
   },
   {
     rule: 'purity',
     path: 'src/memory/pages.ts',
-    reason: 'shared memory is freed by the collector only: what it left is used again',
+    reason: 'only the garbage collector frees shared memory, so uncollected buffers are reused',
   },
   {
     rule: 'purity',
     path: 'src/base/native-text.ts',
-    reason: 'it computes, and takes a third of the time of a loop',
+    reason: 'the native conversions have no side effects, and take a third of the time of a loop',
   },
   {
     rule: 'purity',
@@ -82,11 +82,11 @@ export const exceptions: readonly Exception[] = [
   {
     rule: 'dead-file',
     path: 'src/console/view/main.tsx',
-    reason: 'the page, which a browser loads',
+    reason: 'the entry point of the console',
   },
   { rule: 'dead-file', path: 'src/bin/', reason: 'started from the command line' },
   { rule: 'dead-file', path: 'src/api/index.ts', reason: 'the entry point of the package' },
-  { rule: 'dead-file', path: 'src/lab/index.ts', reason: 'the entry point of its lab' },
+  { rule: 'dead-file', path: 'src/lab/index.ts', reason: 'the entry point of the lab' },
   {
     rule: 'words',
     path: 'src/sentinel/rows.ts',
@@ -102,7 +102,7 @@ export const exceptions: readonly Exception[] = [
     path: 'src/services/http/sentinel-metrics.ts',
     reason: 'labels have these names',
   },
-  { rule: 'words', path: 'src/sentinel/commands.ts', reason: 'handlers have the names of rows' },
+  { rule: 'words', path: 'src/sentinel/commands.ts', reason: 'handlers are named after rows' },
   { rule: 'file-size', path: '*/rows.ts', reason: 'a table with one row per command' },
   { rule: 'file-size', path: '*docs.ts', reason: 'a table with one row per command' },
   { rule: 'line-length', path: '*docs.ts', reason: 'each summary is one string' },

@@ -9,8 +9,8 @@ test('missing link targets, sections and paths are found', () => {
   ]);
   assert.deepEqual(checkLinks(documents, [...documents.keys(), 'src/x/y.ts']), [
     'docs/a.md: links to b.md#three, and there is no such section',
-    'docs/a.md: links to c.md, which is not there',
-    'docs/b.md: names src/z.ts, which is not there',
+    'docs/a.md: links to c.md, which does not exist',
+    'docs/b.md: names src/z.ts, which does not exist',
   ]);
 });
 

@@ -66,7 +66,7 @@ describe('imports', () => {
 
   test('siblings on one layer do not import each other', () => {
     const found = complaintsOf('src/platform/x.ts', "import '../base/low.ts';\n", low);
-    assertOne(found, /siblings do not know each other/);
+    assertOne(found, /must not import each other/);
   });
 
   test('a test may import the simulator, but not higher layers', () => {
@@ -185,7 +185,7 @@ describe('bans', () => {
 
   test('a skipped or focused test is refused', () => {
     const alone = ['test', "only('x', f);\n"].join('.');
-    assertOne(complaintsOf('src/base/x.test.ts', alone), /a test runs or is gone/);
+    assertOne(complaintsOf('src/base/x.test.ts', alone), /do not skip or focus tests/);
     assert.deepEqual(complaintsOf('src/base/x.ts', 'reader.skip(2);\n'), []);
   });
 });
@@ -297,5 +297,5 @@ test('a setting that is never read is found, unless it is listed as ignored', ()
   const reader: [string, string] = ['src/server/x.ts', `${note}const a = 'port';\n`];
   const path = 'src/engine/config/directives/y.ts';
   const found = complaintsOf('src/server/idle-settings.ts', list, [path, table], reader);
-  assertOne(found, /nobody reads 'io-threads': name it in src\/server\/idle-settings\.ts/);
+  assertOne(found, /'io-threads' is never read: list it in src\/server\/idle-settings\.ts/);
 });

@@ -13,7 +13,7 @@ interface Ban {
 }
 
 const effects = 'decide here and emit an effect, or take a callback from the platform';
-const clock = 'take nowMs as an argument; only server/ asks platform.clock';
+const clock = 'take nowMs as an argument; only server/ reads platform.clock';
 
 /** Matches `word` unless it is a property: `record.process` is not `process`. */
 function name(word: string, after = '\\b'): RegExp {
@@ -32,13 +32,13 @@ const purityBans: readonly Ban[] = [
   {
     what: 'a timer',
     found: name('setTimeout|setInterval|setImmediate|clearTimeout|clearInterval|queueMicrotask'),
-    instead: 'remember a deadline and look at it in the tick',
+    instead: 'store a deadline and check it in the tick',
   },
   { what: 'Buffer', found: name('Buffer'), instead: 'Uint8Array and base/bytes.ts' },
   {
     what: 'process',
     found: name('process', '\\s*\\.'),
-    instead: 'the constructor hands in what is needed',
+    instead: 'pass what is needed to the constructor',
   },
   { what: 'console', found: name('console', '\\s*\\.'), instead: 'platform.log' },
   { what: 'Promise', found: name('Promise|PromiseLike'), instead: effects },
@@ -48,7 +48,7 @@ const purityBans: readonly Ban[] = [
     found: name('async', '(?=\\s+(?:function\\b|[\\w$#]+\\s*(?:\\(|=>))|\\s*\\([^()]*\\)\\s*=>)'),
     instead: effects,
   },
-  { what: 'Intl', found: name('Intl'), instead: 'write the digits and letters yourself' },
+  { what: 'Intl', found: name('Intl'), instead: 'format the text without locale support' },
   {
     what: 'a locale method',
     found: /\.(?:toLocale\w*|localeCompare)\b/g,
@@ -57,12 +57,12 @@ const purityBans: readonly Ban[] = [
   {
     what: 'WeakRef',
     found: name('WeakRef|FinalizationRegistry'),
-    instead: 'an owner that frees; the collector has no say in behaviour',
+    instead: 'free explicitly; garbage collection must not affect behaviour',
   },
   {
     what: 'Atomics.wait',
     found: /\bAtomics\s*\.\s*wait(?:Async)?\b/g,
-    instead: 'platform.threads; the speed of a thread must not decide',
+    instead: 'platform.threads; results must not depend on thread timing',
   },
 ];
 
@@ -70,12 +70,12 @@ const textBans: readonly Ban[] = [
   {
     what: 'a function for Unicode letters',
     found: /\.(?:to(?:Lower|Upper)Case|trim(?:Start|End)?)\(\)/g,
-    instead: 'text holds bytes here, so take those of base/ascii.ts',
+    instead: 'strings hold bytes here, so use base/ascii.ts',
   },
   {
     what: '\\s in a pattern',
     found: /(?<!\\)\\[sS]/g,
-    instead: 'it matches the byte A0 of other letters; write [ \\t-\\r]',
+    instead: 'it matches the byte A0 inside UTF-8 characters; write [ \\t-\\r]',
   },
 ];
 
@@ -83,7 +83,7 @@ const leftovers = /\b(?:TODO|FIXME|XXX)\b/g;
 const focused =
   /\b(?:test|it|describe|suite|t)\s*\.\s*(?:only|skip|todo)\s*\(|\b(?:only|skip): true\b/g;
 const oldRoles = /[\w$]*(?:slave|master)[\w$]*/gi;
-const oldRolesStay = "Redis's old words stand in strings only";
+const oldRolesStay = "Redis's old terms may appear only in strings";
 
 export function checkBans(source: Source): string[] {
   return [
@@ -122,7 +122,7 @@ function leftoverNotes(source: Source): string[] {
 
 function focusedTests(source: Source): string[] {
   const isChecked = isTest(source.path) || source.path.startsWith('test/');
-  return isChecked ? hits(source, source.code, focused, (w) => `${w}: a test runs or is gone`) : [];
+  return isChecked ? hits(source, source.code, focused, (w) => `${w}: do not skip or focus tests`) : [];
 }
 
 function words(source: Source): string[] {

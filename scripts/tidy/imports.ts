@@ -45,7 +45,7 @@ export function importsOf(source: Source): Import[] {
 export function checkImports(source: Source): string[] {
   if (!source.path.startsWith('src/') || source.path.endsWith('.d.ts')) return [];
   const place = layerOf(source.path);
-  if (place === undefined) return [`${source.path}: its folder has no row in scripts/layers.ts`];
+  if (place === undefined) return [`${source.path}: its directory has no row in scripts/layers.ts`];
   if (isExcepted('imports', source.path)) return [];
   return importsOf(source).flatMap(({ specifier, line }) => {
     const complaint = specifier.startsWith('.')
@@ -71,19 +71,19 @@ function complainOfFile(from: string, to: string): string {
   if (here === undefined) return '';
   if (!isCode(to)) return `${to}: an import names the .ts file`;
   if (isTest(to) && !isTest(from)) return `${to}: only tests import tests`;
-  if (there === undefined) return `${to}: src/ imports only folders of scripts/layers.ts`;
+  if (there === undefined) return `${to}: src/ imports only directories of scripts/layers.ts`;
   if (there.folder === here.folder || there.layer < here.layer) return '';
   if (isTest(from) && ['sim', 'types'].includes(there.folder)) return '';
   const both = `${here.folder}/ (layer ${here.layer}) imports ${there.folder}/ (${there.layer})`;
   if (there.layer > here.layer) return `${both}: imports go down only`;
-  return `${both}: siblings do not know each other, the layer above introduces them`;
+  return `${both}: directories in one layer must not import each other`;
 }
 
 function complainOfPackage(from: string, specifier: string): string {
   if (isTest(from)) return '';
   const isBuiltIn = specifier.startsWith('node:');
   if (isBuiltIn && (layerOf(from)?.pure !== true || isExcepted('purity', from))) return '';
-  if (isBuiltIn) return `${specifier} in a pure layer: the platform does it (src/platform/)`;
+  if (isBuiltIn) return `${specifier} in a pure layer: use the platform (src/platform/)`;
   if (layerOf(from)?.folder === 'console' && pagePackages.test(specifier)) return '';
   if (layerOf(from)?.folder === 'types' && bundledPackages.has(specifier.split('/', 2).join('/')))
     return '';

@@ -28,7 +28,7 @@ export function checkLinks(
       const [file, section] = target.split('#');
       const to = file === '' ? path : posix.join(posix.dirname(path), file);
       const sections = section === undefined ? undefined : sectionsOf(documents.get(to) ?? '');
-      if (!exists(to)) broken.push(`${path}: links to ${target}, which is not there`);
+      if (!exists(to)) broken.push(`${path}: links to ${target}, which does not exist`);
       else if (sections?.has(section) === false) {
         broken.push(`${path}: links to ${target}, and there is no such section`);
       } else if (isShipped(path) && !isShipped(to)) {
@@ -36,7 +36,7 @@ export function checkLinks(
       }
     }
     for (const [, named] of text.matchAll(namedPath)) {
-      if (!exists(named)) broken.push(`${path}: names ${named}, which is not there`);
+      if (!exists(named)) broken.push(`${path}: names ${named}, which does not exist`);
     }
     return broken;
   });

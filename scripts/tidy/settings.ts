@@ -30,7 +30,7 @@ export function checkIdleSettings(sources: readonly Source[]): string[] {
   const read = names.flatMap((name) => {
     const reader = readers.find(({ text }) => text.includes(`'${name}'`));
     if (reader === undefined) return [];
-    return [`${listPath}: ${reader.path} reads '${name}' now: take its row out`];
+    return [`${listPath}: ${reader.path} reads '${name}' now: remove its row`];
   });
   return [...read, ...unread(sources, names)];
 }
@@ -45,6 +45,6 @@ function unread(sources: readonly Source[], idle: readonly string[]): string[] {
       return names
         .filter((name) => !idle.includes(name) && !exceptions.includes(name))
         .filter((name) => !readers.some((reader) => reader.text.includes(`'${name}'`)))
-        .map((name) => `${path}: nobody reads '${name}': name it in ${listPath}`);
+        .map((name) => `${path}: '${name}' is never read: list it in ${listPath}`);
     });
 }

@@ -29,7 +29,7 @@ function fileSize(source: Source): string[] {
   const lines = source.text.split('\n').length - 1;
   const isFree = isTest(source.path) || isExcepted('file-size', source.path);
   if (isFree || lines <= limits.fileLines) return [];
-  return [`${source.path}: ${lines} lines, at most ${limits.fileLines}: find the seam and split`];
+  return [`${source.path}: ${lines} lines, at most ${limits.fileLines}: split it by responsibility`];
 }
 
 /** A line that is mostly one literal or a long URL cannot be wrapped. */
@@ -118,7 +118,7 @@ function longFunctions(source: Source): string[] {
     const lines = lineAt(source.text, end) - first + 1;
     if (lines <= limits.functionLines) return [];
     const most = `at most ${limits.functionLines}`;
-    return [`${source.path}:${first}: a function of ${lines} lines, ${most}: name its parts`];
+    return [`${source.path}:${first}: a function of ${lines} lines, ${most}: split it into functions`];
   });
 }
 

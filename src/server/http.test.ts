@@ -14,7 +14,7 @@ const local = { kind: 'tcp', host: '127.0.0.1', port: 9121 } as const;
 
 interface Heard {
   readonly status: number;
-  // What JSON says.
+  // The parsed JSON.
   readonly body: Readonly<Record<string, unknown>>;
 }
 

@@ -231,12 +231,12 @@ export const accidents: readonly Accident[] = [
   { name: 'a replica dies', missing: 0, happen: (group) => restart(group.otherReplica) },
   { name: 'the sender dies', missing: 0, happen: (group) => restart(group.sender) },
   {
-    name: 'the sender is away for long',
+    name: 'the sender is down for a long time',
     missing: 0,
     happen: (group) => restart(group.sender, () => group.live(60)),
   },
   {
-    name: 'the sender is ended',
+    name: 'the sender shuts down',
     missing: 0,
     happen: ({ sender }) => {
       sender.end();
@@ -244,7 +244,7 @@ export const accidents: readonly Accident[] = [
     },
   },
   {
-    name: 'the sender gets a full copy',
+    name: 'the sender gets a full sync',
     missing: 0,
     happen: ({ primary, sender }) => {
       sender.run('REPLICAOF', 'NO', 'ONE');
@@ -257,7 +257,7 @@ export const accidents: readonly Accident[] = [
     happen: ({ primary }) => restart(primary),
   },
   {
-    name: 'the primary is ended and comes back',
+    name: 'the primary shuts down and comes back',
     missing: 0,
     happen: ({ primary }) => {
       primary.end();
@@ -271,7 +271,7 @@ export const accidents: readonly Accident[] = [
     happen: (group) => group.failOver(group.otherReplica),
   },
   {
-    name: 'the former primary leads again until it is told',
+    name: 'the former primary is a primary again until it is reconfigured',
     missing: 0,
     happen: (group) => {
       const old = group.primary;
@@ -284,7 +284,7 @@ export const accidents: readonly Accident[] = [
     },
   },
   {
-    name: 'the sender hears of changes late',
+    name: 'the sender receives changes late',
     missing: 0,
     happen: (group) => {
       const { primary, sender, world } = group;
@@ -303,7 +303,7 @@ export const accidents: readonly Accident[] = [
     },
   },
   {
-    name: 'the logs are written anew',
+    name: 'the AOFs are rewritten',
     missing: 0,
     happen: ({ members }) => {
       for (const one of members) {

@@ -60,7 +60,7 @@ const misdeeds: readonly Misdeed[] = [
   },
   { what: 'hangs up half way', sends: [`${full}$100\r\nREDIS`], hangsUp: true, log: /I\/O error/ },
   {
-    what: 'sends what is no RDB file',
+    what: 'sends an invalid RDB file',
     sends: [`${full}$9\r\nNOTREDIS!`],
     log: /Failed trying to load/,
   },
@@ -71,18 +71,18 @@ const misdeeds: readonly Misdeed[] = [
     log: /Can't handle RDB format version 99/,
   },
   {
-    what: 'ends what is no RDB file',
+    what: 'completes an invalid RDB file',
     sends: [`${full}$EOF:${mark}\r\nREDIS0011${mark}`],
     log: /Failed trying to load/,
     answers: { disabled: null },
   },
   {
-    what: 'goes on with garbage',
+    what: 'continues with garbage',
     sends: [`${handshake}+CONTINUE ${id}\r\n`, 'garbage\r\n'],
     log: /master stream corruption/,
   },
   {
-    what: 'goes on with too much',
+    what: 'continues with too much data',
     sends: [`${handshake}+CONTINUE ${id}\r\n*3000000000\r\n`],
     log: /master stream corruption/,
   },

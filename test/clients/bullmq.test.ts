@@ -122,7 +122,7 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     });
   },
 
-  'wakes an idle worker, and tells of progress and logs': async (office) => {
+  'wakes an idle worker, and reports progress and logs': async (office) => {
     const { queue, events } = office;
     await events.waitUntilReady();
     const worker = office.worker(async (job) => {
@@ -238,7 +238,7 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert((await queue.getRateLimitTtl()) > 0);
   },
 
-  'tries again as often as it should, later each time': async (office) => {
+  'retries the configured number of times, with backoff': async (office) => {
     const { queue, events } = office;
     await events.waitUntilReady();
     const triesMs: number[] = [];

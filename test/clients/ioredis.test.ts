@@ -87,7 +87,7 @@ const cases: Readonly<Record<string, (connect: Connect) => Promise<void>>> = {
     });
   },
 
-  'pipelines by itself what is asked at once': async (connect) => {
+  'pipelines concurrent commands automatically': async (connect) => {
     const redis = connect({ enableAutoPipelining: true });
     const numbers = Array.from({ length: 1000 }, (_, i) => String(i));
     await Promise.all(numbers.map((number) => redis.set(`k${number}`, number)));
@@ -189,7 +189,7 @@ const cases: Readonly<Record<string, (connect: Connect) => Promise<void>>> = {
     assert.deepEqual(await readAs('heir', '0'), [['orders', []]]);
   },
 
-  'tells another connection that a key it has read changed': async (connect) => {
+  'notifies another connection that a key it has read changed': async (connect) => {
     const [redis, reader, listener] = [connect(), connect(), connect({ protocol: 2 })];
     await redis.mset('a', 1, 'b', 1);
     const id = await listener.client('ID');

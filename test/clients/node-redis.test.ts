@@ -237,7 +237,7 @@ const cases: Readonly<Record<string, (connect: Connect, version: Version) => Pro
     assert.deepEqual([group.pending, group.lag, group['entries-read']], [0, 0, 1]);
   },
 
-  'keeps what it has read until somebody changes it': async (connect, version) => {
+  'caches a value until another client changes it': async (connect, version) => {
     // The client needs RESP3 push messages for this.
     if (version === 2) return;
     const cache = new BasicClientSideCache();

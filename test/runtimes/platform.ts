@@ -20,12 +20,12 @@ const between = ['Node 22', 'Node 24'];
 
 /** Other runtimes lack Node's internal socket API, and use the documented sockets instead. */
 const internals = [
-  'a write takes other arguments: documented sockets serve instead',
+  'a write takes other arguments: documented sockets are used instead',
   'short reads after the first go to their handler by token, and long ones do not',
   'the socket internals of this Node pass the probe',
-  'the length of a read stands elsewhere: documented sockets serve instead',
+  'the read length is stored elsewhere: documented sockets are used instead',
   'this version of Node has all socket internals',
-  'whether a write is pending stands elsewhere: documented sockets serve instead',
+  'the pending-write flag is stored elsewhere: documented sockets are used instead',
 ];
 const descriptors = 'running out of file descriptors refuses connections, and the server continues';
 

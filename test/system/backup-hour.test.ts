@@ -339,7 +339,7 @@ const disturbances: readonly {
     },
   },
   {
-    name: 'the primary is killed until another one leads',
+    name: 'the primary is killed until it is replaced',
     happen: async (group) => {
       const primary = await group.settledPrimary();
       await primary.stop('SIGKILL');
@@ -363,7 +363,7 @@ const disturbances: readonly {
     },
   },
   {
-    name: 'a server is ended',
+    name: 'a server shuts down',
     happen: async ({ servers }, random) =>
       restart(servers[random.below(servers.length)], 'SIGTERM'),
   },

@@ -30,11 +30,11 @@ const areGood = (internals: SocketInternals): Promise<boolean> =>
   new Promise((told) => void whenTried(internals, told));
 
 const changes: Readonly<Record<string, readonly [group: string, change: Change]>> = {
-  'the length of a read stands elsewhere': [
+  'the read length is stored elsewhere': [
     'stream_wrap',
     (parts) => ({ ...parts, kReadBytesOrError: parts.kBytesWritten }),
   ],
-  'whether a write is pending stands elsewhere': [
+  'the pending-write flag is stored elsewhere': [
     'stream_wrap',
     (parts) => ({ ...parts, kLastWriteWasAsync: parts.kArrayBufferOffset }),
   ],
@@ -59,7 +59,7 @@ test('the socket internals of this Node pass the probe', {
 });
 
 for (const [name, [group, change]] of Object.entries(changes)) {
-  test(`${name}: documented sockets serve instead`, async (t) => {
+  test(`${name}: documented sockets are used instead`, async (t) => {
     const internals = changedInternals(t, group, change);
     assert.equal(await areGood(internals), false);
     const network = nodeNetwork(internals);
