@@ -245,14 +245,14 @@ for (const load of ['disabled', 'swapdb']) {
     });
     // Retries come after 0, 0, 1, 3 and 7 s, then 15, 31 and 63 s, then up to five minutes apart.
     assert.ok(counts[0] <= 6 && counts[1] <= 9 && counts[2] <= 14, counts.join());
-    assert.ok(counts[2] > counts[1], 'it goes on');
+    assert.ok(counts[2] > counts[1], 'it keeps retrying');
     const info = infoOf(server);
     assert.match(info, /master_link_setback:.*200/);
     assert.match(info, /master_link_retry_seconds:[1-9]/);
     assert.match(info, /slave_priority:0\r\n/);
     server.ask('REPLICAOF', address, port);
     server.advance(500);
-    assert.ok(primary.connections > counts[2], 'who asks for it gets an attempt at once');
+    assert.ok(primary.connections > counts[2], 'REPLICAOF retries immediately');
   });
 }
 

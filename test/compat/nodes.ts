@@ -41,7 +41,7 @@ export async function info({ peer }: Node, field: string): Promise<string> {
 export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
   const deadline = Date.now() + waitMs;
   while (!(await isTrue())) {
-    if (Date.now() > deadline) assert.fail(`in vain: ${what}`);
+    if (Date.now() > deadline) assert.fail(`timed out waiting until ${what}`);
     await new Promise((done) => setTimeout(done, 20));
   }
 }

@@ -64,7 +64,7 @@ class Writer {
 async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
   const deadline = Date.now() + waitMs;
   while (!(await isTrue())) {
-    assert(Date.now() < deadline, `in vain: ${what}`);
+    assert(Date.now() < deadline, `timed out waiting until ${what}`);
     await new Promise((done) => setImmediate(done));
   }
 }
@@ -124,5 +124,5 @@ test(`${failovers} times FAILOVER under load: no acknowledged write is lost`, as
   const pauseMs = Math.max(...all.map(({ longestPauseMs }) => longestPauseMs));
   t.diagnostic(`${writes} writes; longest failover ${longestMs} ms, longest pause ${pauseMs} ms`);
   t.diagnostic(`full copies: ${full.join(' and ')}`);
-  assert.deepEqual(full, [1, 0], 'each failover goes on from where it was');
+  assert.deepEqual(full, [1, 0], 'each failover needs only a partial resync');
 });

@@ -194,7 +194,7 @@ class Bystander {
   async info(section: string, field: string): Promise<number> {
     const text = await this.run('INFO', section);
     const found = new RegExp(`^${field}:(\\d+)\\r$`, 'm').exec(text);
-    assert.ok(found !== null, `INFO ${section} tells ${field}`);
+    assert.ok(found !== null, `INFO ${section} has ${field}`);
     return Number(found[1]);
   }
 

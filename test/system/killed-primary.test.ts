@@ -89,7 +89,7 @@ async function info({ client }: Node, field: string): Promise<string> {
 async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
   const deadline = Date.now() + waitMs;
   while (!(await isTrue())) {
-    assert.ok(Date.now() < deadline, `in vain: ${what}`);
+    assert.ok(Date.now() < deadline, `timed out waiting until ${what}`);
     await new Promise((done) => setTimeout(done, 10));
   }
 }

@@ -155,6 +155,6 @@ export class Shard {
   }
 
   until(what: string, isTrue: () => boolean): void {
-    if (!this.world.runUntil(isTrue, waitUsMax)) throw new Error(`shard: in vain: ${what}`);
+    if (!this.world.runUntil(isTrue, waitUsMax)) throw new Error(`shard: timed out waiting until ${what}`);
   }
 }
