@@ -13,24 +13,24 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from './harness/connection.ts';
-import { familyBytes } from './harness/process-figures.ts';
+import { familyBytes } from './harness/process-stats.ts';
 import { OpenLoop } from './harness/saving.ts';
 import {
   freePort,
   moveToClientCore,
   onClientCore,
   Server,
-  temporaryFolder,
+  temporaryDirectory,
 } from './harness/server.ts';
 import { spreadOf } from './harness/statistics.ts';
 
 const comparedMs = 3000;
-const lookEachMs = 20;
+const checkIntervalMs = 20;
 const everySeconds = 2;
 const kills = 8;
 const bucket = 's3://backups';
-const folder = temporaryFolder();
-process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+const directory = temporaryDirectory();
+process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
 const number = '__rand_int__';
 
 const words = process.argv.slice(2);
@@ -43,7 +43,7 @@ const isAsked = (part: string): boolean => parts.length === 0 || parts.includes(
 async function startBucket(): Promise<void> {
   const path = createRequire(import.meta.url).resolve('@20minutes/s3rver');
   const port = await freePort();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const configureBuckets = [{ name: 'backups' }];
   const options = { address: '127.0.0.1', port, silent: true, directory, configureBuckets };
   const code = `const S3rver = require(${JSON.stringify(path)});
@@ -62,17 +62,17 @@ async function startBucket(): Promise<void> {
 
 /** Creates a directory with the RDB file that all servers load. */
 async function makeData(): Promise<string> {
-  const folder = temporaryFolder();
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const directory = temporaryDirectory();
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   const server = await Server.start('starling', { usesBothCores: true });
   const connection = await Connection.open(server.port);
   const command = ['SET', 'key:__each_int__', `${number.repeat(5)}text`];
   await connection.load({ command, count: keys });
   await connection.run(['SAVE']);
   connection.close();
-  linkSync(join(server.directory, 'dump.rdb'), join(folder, 'dump.rdb'));
+  linkSync(join(server.directory, 'dump.rdb'), join(directory, 'dump.rdb'));
   await server.stop();
-  return folder;
+  return directory;
 }
 
 const protectedArgs = ['--enable-protected-configs', 'yes'];
@@ -84,10 +84,10 @@ async function infoOf(connection: Connection, field: string): Promise<string> {
 
 /** Enables backups and waits until the first snapshot is stored. */
 async function firstBackup(connection: Connection, look: () => void = () => {}): Promise<void> {
-  await connection.run(['CONFIG', 'SET', 'backup-changes-every', '5', 'backup-to', folder]);
+  await connection.run(['CONFIG', 'SET', 'backup-changes-every', '5', 'backup-to', directory]);
   while ((await infoOf(connection, 'backup_changes_status')) !== 'ok') {
     look();
-    await sleep(lookEachMs);
+    await sleep(checkIntervalMs);
   }
 }
 
@@ -95,7 +95,7 @@ async function firstBackup(connection: Connection, look: () => void = () => {}):
 async function nextBackup(connection: Connection): Promise<void> {
   const last = await infoOf(connection, 'backup_last_time');
   await connection.run(['CONFIG', 'SET', 'backup-schedule', '10s']);
-  while ((await infoOf(connection, 'backup_last_time')) === last) await sleep(lookEachMs);
+  while ((await infoOf(connection, 'backup_last_time')) === last) await sleep(checkIntervalMs);
   await connection.run(['CONFIG', 'SET', 'backup-schedule', '1h']);
 }
 
@@ -182,7 +182,8 @@ async function pause(files: string): Promise<void> {
     await nextBackup(connection);
     backups.push(await load.longestMs());
     await connection.run(['BGSAVE']);
-    while ((await infoOf(connection, 'rdb_bgsave_in_progress')) === '1') await sleep(lookEachMs);
+    while ((await infoOf(connection, 'rdb_bgsave_in_progress')) === '1')
+      await sleep(checkIntervalMs);
     saves.push(await load.longestMs());
   }
   load.stop();
@@ -199,7 +200,7 @@ async function restore(files: string): Promise<void> {
   const connection = await Connection.open(source.port);
   await connection.run(['CONFIG', 'SET', 'backup-name', 'one']);
   await connection.run(['CONFIG', 'SET', 'backup-to', bucket]);
-  while ((await infoOf(connection, 'backup_last_time')) <= '0') await sleep(lookEachMs);
+  while ((await infoOf(connection, 'backup_last_time')) <= '0') await sleep(checkIntervalMs);
   await source.stop();
   const [fromDisk, fromBucket]: [number[], number[]] = [[], []];
   for (let pair = 0; pair < pairs; pair++) {
@@ -219,7 +220,7 @@ async function restore(files: string): Promise<void> {
 async function loss(): Promise<void> {
   const lost: number[] = [];
   for (let run = 0; run < kills; run++) {
-    const place = ['--backup-to', folder, '--backup-name', `loss-${run}`];
+    const place = ['--backup-to', directory, '--backup-name', `loss-${run}`];
     const server = await Server.start('starling', {
       args: [...place, '--backup-changes-every', String(everySeconds)],
     });
@@ -234,7 +235,7 @@ async function loss(): Promise<void> {
     connection.close();
     process.kill(server.pid, 'SIGKILL');
     await server.stop();
-    const from = ['--restore-from', join(folder, `loss-${run}`)];
+    const from = ['--restore-from', join(directory, `loss-${run}`)];
     const restored = await Server.start('starling', { args: from });
     const reader = await Connection.open(restored.port);
     lost.push((writtenMs - Number((await reader.ask(['GET', 'time'])).split('\r\n')[1])) / 1000);

@@ -29,15 +29,18 @@ for (const size of sizes) {
   const packets = (crowd.packets - before.packets) / nodeSeconds;
 
   const [primary] = crowd.members;
-  const heir = crowd.members[size / 2];
+  const successor = crowd.members[size / 2];
   const others = crowd.members.slice(1);
   const diedMs = crowd.nowMs;
   crowd.kill(primary);
   const isServed = (): boolean => {
-    return heir.cluster.slots.owners[0] === heir.cluster.myself && heir.cluster.health.isOk;
+    return (
+      successor.cluster.slots.owners[0] === successor.cluster.myself &&
+      successor.cluster.health.isOk
+    );
   };
   const isKnown = (): boolean => {
-    const { id } = heir.cluster.myself;
+    const { id } = successor.cluster.myself;
     return others.every(({ cluster }) => cluster.slots.owners[0]?.id === id && cluster.health.isOk);
   };
   const seconds = (isOver: () => boolean): string => {

@@ -11,7 +11,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { residentBytes } from './harness/process-figures.ts';
+import { residentBytes } from './harness/process-stats.ts';
 import { compareWith, peerVersion, Server, type ServerName } from './harness/server.ts';
 
 interface Shape {

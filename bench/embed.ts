@@ -34,7 +34,7 @@ async function measure<Before, Made>(
   { after, before, runs = runsUsual, work }: Step<Before, Made>,
 ): Promise<void> {
   const times: number[] = [];
-  const processorTimes: number[] = [];
+  const cpuTimes: number[] = [];
   for (let i = 0; i < runs; i++) {
     const given = await before();
     const startMs = performance.now();
@@ -42,11 +42,11 @@ async function measure<Before, Made>(
     const made = await work(given);
     times.push(performance.now() - startMs);
     const { system, user } = process.cpuUsage(used);
-    processorTimes.push((system + user) / 1000);
+    cpuTimes.push((system + user) / 1000);
     await after(made);
   }
   const [median, least] = figures(times);
-  const [processor] = figures(processorTimes);
+  const [processor] = figures(cpuTimes);
   console.log(
     `${name.padEnd(36)} median ${median} ms, least ${least} ms, processor ${processor} ms`,
   );

@@ -13,7 +13,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { parseCpuSeconds } from './harness/process-figures.ts';
+import { parseCpuSeconds } from './harness/process-stats.ts';
 import { moveToClientCore, Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 import { measureRun, warmUp } from './harness/throughput.ts';

@@ -12,7 +12,7 @@ import { basename } from 'node:path';
 import { LoopClients } from './harness/closed-loop.ts';
 import { type Command, encode, randomSequence } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { cpuSeconds } from './harness/process-figures.ts';
+import { cpuSeconds } from './harness/process-stats.ts';
 import { moveToClientCore, Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 

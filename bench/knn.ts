@@ -21,7 +21,7 @@ import type { VectorField } from '../src/types/search/schema/definition.ts';
 import { VectorIndex } from '../src/types/search/vector/vector-index.ts';
 import { encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { cpuSeconds } from './harness/process-figures.ts';
+import { cpuSeconds } from './harness/process-stats.ts';
 import { Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 

@@ -37,7 +37,7 @@ function serve(port: number): void {
   const waiting: Connection[] = [];
   const answers: Uint8Array[] = [];
   const send = (): void => {
-    network.together(() => {
+    network.batchWrites(() => {
       for (const [i, bytes] of answers.entries()) waiting[i].write(bytes, 0, bytes.length);
     });
     waiting.length = 0;

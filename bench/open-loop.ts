@@ -49,7 +49,7 @@ function sendDue(): void {
   }
 }
 
-function heard(bytes: Buffer): void {
+function received(bytes: Buffer): void {
   if (bytes.includes('-')) throw new Error(`the server answers ${bytes.toString('latin1')}`);
   const now = performance.now();
   answeredBytes += bytes.length;
@@ -70,7 +70,7 @@ try {
 } catch {
   console.error('open-loop: runs at ordinary priority');
 }
-socket.on('data', heard);
+socket.on('data', received);
 socket.on('connect', () => {
   startMs = performance.now();
   setInterval(sendDue, 1);

@@ -7,7 +7,7 @@ import { Prng } from '../src/base/prng.ts';
 import { Arena } from '../src/memory/arena.ts';
 import {
   childFor,
-  placeFor,
+  insertionIndex,
   rankOf,
   rankOfScore,
   TreeCursor,
@@ -92,5 +92,5 @@ leaf('search of the top node, then of a leaf', operations, () => {
     const at = i * 997;
     sum += childFor(arena, top, scores[at], records[at]);
   }
-  return sum + placeFor(arena, trees.create(), 0, records[0]);
+  return sum + insertionIndex(arena, trees.create(), 0, records[0]);
 });

@@ -8,7 +8,7 @@
  */
 import type { Command } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { cpuSeconds } from './harness/process-figures.ts';
+import { cpuSeconds } from './harness/process-stats.ts';
 import { Server } from './harness/server.ts';
 
 const rounds = 3;

@@ -19,7 +19,7 @@ import { parseArgs } from 'node:util';
 import { Prng } from '../src/base/prng.ts';
 import { type Command, encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { cpuSeconds } from './harness/process-figures.ts';
+import { cpuSeconds } from './harness/process-stats.ts';
 import { moveToClientCore, Server } from './harness/server.ts';
 import { percentile } from './harness/statistics.ts';
 import { installWordNet, readDefinitions } from './harness/wordnet.ts';

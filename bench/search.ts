@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { Prng } from '../src/base/prng.ts';
 import { encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { cpuSeconds } from './harness/process-figures.ts';
+import { cpuSeconds } from './harness/process-stats.ts';
 import { moveToClientCore, Server } from './harness/server.ts';
 import { median } from './harness/statistics.ts';
 import { installWordNet, readDefinitions } from './harness/wordnet.ts';

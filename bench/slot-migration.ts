@@ -65,11 +65,11 @@ function write(names: readonly string[]): Writers {
 }
 
 async function measure(name: string, command: readonly string[]): Promise<void> {
-  const folders = ports.map(() => mkdtempSync(join(tmpdir(), 'starling-slots-')));
+  const directories = ports.map(() => mkdtempSync(join(tmpdir(), 'starling-slots-')));
   const servers: ChildProcess[] = ports.map((port, i) => {
     const [first, ...words] = [...command, '--port', String(port), '--cluster-enabled', 'yes'];
     const args = [...words, '--save', '', '--enable-debug-command', 'yes'];
-    return spawn(first, args, { cwd: folders[i], stdio: 'ignore' });
+    return spawn(first, args, { cwd: directories[i], stdio: 'ignore' });
   });
   const nodes = ports.map((port) => new Redis(port));
   for (const node of nodes) node.on('error', () => {});
@@ -94,8 +94,8 @@ async function measure(name: string, command: readonly string[]): Promise<void> 
   await source.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, slots - 1, 'NODE', to);
   let state = '';
   await until(async () => {
-    const told = JSON.stringify(await source.call('CLUSTER', 'GETSLOTMIGRATIONS'));
-    state = /"(success|failed|cancelled)"/.exec(told)?.[1] ?? '';
+    const reported = JSON.stringify(await source.call('CLUSTER', 'GETSLOTMIGRATIONS'));
+    state = /"(success|failed|cancelled)"/.exec(reported)?.[1] ?? '';
     return state !== '';
   });
   const seconds = ((performance.now() - begunMs) / 1000).toFixed(1);
@@ -106,7 +106,7 @@ async function measure(name: string, command: readonly string[]): Promise<void> 
   for (const server of servers) server.kill('SIGKILL');
   // The next run needs their ports.
   await Promise.all(servers.map((server) => once(server, 'exit')));
-  for (const folder of folders) rmSync(folder, { recursive: true, force: true });
+  for (const directory of directories) rmSync(directory, { recursive: true, force: true });
 }
 
 await bundleIfOld();

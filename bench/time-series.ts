@@ -13,7 +13,7 @@ import { connect } from 'node:net';
 import { Prng } from '../src/base/prng.ts';
 import { type Command, encode } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
-import { cpuSeconds } from './harness/process-figures.ts';
+import { cpuSeconds } from './harness/process-stats.ts';
 import { Server } from './harness/server.ts';
 
 const rounds = 3;

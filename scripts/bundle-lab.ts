@@ -9,7 +9,7 @@ import { withLoaders } from './bundle-deferred.ts';
 
 const entry = ['lab', 'index.js'];
 /** Directories that the main script does not include. */
-const ownFolders = ['sim', 'lab'];
+const ownDirectories = ['sim', 'lab'];
 
 type Options = BuildOptions & { readonly write: false };
 
@@ -57,7 +57,9 @@ export class LabBundle {
   }
 
   #isOwn(path: string): boolean {
-    return ownFolders.some((folder) => path.startsWith(join(this.#compiled, folder) + sep));
+    return ownDirectories.some((directory) =>
+      path.startsWith(join(this.#compiled, directory) + sep),
+    );
   }
 
   /** Returns a plugin that makes the main script export the shared modules. Call `make` first. */

@@ -161,7 +161,7 @@ function mainScript(plugins: Plugin[]): Promise<Built> {
     sourcemap: true,
     format: 'cjs',
     banner: {
-      js: '"use strict";module.exports=(require,starlingFolder,starlingFiles)=>{const module={exports:{}};',
+      js: '"use strict";module.exports=(require,starlingDirectory,starlingFiles)=>{const module={exports:{}};',
     },
     footer: { js: 'return module.exports};' },
     entryPoints: { main: mainEntry },

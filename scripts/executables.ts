@@ -70,7 +70,7 @@ const hereName = `${process.platform === 'win32' ? 'win' : process.platform}-${p
 const here = systems.find(({ name }) => name === hereName);
 
 const mainAsset = `
-  const { assetOf } = require('../node/one-file.js');
+  const { assetOf } = require('../node/standalone-executable.js');
   const { exportsOf, scriptOf } = require('./code-cache.js');
   const text = Buffer.from(assetOf('main.cjs')).latin1Slice();
   const cache = assetOf('main.cache');
@@ -106,10 +106,10 @@ async function program(): Promise<Uint8Array> {
 }
 
 class Maker {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'starling-executables-'));
-  readonly #main = join(this.#folder, 'main.cjs');
-  readonly #program = join(this.#folder, 'starling.cjs');
-  readonly #nodes = new NodeBinaries(this.#folder);
+  readonly #directory = mkdtempSync(join(tmpdir(), 'starling-executables-'));
+  readonly #main = join(this.#directory, 'main.cjs');
+  readonly #program = join(this.#directory, 'starling.cjs');
+  readonly #nodes = new NodeBinaries(this.#directory);
 
   async prepare(): Promise<void> {
     const name = readdirSync(shipped).find((each) => /^main-\w+\.cjs$/.test(each))!;
@@ -138,7 +138,7 @@ class Maker {
       this.#run(builder, '--build-sea', { ...plan, executable, output, execArgvExtension: 'none' });
       return file;
     }
-    const blob = join(this.#folder, 'program.blob');
+    const blob = join(this.#directory, 'program.blob');
     this.#run(builder, '--experimental-sea-config', { ...plan, output: blob });
     copyFileSync(executable, output);
     await inject(output, 'NODE_SEA_BLOB', readFileSync(blob), { sentinelFuse });
@@ -156,7 +156,7 @@ class Maker {
   }
 
   #run(builder: string, option: string, plan: object): void {
-    const path = join(this.#folder, 'plan.json');
+    const path = join(this.#directory, 'plan.json');
     writeFileSync(path, JSON.stringify(plan));
     execFileSync(builder, [option, path], { stdio: ['ignore', 'ignore', 'inherit'] });
   }
@@ -165,7 +165,7 @@ class Maker {
   #stripped(system: System): string {
     const path = this.#nodes.binary(system);
     if (!system.name.startsWith('linux')) return path;
-    const smaller = join(this.#folder, `node-${system.name}`);
+    const smaller = join(this.#directory, `node-${system.name}`);
     for (const tool of ['llvm-strip', 'strip']) {
       if (spawnSync(tool, ['-o', smaller, path]).status === 0) return smaller;
     }
@@ -177,22 +177,22 @@ class Maker {
     const maker = fileURLToPath(new URL('bundle-cache.js', import.meta.url));
     execFileSync(builder, [maker, this.#main], { stdio: 'inherit' });
     const prefix = basename(cachePathOf(this.#main)).replace(/\.v.*/, '');
-    const cache = readdirSync(this.#folder).find(
+    const cache = readdirSync(this.#directory).find(
       (each) => each.startsWith(`${prefix}.v`) && each.endsWith('.cache'),
     );
-    return cache === undefined ? {} : { 'main.cache': join(this.#folder, cache) };
+    return cache === undefined ? {} : { 'main.cache': join(this.#directory, cache) };
   }
 
   close(): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 }
 
 function consoleAssets(): Readonly<Record<string, string>> {
-  const folder = join(shipped, 'console');
-  if (!existsSync(folder)) return {};
-  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .map((name) => join(folder, name))
+  const directory = join(shipped, 'console');
+  if (!existsSync(directory)) return {};
+  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .map((name) => join(directory, name))
     .filter((path) => statSync(path).isFile());
   return Object.fromEntries(
     paths.map((path) => [relative(shipped, path).split(sep).join('/'), path]),

@@ -11,29 +11,29 @@
 
 export interface Layer {
   readonly layer: number;
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
   readonly pure: boolean;
 }
 
 export const layers: readonly Layer[] = [
-  { layer: 0, folders: ['base', 'platform'], pure: true },
-  { layer: 1, folders: ['memory', 'resp', 'lua'], pure: true },
-  { layer: 2, folders: ['structures'], pure: true },
-  { layer: 3, folders: ['values'], pure: true },
-  { layer: 4, folders: ['keyspace'], pure: true },
-  { layer: 5, folders: ['engine'], pure: true },
-  { layer: 6, folders: ['commands', 'persistence', 'scripting', 'link'], pure: true },
-  { layer: 7, folders: ['types', 'replication', 'cluster', 'sentinel'], pure: true },
-  { layer: 8, folders: ['services'], pure: true },
-  { layer: 9, folders: ['server'], pure: true },
-  { layer: 10, folders: ['sim'], pure: true },
-  { layer: 10, folders: ['node', 'tools'], pure: false },
+  { layer: 0, directories: ['base', 'platform'], pure: true },
+  { layer: 1, directories: ['memory', 'resp', 'lua'], pure: true },
+  { layer: 2, directories: ['structures'], pure: true },
+  { layer: 3, directories: ['values'], pure: true },
+  { layer: 4, directories: ['keyspace'], pure: true },
+  { layer: 5, directories: ['engine'], pure: true },
+  { layer: 6, directories: ['commands', 'persistence', 'scripting', 'link'], pure: true },
+  { layer: 7, directories: ['types', 'replication', 'cluster', 'sentinel'], pure: true },
+  { layer: 8, directories: ['services'], pure: true },
+  { layer: 9, directories: ['server'], pure: true },
+  { layer: 10, directories: ['sim'], pure: true },
+  { layer: 10, directories: ['node', 'tools'], pure: false },
   // The console runs in a browser, so it may import only the lowest layer.
-  { layer: 1, folders: ['console'], pure: false },
-  { layer: 11, folders: ['testkit'], pure: false },
-  { layer: 12, folders: ['api'], pure: false },
-  { layer: 13, folders: ['lab', 'programs'], pure: false },
-  { layer: 14, folders: ['bin'], pure: false },
+  { layer: 1, directories: ['console'], pure: false },
+  { layer: 11, directories: ['testkit'], pure: false },
+  { layer: 12, directories: ['api'], pure: false },
+  { layer: 13, directories: ['lab', 'programs'], pure: false },
+  { layer: 14, directories: ['bin'], pure: false },
 ];
 
 /** An exemption from one rule. `path` may end with `/` or begin with `*`. */
@@ -128,16 +128,16 @@ export const limits = {
 } as const;
 
 export interface DirectoryLayer {
-  readonly folder: string;
+  readonly directory: string;
   readonly layer: number;
   readonly pure: boolean;
 }
 
 const layersByDirectory = new Map<string, DirectoryLayer>(
   layers.flatMap((row) =>
-    row.folders.map((folder): [string, DirectoryLayer] => [
-      folder,
-      { folder, layer: row.layer, pure: row.pure },
+    row.directories.map((directory): [string, DirectoryLayer] => [
+      directory,
+      { directory, layer: row.layer, pure: row.pure },
     ]),
   ),
 );
@@ -148,8 +148,8 @@ export function layerOf(path: string): DirectoryLayer | undefined {
   return parts[0] === 'src' && parts.length > 2 ? layersByDirectory.get(parts[1] ?? '') : undefined;
 }
 
-export function pureFolders(): string[] {
-  return layers.filter((row) => row.pure).flatMap((row) => row.folders);
+export function pureDirectories(): string[] {
+  return layers.filter((row) => row.pure).flatMap((row) => row.directories);
 }
 
 export function isExcepted(rule: Rule, path: string): boolean {

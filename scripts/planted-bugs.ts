@@ -107,8 +107,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a replica forgets its offset before the new data has arrived',
     about: 'redis #9398',
     file: link,
-    text: "this.#course.state = 'transfer';",
-    by: "this.#course.state = 'transfer';\n        this.#course.known = false;",
+    text: "this.#stateMachine.state = 'transfer';",
+    by: "this.#stateMachine.state = 'transfer';\n        this.#stateMachine.known = false;",
   },
   {
     name: 'a promoted replica writes under the id of its primary',
@@ -321,8 +321,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a Sentinel makes a promoted replica replicate from itself',
     about: 'redis b9a153034',
     file: 'sentinel/failover.js',
-    text: 'let underWay = replicas.filter(isUnderWay).length;',
-    by: "let underWay = replicas.filter(isUnderWay).length;\n    if (underWay === 0)\n        sendTransaction(state, promoted, [promoted.address.ip, promoted.address.port], 'none');",
+    text: 'let inProgress = replicas.filter(isInProgress).length;',
+    by: "let inProgress = replicas.filter(isInProgress).length;\n    if (inProgress === 0)\n        sendTransaction(state, promoted, [promoted.address.ip, promoted.address.port], 'none');",
     world: '--sentinels',
   },
   {

@@ -12,7 +12,7 @@ interface SourceMap {
 
 const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 const digitBits = 5;
-const goesOn = 1 << digitBits;
+const continuationBit = 1 << digitBits;
 
 export function mapOfLines(text: string): string {
   const map = JSON.parse(text) as SourceMap;
@@ -52,9 +52,9 @@ function numbersOf(text: string): readonly number[] {
   let shift = 0;
   for (const digit of text) {
     const bits = digits.indexOf(digit);
-    value += (bits & (goesOn - 1)) << shift;
+    value += (bits & (continuationBit - 1)) << shift;
     shift += digitBits;
-    if ((bits & goesOn) !== 0) continue;
+    if ((bits & continuationBit) !== 0) continue;
     numbers.push((value & 1) === 1 ? -(value >> 1) : value >> 1);
     value = 0;
     shift = 0;
@@ -67,7 +67,7 @@ function textOf(number: number): string {
   let text = '';
   do {
     const rest = value >> digitBits;
-    text += digits[(value & (goesOn - 1)) | (rest > 0 ? goesOn : 0)];
+    text += digits[(value & (continuationBit - 1)) | (rest > 0 ? continuationBit : 0)];
     value = rest;
   } while (value > 0);
   return text;

@@ -15,7 +15,7 @@ function importer(...paths: string[]): [string, string] {
 }
 
 /** Returns the violations in one file of src/ that is in use. */
-function complaintsOf(path: string, code: string, ...others: [string, string][]): string[] {
+function problemsOf(path: string, code: string, ...others: [string, string][]): string[] {
   const files = new Map<string, string>([
     [path, note + code],
     ...others,
@@ -24,9 +24,9 @@ function complaintsOf(path: string, code: string, ...others: [string, string][])
   return tidy(files);
 }
 
-function assertOne(complaints: string[], expected: RegExp): void {
-  assert.equal(complaints.length, 1, complaints.join('\n'));
-  assert.match(complaints[0] ?? '', expected);
+function assertOne(problems: string[], expected: RegExp): void {
+  assert.equal(problems.length, 1, problems.join('\n'));
+  assert.match(problems[0] ?? '', expected);
 }
 
 describe('imports', () => {
@@ -34,11 +34,11 @@ describe('imports', () => {
   const high: [string, string] = ['src/engine/high.ts', note];
 
   test('an import of a lower layer is fine', () => {
-    assert.deepEqual(complaintsOf('src/engine/x.ts', "import '../base/low.ts';\n", low), []);
+    assert.deepEqual(problemsOf('src/engine/x.ts', "import '../base/low.ts';\n", low), []);
   });
 
   test('an import of a higher layer is found, with its line', () => {
-    const found = complaintsOf('src/base/x.ts', "\nimport { a } from '../engine/high.ts';\n", high);
+    const found = problemsOf('src/base/x.ts', "\nimport { a } from '../engine/high.ts';\n", high);
     assertOne(
       found,
       /^src\/base\/x\.ts:3: base\/ \(layer 0\) imports engine\/ \(5\): imports go down/,
@@ -47,25 +47,25 @@ describe('imports', () => {
 
   test('a type import and a re-export count as imports', () => {
     const type = "import type { A } from '../engine/high.ts';\n";
-    assertOne(complaintsOf('src/base/x.ts', type, high), /imports go down only/);
+    assertOne(problemsOf('src/base/x.ts', type, high), /imports go down only/);
     const all = "export * from '../engine/high.ts';\n";
-    assertOne(complaintsOf('src/base/x.ts', all, high), /imports go down only/);
+    assertOne(problemsOf('src/base/x.ts', all, high), /imports go down only/);
     const inline = "export type B = import('../engine/high.ts').A;\n";
-    assertOne(complaintsOf('src/base/x.ts', inline, high), /imports go down only/);
+    assertOne(problemsOf('src/base/x.ts', inline, high), /imports go down only/);
   });
 
   test('an import of several lines is seen', () => {
     const code = "import {\n  a,\n  b,\n} from '../engine/high.ts';\n";
-    assertOne(complaintsOf('src/base/x.ts', code, high), /^src\/base\/x\.ts:5: /);
+    assertOne(problemsOf('src/base/x.ts', code, high), /^src\/base\/x\.ts:5: /);
   });
 
   test('an import in a comment or a string is ignored', () => {
     const code = "// import '../engine/high.ts';\nexport const s = `import '../engine/high.ts'`;\n";
-    assert.deepEqual(complaintsOf('src/base/x.ts', code, high), []);
+    assert.deepEqual(problemsOf('src/base/x.ts', code, high), []);
   });
 
   test('siblings on one layer do not import each other', () => {
-    const found = complaintsOf('src/platform/x.ts', "import '../base/low.ts';\n", low);
+    const found = problemsOf('src/platform/x.ts', "import '../base/low.ts';\n", low);
     assertOne(found, /must not import each other/);
   });
 
@@ -73,33 +73,33 @@ describe('imports', () => {
     const sim: [string, string] = ['src/sim/world.ts', note];
     const bin: [string, string] = ['src/bin/start.ts', note];
     const useSim = "import '../sim/world.ts';\n";
-    assert.deepEqual(complaintsOf('src/engine/x.test.ts', useSim, sim), []);
-    assertOne(complaintsOf('src/engine/x.ts', useSim, sim), /imports go down only/);
+    assert.deepEqual(problemsOf('src/engine/x.test.ts', useSim, sim), []);
+    assertOne(problemsOf('src/engine/x.ts', useSim, sim), /imports go down only/);
     const useBin = "import '../bin/start.ts';\n";
-    assertOne(complaintsOf('src/engine/x.test.ts', useBin, bin), /imports go down only/);
+    assertOne(problemsOf('src/engine/x.test.ts', useBin, bin), /imports go down only/);
   });
 
   test('code does not import tests', () => {
     const suite: [string, string] = ['src/base/low.conformance.ts', note];
-    const found = complaintsOf('src/engine/x.ts', "import '../base/low.conformance.ts';\n", suite);
+    const found = problemsOf('src/engine/x.ts', "import '../base/low.conformance.ts';\n", suite);
     assertOne(found, /only tests import tests/);
   });
 
   test('an import names the .ts file', () => {
-    assertOne(complaintsOf('src/engine/x.ts', "import '../base/low.js';\n", low), /the \.ts file/);
+    assertOne(problemsOf('src/engine/x.ts', "import '../base/low.js';\n", low), /the \.ts file/);
   });
 
   test('only impure layers may import node:*, and only tests may import packages', () => {
-    assertOne(complaintsOf('src/server/x.ts', "import 'node:fs';\n"), /node:fs in a pure layer/);
-    assert.deepEqual(complaintsOf('src/node/x.ts', "import 'node:fs';\n"), []);
-    assertOne(complaintsOf('src/node/x.ts', "import fc from 'fast-check';\n"), /for tests only/);
-    assert.deepEqual(complaintsOf('src/base/x.test.ts', "import fc from 'fast-check';\n"), []);
-    assertOne(complaintsOf('src/node/x.ts', "import 'left-pad';\n"), /no run-time dependency/);
+    assertOne(problemsOf('src/server/x.ts', "import 'node:fs';\n"), /node:fs in a pure layer/);
+    assert.deepEqual(problemsOf('src/node/x.ts', "import 'node:fs';\n"), []);
+    assertOne(problemsOf('src/node/x.ts', "import fc from 'fast-check';\n"), /for tests only/);
+    assert.deepEqual(problemsOf('src/base/x.test.ts', "import fc from 'fast-check';\n"), []);
+    assertOne(problemsOf('src/node/x.ts', "import 'left-pad';\n"), /no run-time dependency/);
   });
 
   test('a directory without a layer and a file outside any directory are found', () => {
-    assertOne(complaintsOf('src/misc/x.ts', ''), /no row in scripts\/layers\.ts/);
-    assertOne(complaintsOf('src/x.ts', ''), /no row in scripts\/layers\.ts/);
+    assertOne(problemsOf('src/misc/x.ts', ''), /no row in scripts\/layers\.ts/);
+    assertOne(problemsOf('src/x.ts', ''), /no row in scripts\/layers\.ts/);
   });
 
   test('a file that nothing imports is unused, unless it is a program or a test', () => {
@@ -146,8 +146,8 @@ describe('bans', () => {
   ];
   for (const [code, expected] of banned) {
     test(`${code} is refused in a pure layer and allowed in others`, () => {
-      assertOne(complaintsOf('src/engine/x.ts', `${code}\n`), expected);
-      assert.deepEqual(complaintsOf('src/node/x.ts', `${code}\n`), []);
+      assertOne(problemsOf('src/engine/x.ts', `${code}\n`), expected);
+      assert.deepEqual(problemsOf('src/node/x.ts', `${code}\n`), []);
     });
   }
 
@@ -157,36 +157,36 @@ describe('bans', () => {
       '/* process.exit() */ const b = `await ${a} Promise`;',
       'const c = /console.log/.test(a);',
     ];
-    assert.deepEqual(complaintsOf('src/engine/x.ts', `${code.join('\n')}\n`), []);
+    assert.deepEqual(problemsOf('src/engine/x.ts', `${code.join('\n')}\n`), []);
   });
 
   test('code within a template is code', () => {
     const code = 'const a = `x ${`y ${Date.now()}`} z`;\n';
-    assertOne(complaintsOf('src/engine/x.ts', code), /Date in a pure layer/);
+    assertOne(problemsOf('src/engine/x.ts', code), /Date in a pure layer/);
   });
 
   test('properties with these names are allowed', () => {
     const code =
       'frame.process(x);\nthis.async = false;\nconst o = { async, await: 1 };\nif (async) f();\n';
-    assert.deepEqual(complaintsOf('src/engine/x.ts', code), []);
+    assert.deepEqual(problemsOf('src/engine/x.ts', code), []);
   });
 
   test("the old roles are refused in identifiers, not in Redis's own strings", () => {
-    assertOne(complaintsOf('src/engine/x.ts', 'const isMaster = 1;\n'), /isMaster: say primary/);
-    assertOne(complaintsOf('src/node/x.ts', 'let slaveCount = 0;\n'), /slaveCount: say primary/);
+    assertOne(problemsOf('src/engine/x.ts', 'const isMaster = 1;\n'), /isMaster: say primary/);
+    assertOne(problemsOf('src/node/x.ts', 'let slaveCount = 0;\n'), /slaveCount: say primary/);
     const wire = "const a = 'slave-read-only';\nconst b = { masterauth: '' };\n";
-    assert.deepEqual(complaintsOf('src/engine/x.ts', wire), []);
+    assert.deepEqual(problemsOf('src/engine/x.ts', wire), []);
   });
 
   test('to-do notes are refused', () => {
-    assertOne(complaintsOf('src/engine/x.ts', `// ${'TO'}DO: later\n`), /name it in docs/);
-    assert.deepEqual(complaintsOf('src/engine/x.ts', "const a = 'XXX';\n"), []);
+    assertOne(problemsOf('src/engine/x.ts', `// ${'TO'}DO: later\n`), /name it in docs/);
+    assert.deepEqual(problemsOf('src/engine/x.ts', "const a = 'XXX';\n"), []);
   });
 
   test('a skipped or focused test is refused', () => {
     const alone = ['test', "only('x', f);\n"].join('.');
-    assertOne(complaintsOf('src/base/x.test.ts', alone), /do not skip or focus tests/);
-    assert.deepEqual(complaintsOf('src/base/x.ts', 'reader.skip(2);\n'), []);
+    assertOne(problemsOf('src/base/x.test.ts', alone), /do not skip or focus tests/);
+    assert.deepEqual(problemsOf('src/base/x.ts', 'reader.skip(2);\n'), []);
   });
 });
 
@@ -198,19 +198,19 @@ describe('shape', () => {
   });
 
   test('a file of 600 lines passes and one of 601 does not, tables and tests aside', () => {
-    assert.deepEqual(complaintsOf('src/base/x.ts', '\n'.repeat(599)), []);
-    assertOne(complaintsOf('src/base/x.ts', '\n'.repeat(600)), /601 lines, at most 600/);
-    assert.deepEqual(complaintsOf('src/base/x.test.ts', '\n'.repeat(600)), []);
-    assert.deepEqual(complaintsOf('src/commands/x/rows.ts', '\n'.repeat(600)), []);
+    assert.deepEqual(problemsOf('src/base/x.ts', '\n'.repeat(599)), []);
+    assertOne(problemsOf('src/base/x.ts', '\n'.repeat(600)), /601 lines, at most 600/);
+    assert.deepEqual(problemsOf('src/base/x.test.ts', '\n'.repeat(600)), []);
+    assert.deepEqual(problemsOf('src/commands/x/rows.ts', '\n'.repeat(600)), []);
   });
 
   test('a function of 70 lines passes and one of 71 does not', () => {
     const lines = (count: number): string => '  a();\n'.repeat(count - 2);
     const free = (count: number): string => `function f(): void {\n${lines(count)}}\n`;
-    assert.deepEqual(complaintsOf('src/base/x.ts', free(70)), []);
-    assertOne(complaintsOf('src/base/x.ts', free(71)), /x\.ts:2: a function of 71 lines/);
+    assert.deepEqual(problemsOf('src/base/x.ts', free(70)), []);
+    assertOne(problemsOf('src/base/x.ts', free(71)), /x\.ts:2: a function of 71 lines/);
     const method = `class A {\n  f(): Map<string, number> {\n${lines(71)}  }\n}\n`;
-    assertOne(complaintsOf('src/base/x.ts', method), /x\.ts:3: a function of 71 lines/);
+    assertOne(problemsOf('src/base/x.ts', method), /x\.ts:3: a function of 71 lines/);
   });
 
   test('functions are distinguished from other blocks', () => {
@@ -225,25 +225,25 @@ describe('shape', () => {
   });
 
   test('a line of 101 columns is found, unless it is mostly one literal', () => {
-    assertOne(complaintsOf('src/base/x.ts', `// ${'a '.repeat(49)}\n`), /101 columns, at most 100/);
-    assert.deepEqual(complaintsOf('src/base/x.ts', `const a = '${'a '.repeat(49)}';\n`), []);
+    assertOne(problemsOf('src/base/x.ts', `// ${'a '.repeat(49)}\n`), /101 columns, at most 100/);
+    assert.deepEqual(problemsOf('src/base/x.ts', `const a = '${'a '.repeat(49)}';\n`), []);
   });
 
   test('a hot function needs a benchmark', () => {
     const code = '/** @hot */\nexport function f(): void {}\n';
-    assertOne(complaintsOf('src/base/x.ts', code), /x\.ts:2: @hot needs bench\/x\.ts/);
+    assertOne(problemsOf('src/base/x.ts', code), /x\.ts:2: @hot needs bench\/x\.ts/);
     const bench: [string, string] = ['bench/x.ts', note];
-    assert.deepEqual(complaintsOf('src/base/x.ts', code, bench), []);
+    assert.deepEqual(problemsOf('src/base/x.ts', code, bench), []);
     const named = '/**\n * A. @hot 5 ns\n * (bench/y.ts).\n */\n';
-    assertOne(complaintsOf('src/base/x.ts', named, bench), /@hot needs bench\/y\.ts/);
-    assert.deepEqual(complaintsOf('src/base/x.ts', '// About `@hot`.\n'), []);
+    assertOne(problemsOf('src/base/x.ts', named, bench), /@hot needs bench\/y\.ts/);
+    assert.deepEqual(problemsOf('src/base/x.ts', '// About `@hot`.\n'), []);
   });
 
   test('the context stays within its member limit', () => {
     const fields = Array.from({ length: 25 }, (_, i) => `  readonly f${i}: number;\n`).join('');
     const code = `export interface Context {\n${fields}}\n`;
-    assertOne(complaintsOf('src/engine/context.ts', code), /Context has 25 members, at most 24/);
-    assert.deepEqual(complaintsOf('src/engine/other.ts', code), []);
+    assertOne(problemsOf('src/engine/context.ts', code), /Context has 25 members, at most 24/);
+    assert.deepEqual(problemsOf('src/engine/other.ts', code), []);
   });
 
   test('members are counted without private ones, bodies and parameters', () => {
@@ -284,7 +284,7 @@ test('a setting listed as ignored is found if it is read', () => {
   const list = "const rows = {\n  'io-threads': ['port'],\n  hz: [],\n};\n";
   const other: [string, string] = ['src/server/x.ts', `${note}const a = 'io-threads' + 'port';\n`];
   const quiet: [string, string] = ['src/engine/config/y.ts', `${note}const a = 'hz';\n`];
-  const found = complaintsOf('src/server/idle-settings.ts', list, other, quiet);
+  const found = problemsOf('src/server/idle-settings.ts', list, other, quiet);
   assertOne(
     found,
     /idle-settings\.ts: src\/server\/x\.ts reads 'io-threads' now: take its row out/,
@@ -296,6 +296,6 @@ test('a setting that is never read is found, unless it is listed as ignored', ()
   const table = `${note}const a = {\n  hz: { b: 1 },\n  'io-threads': count,\n  port: count,\n};\n`;
   const reader: [string, string] = ['src/server/x.ts', `${note}const a = 'port';\n`];
   const path = 'src/engine/config/directives/y.ts';
-  const found = complaintsOf('src/server/idle-settings.ts', list, [path, table], reader);
+  const found = problemsOf('src/server/idle-settings.ts', list, [path, table], reader);
   assertOne(found, /'io-threads' is never read: list it in src\/server\/idle-settings\.ts/);
 });

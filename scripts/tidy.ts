@@ -43,8 +43,8 @@ export function tidy(files: ReadonlyMap<string, string>): string[] {
 
 function readTree(root: string): Map<string, string> {
   const files = new Map([['tsconfig.pure.json', '']]);
-  for (const folder of ['src', 'scripts', 'bench', 'test']) {
-    for (const path of filesBelow(root, folder)) if (isCode(path)) files.set(path, '');
+  for (const directory of ['src', 'scripts', 'bench', 'test']) {
+    for (const path of filesBelow(root, directory)) if (isCode(path)) files.set(path, '');
   }
   for (const path of files.keys()) files.set(path, readFileSync(join(root, path), 'utf8'));
   return files;
@@ -54,8 +54,8 @@ function checkDocuments(root: string): string[] {
   const top = entriesOf(root)
     .filter((entry) => entry.isFile())
     .map(({ name }) => name);
-  const below = ['bench', 'docs', 'examples', 'scripts', 'src', 'test'].flatMap((folder) =>
-    filesBelow(root, folder),
+  const below = ['bench', 'docs', 'examples', 'scripts', 'src', 'test'].flatMap((directory) =>
+    filesBelow(root, directory),
   );
   const paths = [...top, ...below];
   const documents = paths
@@ -68,32 +68,32 @@ function checkDocuments(root: string): string[] {
   return [...checkLinks(new Map(documents), paths), ...wording];
 }
 
-function filesBelow(root: string, folder: string): string[] {
+function filesBelow(root: string, directory: string): string[] {
   let entries: ReturnType<typeof entriesOf>;
   try {
-    entries = entriesOf(join(root, folder));
+    entries = entriesOf(join(root, directory));
   } catch {
     return [];
   }
   return entries
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((entry) => {
-      const path = `${folder}/${entry.name}`;
+      const path = `${directory}/${entry.name}`;
       return entry.isDirectory() ? filesBelow(root, path) : [path];
     });
 }
 
-function entriesOf(folder: string): import('node:fs').Dirent[] {
-  return readdirSync(folder, { withFileTypes: true });
+function entriesOf(directory: string): import('node:fs').Dirent[] {
+  return readdirSync(directory, { withFileTypes: true });
 }
 
 function main(): void {
   const root = fileURLToPath(new URL('../..', import.meta.url));
   const files = readTree(root);
-  const complaints = [...tidy(files), ...checkDocuments(root)];
-  for (const complaint of complaints) console.log(complaint);
-  console.log(`tidy: ${files.size} files, ${complaints.length} problems`);
-  process.exitCode = complaints.length === 0 ? 0 : 1;
+  const problems = [...tidy(files), ...checkDocuments(root)];
+  for (const problem of problems) console.log(problem);
+  console.log(`tidy: ${files.size} files, ${problems.length} problems`);
+  process.exitCode = problems.length === 0 ? 0 : 1;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) main();

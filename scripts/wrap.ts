@@ -82,10 +82,10 @@ function wrapParagraph({ prefix, texts }: Paragraph): string[] {
 }
 
 function main(root: string): void {
-  for (const folder of ['src', 'scripts', 'bench', 'test']) {
-    for (const name of readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })) {
+  for (const directory of ['src', 'scripts', 'bench', 'test']) {
+    for (const name of readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' })) {
       if (!name.endsWith('.ts')) continue;
-      const path = join(root, folder, name);
+      const path = join(root, directory, name);
       const text = readFileSync(path, 'utf8');
       const wrapped = wrapComments(text);
       if (wrapped !== text) writeFileSync(path, wrapped);

@@ -11,7 +11,7 @@ import { Connection } from './connection.ts';
 import { jobQueueRow, measureJobQueue } from './job-queue.ts';
 import { type Loading, measureLoadings } from './loading.ts';
 import type { BenchOptions } from './options.ts';
-import { cpuSeconds } from './process-figures.ts';
+import { cpuSeconds } from './process-stats.ts';
 import { measureRates } from './rates.ts';
 import type { Figure, RowResult } from './report.ts';
 import { type Server, startBoth, stopBoth } from './server.ts';

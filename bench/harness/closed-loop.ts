@@ -114,11 +114,11 @@ export async function reconnect({ atOnce, count, port, request }: Reconnecting):
 
 /** Starling's network layer, which takes less than half the time of Node's sockets. */
 const network = nodeNetwork(findSocketInternals());
-const nobody: ConnectionHandler = { received() {}, drained() {}, closed() {} };
+const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
 export function opened(port: number, isTls = false): Promise<Connection> {
   return new Promise((resolve, reject) => {
-    network.connect({ host: '127.0.0.1', port, isTls }, nobody, (result) => {
+    network.connect({ host: '127.0.0.1', port, isTls }, noHandler, (result) => {
       if (result instanceof Failure) reject(new Error(result.message));
       else resolve(result);
     });

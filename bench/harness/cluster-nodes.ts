@@ -16,7 +16,7 @@ const portFirst = 23_000;
 const portLast = 23_999;
 export const busPortDistance = 10_000;
 const deadlineMs = 120_000;
-const lookEachMs = 50;
+const checkIntervalMs = 50;
 const startsAtOnce = 6;
 
 export interface ClusterShape {
@@ -137,7 +137,7 @@ export class BenchCluster {
     for (const node of this.nodes) {
       while (!(await isReady(node))) {
         if (performance.now() > deadline) throw new Error('the cluster does not come together');
-        await sleep(lookEachMs);
+        await sleep(checkIntervalMs);
       }
     }
   }

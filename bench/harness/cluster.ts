@@ -13,7 +13,7 @@ import { type Attempt, measureFigures } from './attempt.ts';
 import { BenchCluster, busPortDistance, type ClusterShape } from './cluster-nodes.ts';
 import { encode } from './commands.ts';
 import { type BenchOptions, isWanted } from './options.ts';
-import { bytesSent, cpuSeconds } from './process-figures.ts';
+import { bytesSent, cpuSeconds } from './process-stats.ts';
 import type { Figure, RowResult } from './report.ts';
 import { onClientCore, type ServerName } from './server.ts';
 import { inPairs, pairsOf } from './statistics.ts';

@@ -69,11 +69,11 @@ export class Connection {
     this.#socket.destroy();
   }
 
-  #answered(heard: (text: string) => void = () => {}): Promise<void> {
+  #answered(received: (text: string) => void = () => {}): Promise<void> {
     let tail = '\r\n';
     return new Promise((resolve, reject) => {
       this.#heard = (text) => {
-        heard(text);
+        received(text);
         const seen = tail + text;
         const error = /\r\n(-[^\r]*)/.exec(seen);
         if (error !== null) reject(new Error(`the server answers ${error[1]}`));

@@ -9,7 +9,7 @@
 import { Connection } from './connection.ts';
 import { type Clients, type CpuRow, cpuRows } from './cpu-rows.ts';
 import { type BenchOptions, isWanted } from './options.ts';
-import { cpuSeconds } from './process-figures.ts';
+import { cpuSeconds } from './process-stats.ts';
 import { Server, type ServerOptions } from './server.ts';
 import { median, percentile } from './statistics.ts';
 

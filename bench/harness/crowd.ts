@@ -91,7 +91,7 @@ export class Crowd {
     const random = this.#random;
     return new Cluster({
       settings,
-      holdings: this.#dataStateOf(index),
+      dataState: this.#dataStateOf(index),
       random: {
         next32: () => random.next32(),
         below: (limit) => random.below(limit),

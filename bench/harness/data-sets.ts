@@ -6,7 +6,7 @@ import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandStream } from './commands.ts';
 import { Connection } from './connection.ts';
-import { Server, temporaryFolder } from './server.ts';
+import { Server, temporaryDirectory } from './server.ts';
 
 export interface DataSet {
   /** The label in the report. */
@@ -63,7 +63,7 @@ function millions(keys: number): string {
 
 /** Generates the files. They are removed when the process exits. */
 export async function save({ name, streams }: DataSet): Promise<SavedDataSet> {
-  const saved = { name, rdb: temporaryFolder(), aof: temporaryFolder() };
+  const saved = { name, rdb: temporaryDirectory(), aof: temporaryDirectory() };
   process.once('exit', () => forget(saved));
   const server = await Server.start('redis', { args: ['--aof-use-rdb-preamble', 'no'] });
   try {
@@ -74,8 +74,8 @@ export async function save({ name, streams }: DataSet): Promise<SavedDataSet> {
     await connection.run(['CONFIG', 'SET', 'appendonly', 'yes']);
     while (!(await isRewritten(connection)));
     connection.close();
-    const folder = 'appendonlydir';
-    renameSync(join(server.directory, folder), join(saved.aof, folder));
+    const directory = 'appendonlydir';
+    renameSync(join(server.directory, directory), join(saved.aof, directory));
   } finally {
     await server.stop();
   }
@@ -83,7 +83,7 @@ export async function save({ name, streams }: DataSet): Promise<SavedDataSet> {
 }
 
 export function forget({ aof, rdb }: SavedDataSet): void {
-  for (const folder of [aof, rdb]) rmSync(folder, { recursive: true, force: true });
+  for (const directory of [aof, rdb]) rmSync(directory, { recursive: true, force: true });
 }
 
 async function isRewritten(connection: Connection): Promise<boolean> {

@@ -7,7 +7,7 @@ import { opened, stayAwake } from './closed-loop.ts';
 import { encode } from './commands.ts';
 import { Connection } from './connection.ts';
 import type { BenchOptions } from './options.ts';
-import { cpuSeconds } from './process-figures.ts';
+import { cpuSeconds } from './process-stats.ts';
 import type { Figure } from './report.ts';
 import { type Server, startBoth, stopBoth } from './server.ts';
 import { inPairs, pairsOf } from './statistics.ts';

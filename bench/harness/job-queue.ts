@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { createIORedisClient, Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
-import { cpuSeconds } from './process-figures.ts';
+import { cpuSeconds } from './process-stats.ts';
 import type { Figure } from './report.ts';
 import { type Server, startBoth, stopBoth } from './server.ts';
 import { inPairs, pairsOf } from './statistics.ts';

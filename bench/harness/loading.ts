@@ -17,7 +17,7 @@ import type { Attempt } from './attempt.ts';
 import type { Command } from './commands.ts';
 import { Connection } from './connection.ts';
 import { type BenchOptions, isWanted } from './options.ts';
-import { residentBytes } from './process-figures.ts';
+import { residentBytes } from './process-stats.ts';
 import type { RowResult } from './report.ts';
 import { onClientCore, Server, type ServerName } from './server.ts';
 import { inPairs } from './statistics.ts';

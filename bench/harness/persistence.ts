@@ -9,7 +9,7 @@
 import { type Attempt, measureFigures } from './attempt.ts';
 import { forget, mixed, type SavedDataSet, save, strings } from './data-sets.ts';
 import { type BenchOptions, isWanted } from './options.ts';
-import { familyBytes } from './process-figures.ts';
+import { familyBytes } from './process-stats.ts';
 import type { Figure, RowResult } from './report.ts';
 import { idleSaveMs, saveUnderWrites, shareWhileSaving } from './saving.ts';
 import { Server, type ServerName, type ServerOptions, startBoth, stopBoth } from './server.ts';

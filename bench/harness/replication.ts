@@ -25,9 +25,9 @@ const args = [
 ];
 const deadlineMs = 120_000;
 /** Polling without a delay would load the cores that are being measured. */
-const lookEachMs = 5;
+const checkIntervalMs = 5;
 
-class Couple {
+class ReplicaPair {
   readonly primary: Server;
   readonly replica: Server;
   readonly #toPrimary: Connection;
@@ -39,12 +39,12 @@ class Couple {
   }
 
   /** Starts both servers, without connecting them. */
-  static async start(name: ServerName, options: ServerOptions): Promise<Couple> {
+  static async start(name: ServerName, options: ServerOptions): Promise<ReplicaPair> {
     const all = { ...options, args: [...args, ...(options.args ?? [])] };
     const primary = await Server.start(name, all);
     const replica = await Server.start(name, { args, usesBothCores: true });
     const connections = [await Connection.open(primary.port), await Connection.open(replica.port)];
-    return new Couple([primary, replica], connections);
+    return new ReplicaPair([primary, replica], connections);
   }
 
   async stop(): Promise<void> {
@@ -58,7 +58,7 @@ class Couple {
   async join(port = this.primary.port): Promise<number> {
     const startMs = performance.now();
     await this.#toReplica.run(['REPLICAOF', '127.0.0.1', String(port)]);
-    await until(() => this.#isLinked(), lookEachMs);
+    await until(() => this.#isLinked(), checkIntervalMs);
     return performance.now() - startMs;
   }
 
@@ -149,18 +149,18 @@ async function attached(options: BenchOptions, attempt: Attempt): Promise<RowRes
   let pairs: readonly Pair<Attached>[] = [];
   const rates = await attempt('attached', async () => {
     const couples = { redis: await alone('redis'), starling: await alone('starling') };
-    for (const { couple, single } of Object.values(couples)) {
-      for (const server of [couple.primary, single]) await warmUp(server, row);
-      await couple.catchUp();
+    for (const { couple: pair, single } of Object.values(couples)) {
+      for (const server of [pair.primary, single]) await warmUp(server, row);
+      await pair.catchUp();
     }
     pairs = await inPairs(options.pairs * pairsPerCopy, async (name) => {
-      const { couple, single } = couples[name];
-      const sample = await measureRun(couple.primary, row);
-      await couple.catchUp();
+      const { couple: pair, single } = couples[name];
+      const sample = await measureRun(pair.primary, row);
+      await pair.catchUp();
       return { with: sample, without: await measureRun(single, row) };
     });
-    for (const { couple, single } of Object.values(couples)) {
-      await couple.stop();
+    for (const { couple: pair, single } of Object.values(couples)) {
+      await pair.stop();
       await single.stop();
     }
     const samples = pairs.map(({ redis, starling }) => ({
@@ -180,10 +180,10 @@ async function attached(options: BenchOptions, attempt: Attempt): Promise<RowRes
   ];
 }
 
-async function alone(name: ServerName): Promise<{ couple: Couple; single: Server }> {
-  const couple = await Couple.start(name, {});
-  await couple.join();
-  return { couple, single: await Server.start(name, { args }) };
+async function alone(name: ServerName): Promise<{ couple: ReplicaPair; single: Server }> {
+  const pair = await ReplicaPair.start(name, {});
+  await pair.join();
+  return { couple: pair, single: await Server.start(name, { args }) };
 }
 
 const fullSyncKeys = 5_000_000;
@@ -225,15 +225,15 @@ async function copy(
   data: SavedDataSet,
   keys?: number,
 ): Promise<{ readonly ms: number; readonly longestMs: number }> {
-  const couple = await Couple.start(name, { files: data.rdb, usesBothCores: true });
-  const load = keys === undefined ? undefined : await OpenLoop.start(couple.primary.port, keys);
+  const pair = await ReplicaPair.start(name, { files: data.rdb, usesBothCores: true });
+  const load = keys === undefined ? undefined : await OpenLoop.start(pair.primary.port, keys);
   try {
     await load?.longestMs();
-    const ms = await couple.join();
+    const ms = await pair.join();
     return { ms, longestMs: (await load?.longestMs()) ?? 0 };
   } finally {
     load?.stop();
-    await couple.stop();
+    await pair.stop();
   }
 }
 
@@ -246,19 +246,19 @@ async function catchUp({ keyShare, pairs }: BenchOptions): Promise<Figure[]> {
   const count = Math.ceil((missedBytes * keyShare) / missedRequestBytes);
   const megabytes = (count * missedRequestBytes) / 1e6;
   const rates = await inPairs(pairs, async (name) => {
-    const couple = await Couple.start(name, { args: ['--repl-backlog-size', '2gb'] });
-    const connection = await Connection.open(couple.primary.port);
+    const pair = await ReplicaPair.start(name, { args: ['--repl-backlog-size', '2gb'] });
+    const connection = await Connection.open(pair.primary.port);
     try {
-      await couple.join();
+      await pair.join();
       await connection.load({ command: missedRequest, count: keyCount * keyShare });
-      await couple.catchUp();
-      process.kill(couple.replica.pid, 'SIGSTOP');
+      await pair.catchUp();
+      process.kill(pair.replica.pid, 'SIGSTOP');
       await connection.load({ command: missedRequest, count });
-      process.kill(couple.replica.pid, 'SIGCONT');
-      return (megabytes * 1000) / (await couple.catchUp());
+      process.kill(pair.replica.pid, 'SIGCONT');
+      return (megabytes * 1000) / (await pair.catchUp());
     } finally {
       connection.close();
-      await couple.stop();
+      await pair.stop();
     }
   });
   const name = `A replica catches up with ${(megabytes / 1000).toFixed(1)} GB of SETs`;
@@ -271,19 +271,19 @@ const cutsBefore = 2000;
 
 async function partialSync({ pairs }: BenchOptions): Promise<Figure[]> {
   const couples = {
-    redis: await Couple.start('redis', {}),
-    starling: await Couple.start('starling', {}),
+    redis: await ReplicaPair.start('redis', {}),
+    starling: await ReplicaPair.start('starling', {}),
   };
-  for (const couple of Object.values(couples)) {
-    await couple.join();
-    for (let cut = 0; cut < cutsBefore; cut++) await couple.rejoin();
+  for (const pair of Object.values(couples)) {
+    await pair.join();
+    for (let cut = 0; cut < cutsBefore; cut++) await pair.rejoin();
   }
   const times = await inPairs(pairs, async (name) => {
     const ms: number[] = [];
     for (let cut = 0; cut < cuts; cut++) ms.push(await couples[name].rejoin());
     return median(ms);
   });
-  for (const couple of Object.values(couples)) await couple.stop();
+  for (const pair of Object.values(couples)) await pair.stop();
   const name = 'From a cut link until the replica goes on';
   return [{ name, unit: 'ms', target: { ratioMax: 1.1 }, pairs: times }];
 }
@@ -294,14 +294,14 @@ const outageMs = (number: number): number => 1000 + 110 * number;
 
 async function linkBack({ pairs }: BenchOptions): Promise<Figure[]> {
   const times = await inPairs(pairs, async (name) => {
-    const couple = await Couple.start(name, {});
-    const wire = new Wire(couple.primary.port);
+    const pair = await ReplicaPair.start(name, {});
+    const wire = new Wire(pair.primary.port);
     await wire.mend();
-    await couple.join(wire.port);
+    await pair.join(wire.port);
     const ms: number[] = [];
-    for (let i = 0; i < outages; i++) ms.push(await couple.outlast(wire, outageMs(i)));
+    for (let i = 0; i < outages; i++) ms.push(await pair.outlast(wire, outageMs(i)));
     wire.cut();
-    await couple.stop();
+    await pair.stop();
     return median(ms);
   });
   const name = 'From the return of a link that was away until the replica goes on';

@@ -13,11 +13,11 @@ import { createInterface, type Interface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Connection } from './connection.ts';
-import { familyBytes } from './process-figures.ts';
+import { familyBytes } from './process-stats.ts';
 import { onClientCore, type Server } from './server.ts';
 import { connections, valueBytes } from './workloads.ts';
 
-const lookEachMs = 2;
+const checkIntervalMs = 2;
 const saveDeadlineMs = 120_000;
 
 /** Returns the duration of a save on an idle server. */
@@ -98,7 +98,7 @@ async function save(server: Server, connection: Connection, look: () => void): P
   for (let now = old; now === old || now === undefined; now = fileNow()) {
     if (performance.now() > deadline) throw new Error('BGSAVE does not come to an end');
     look();
-    await sleep(lookEachMs);
+    await sleep(checkIntervalMs);
   }
 }
 
@@ -106,7 +106,7 @@ async function save(server: Server, connection: Connection, look: () => void): P
 async function settled(connection: Connection): Promise<void> {
   const isSaving = async (): Promise<boolean> =>
     !(await connection.ask(['INFO', 'persistence'])).includes('rdb_bgsave_in_progress:0');
-  while (await isSaving()) await sleep(lookEachMs);
+  while (await isSaving()) await sleep(checkIntervalMs);
 }
 
 interface Served {

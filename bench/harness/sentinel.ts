@@ -18,10 +18,10 @@ import { type Attempt, measureFigures } from './attempt.ts';
 import { type Command, encode } from './commands.ts';
 import { Connection } from './connection.ts';
 import type { BenchOptions } from './options.ts';
-import { residentBytes } from './process-figures.ts';
+import { residentBytes } from './process-stats.ts';
 import { until } from './replication.ts';
 import type { Figure, RowResult } from './report.ts';
-import { freePort, Server, type ServerName, temporaryFolder } from './server.ts';
+import { freePort, Server, type ServerName, temporaryDirectory } from './server.ts';
 import { inPairs, pairsOf } from './statistics.ts';
 
 const ourSentinel = fileURLToPath(new URL('../../src/bin/starling-sentinel.js', import.meta.url));
@@ -31,7 +31,7 @@ const programs: Readonly<Record<ServerName, readonly string[]>> = {
 };
 const sentinelCount = 3;
 const watched = 'mymaster';
-const lookEachMs = 2;
+const checkIntervalMs = 2;
 const pong = '+PONG\r\n';
 
 class Sentinel {
@@ -49,7 +49,7 @@ class Sentinel {
 
   static async start(name: ServerName, primaryPort: number): Promise<Sentinel> {
     const port = await freePort();
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     const file = join(directory, 'sentinel.conf');
     const lines = [
       `port ${port}`,
@@ -64,7 +64,7 @@ class Sentinel {
     child.on('error', () => {});
     const sentinel = new Sentinel(child, port, directory);
     process.once('exit', sentinel.#kill);
-    await until(() => sentinel.#answers(), lookEachMs);
+    await until(() => sentinel.#answers(), checkIntervalMs);
     return sentinel;
   }
 
@@ -169,7 +169,7 @@ async function failover(what: string, signal: NodeJS.Signals, count: number): Pr
       await sleep(restMs(runs++ >> 1));
       const startMs = performance.now();
       process.kill(group.primary.pid, signal);
-      await until(() => takesWrites(group.replica), lookEachMs);
+      await until(() => takesWrites(group.replica), checkIntervalMs);
       return performance.now() - startMs;
     } finally {
       await group.stop();
@@ -208,7 +208,7 @@ async function plannedFailover(count: number): Promise<Figure[]> {
       await sleep(writesBeforeMs);
       await group.sentinels[0].ask(['SENTINEL', 'FAILOVER', watched]);
       const keys = await written;
-      await until(() => takesWrites(group.replica), lookEachMs);
+      await until(() => takesWrites(group.replica), checkIntervalMs);
       await sleep(settleMs);
       return await missingOf(group.replica, keys);
     } finally {
@@ -270,9 +270,9 @@ async function askedFailover(what: string, signal: NodeJS.Signals): Promise<Figu
       process.kill(group.primary.pid, signal);
       if (afterMs >= 0) await sleep(afterMs).then(ask);
       await until(async () => {
-        const told = await sentinel.ask(['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', watched]);
-        return told.endsWith(`\r\n${group.replica.port}\r\n`) && takesWrites(group.replica);
-      }, lookEachMs);
+        const reported = await sentinel.ask(['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', watched]);
+        return reported.endsWith(`\r\n${group.replica.port}\r\n`) && takesWrites(group.replica);
+      }, checkIntervalMs);
       return performance.now() - startMs;
     } finally {
       await group.stop();

@@ -130,7 +130,7 @@ export class Server {
 
   static async start(name: ServerName, options: ServerOptions = {}): Promise<Server> {
     const port = options.port ?? (await freePort());
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     if (options.files !== undefined) linkAll(options.files, directory);
     const network = ['--port', String(port), '--bind', '127.0.0.1'];
     const quiet = ['--save', '', '--appendonly', 'no', '--loglevel', 'warning'];
@@ -200,7 +200,7 @@ export async function stopBoth({ redis, starling }: Pair<Server>): Promise<void>
   await starling.stop();
 }
 
-export function temporaryFolder(): string {
+export function temporaryDirectory(): string {
   return mkdtempSync(join(tmpdir(), 'starling-bench-'));
 }
 

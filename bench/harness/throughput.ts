@@ -10,7 +10,7 @@ import { type ReplySize, runClosedLoop } from './closed-loop.ts';
 import { encode, firstOf, RequestRow, randomSequence, writeDigits } from './commands.ts';
 import { Connection } from './connection.ts';
 import { type Mix, MixedRequests } from './mixes.ts';
-import { cpuSeconds } from './process-figures.ts';
+import { cpuSeconds } from './process-stats.ts';
 import { authorityPath, onClientCore, type Server } from './server.ts';
 import { inPairs, type Pair } from './statistics.ts';
 import { connections, keyCount, valueBytes, type Workload } from './workloads.ts';

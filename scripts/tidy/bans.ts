@@ -122,7 +122,9 @@ function leftoverNotes(source: Source): string[] {
 
 function focusedTests(source: Source): string[] {
   const isChecked = isTest(source.path) || source.path.startsWith('test/');
-  return isChecked ? hits(source, source.code, focused, (w) => `${w}: do not skip or focus tests`) : [];
+  return isChecked
+    ? hits(source, source.code, focused, (w) => `${w}: do not skip or focus tests`)
+    : [];
 }
 
 function words(source: Source): string[] {

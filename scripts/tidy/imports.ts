@@ -3,7 +3,7 @@
  * comments finds `import`, `export … from` and `import('…')` in types. The check for unused files
  * also counts any string that is a relative file name, because workers are started by URL.
  */
-import { exceptions, isExcepted, layerOf, pureFolders } from '../layers.ts';
+import { exceptions, isExcepted, layerOf, pureDirectories } from '../layers.ts';
 import { isCode, isTest, lineAt, type Source } from './source.ts';
 
 export interface Import {
@@ -48,10 +48,10 @@ export function checkImports(source: Source): string[] {
   if (place === undefined) return [`${source.path}: its directory has no row in scripts/layers.ts`];
   if (isExcepted('imports', source.path)) return [];
   return importsOf(source).flatMap(({ specifier, line }) => {
-    const complaint = specifier.startsWith('.')
-      ? complainOfFile(source.path, resolve(source.path, specifier))
-      : complainOfPackage(source.path, specifier);
-    return complaint === '' ? [] : [`${source.path}:${line}: ${complaint}`];
+    const problem = specifier.startsWith('.')
+      ? fileProblem(source.path, resolve(source.path, specifier))
+      : packageProblem(source.path, specifier);
+    return problem === '' ? [] : [`${source.path}:${line}: ${problem}`];
   });
 }
 
@@ -65,27 +65,31 @@ export function resolve(from: string, specifier: string): string {
   return parts.join('/');
 }
 
-function complainOfFile(from: string, to: string): string {
+function fileProblem(from: string, to: string): string {
   const here = layerOf(from);
   const there = layerOf(to);
   if (here === undefined) return '';
   if (!isCode(to)) return `${to}: an import names the .ts file`;
   if (isTest(to) && !isTest(from)) return `${to}: only tests import tests`;
   if (there === undefined) return `${to}: src/ imports only directories of scripts/layers.ts`;
-  if (there.folder === here.folder || there.layer < here.layer) return '';
-  if (isTest(from) && ['sim', 'types'].includes(there.folder)) return '';
-  const both = `${here.folder}/ (layer ${here.layer}) imports ${there.folder}/ (${there.layer})`;
+  if (there.directory === here.directory || there.layer < here.layer) return '';
+  if (isTest(from) && ['sim', 'types'].includes(there.directory)) return '';
+  const importer = `${here.directory}/ (layer ${here.layer})`;
+  const both = `${importer} imports ${there.directory}/ (${there.layer})`;
   if (there.layer > here.layer) return `${both}: imports go down only`;
   return `${both}: directories in one layer must not import each other`;
 }
 
-function complainOfPackage(from: string, specifier: string): string {
+function packageProblem(from: string, specifier: string): string {
   if (isTest(from)) return '';
   const isBuiltIn = specifier.startsWith('node:');
   if (isBuiltIn && (layerOf(from)?.pure !== true || isExcepted('purity', from))) return '';
   if (isBuiltIn) return `${specifier} in a pure layer: use the platform (src/platform/)`;
-  if (layerOf(from)?.folder === 'console' && pagePackages.test(specifier)) return '';
-  if (layerOf(from)?.folder === 'types' && bundledPackages.has(specifier.split('/', 2).join('/')))
+  if (layerOf(from)?.directory === 'console' && pagePackages.test(specifier)) return '';
+  if (
+    layerOf(from)?.directory === 'types' &&
+    bundledPackages.has(specifier.split('/', 2).join('/'))
+  )
     return '';
   if (testPackages.has(specifier)) return `${specifier}: a package for tests only`;
   return `${specifier}: Starling has no run-time dependency (a built-in is written node:…)`;
@@ -112,7 +116,7 @@ function filesNamed(source: Source): string[] {
 export function checkPureConfig(text: string): string[] {
   const config = JSON.parse(text) as { include?: string[]; exclude?: string[] };
   const included = config.include ?? [];
-  const wanted = pureFolders().map((folder) => `src/${folder}`);
+  const wanted = pureDirectories().map((directory) => `src/${directory}`);
   const missing = wanted.filter((path) => !included.includes(path));
   const surplus = included.filter((path) => !wanted.includes(path) && !path.endsWith('.d.ts'));
   const excused = exceptions.filter((row) => row.rule === 'purity').map((row) => row.path);

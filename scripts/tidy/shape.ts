@@ -29,7 +29,9 @@ function fileSize(source: Source): string[] {
   const lines = source.text.split('\n').length - 1;
   const isFree = isTest(source.path) || isExcepted('file-size', source.path);
   if (isFree || lines <= limits.fileLines) return [];
-  return [`${source.path}: ${lines} lines, at most ${limits.fileLines}: split it by responsibility`];
+  return [
+    `${source.path}: ${lines} lines, at most ${limits.fileLines}: split it by responsibility`,
+  ];
 }
 
 /** A line that is mostly one literal or a long URL cannot be wrapped. */
@@ -38,13 +40,13 @@ function longLines(source: Source): string[] {
   const code = source.code.split('\n');
   return source.text.split('\n').flatMap((line, i) => {
     if (line.length <= limits.lineColumns || /https?:\/\//.test(line)) return [];
-    const literal = longestBlank((code[i] ?? '').trim());
+    const literal = longestLiteral((code[i] ?? '').trim());
     if (line.length - literal <= limits.lineColumns - 40) return [];
     return [`${source.path}:${i + 1}: ${line.length} columns, at most ${limits.lineColumns}`];
   });
 }
 
-function longestBlank(text: string): number {
+function longestLiteral(text: string): number {
   return Math.max(0, ...(text.match(/ +/g) ?? []).map((run) => run.length));
 }
 
@@ -118,7 +120,9 @@ function longFunctions(source: Source): string[] {
     const lines = lineAt(source.text, end) - first + 1;
     if (lines <= limits.functionLines) return [];
     const most = `at most ${limits.functionLines}`;
-    return [`${source.path}:${first}: a function of ${lines} lines, ${most}: split it into functions`];
+    return [
+      `${source.path}:${first}: a function of ${lines} lines, ${most}: split it into functions`,
+    ];
   });
 }
 

@@ -2,7 +2,7 @@
  * An in-process cluster. Every node starts with a complete nodes.conf, so CLUSTER MEET is not
  * needed.
  */
-import { type Founder, foundingText } from '../cluster/founding.ts';
+import { type InitialNode, initialNodesText } from '../cluster/initial-nodes.ts';
 import type { Server } from '../server/server.ts';
 import { areShardsInSync, areSlotsServed, ownerOf, rolesOf } from '../testkit/members.ts';
 import { allocate } from '../tools/cluster/allocation.ts';
@@ -11,7 +11,7 @@ import { onFreePorts, planOf } from './guest-server.ts';
 import type { RunningCluster, StartClusterOptions, WaitOptions } from './index.ts';
 import type { EmbeddedServer } from './node.ts';
 import { keepsProcess, logOf, noFiles, ofMembers } from './replicas.ts';
-import { checkNumber, portMax, randomId, startTogether, Topology } from './topology.ts';
+import { checkNumber, portMax, randomId, startGroup, Topology } from './topology.ts';
 
 const host = '127.0.0.1';
 const primariesMin = 3;
@@ -19,7 +19,7 @@ const primariesMin = 3;
 const nodesMax = 100;
 const busPortDistance = 10_000;
 
-export async function foundCluster(options: StartClusterOptions): Promise<RunningCluster> {
+export async function bootstrapCluster(options: StartClusterOptions): Promise<RunningCluster> {
   const port = options.port ?? 0;
   const primaries = options.primaries ?? 3;
   const replicas = options.replicas ?? 1;
@@ -30,10 +30,10 @@ export async function foundCluster(options: StartClusterOptions): Promise<Runnin
     throw new TypeError(`a cluster can have at most ${nodesMax} nodes, got ${count}`);
   if (port !== 0) {
     checkNumber('port', port, 1, portMax - busPortDistance - count + 1);
-    return runningCluster(options, foundersOf(placesOf(consecutive(port, count)), replicas));
+    return runningCluster(options, initialNodesOf(placesOf(consecutive(port, count)), replicas));
   }
   return onFreePorts(count * 2, (ports) =>
-    runningCluster(options, foundersOf(placesOf(ports), replicas)),
+    runningCluster(options, initialNodesOf(placesOf(ports), replicas)),
   );
 }
 
@@ -43,7 +43,7 @@ function consecutive(port: number, count: number): readonly number[] {
   return [...ports, ...ports.map((each) => each + busPortDistance)];
 }
 
-function placesOf(ports: readonly number[]): readonly Founder[] {
+function placesOf(ports: readonly number[]): readonly InitialNode[] {
   const count = ports.length / 2;
   return ports.slice(0, count).map((port, i) => ({
     id: randomId(),
@@ -55,7 +55,10 @@ function placesOf(ports: readonly number[]): readonly Founder[] {
 }
 
 /** Divides the slots among the first nodes and assigns the others to them as replicas. */
-export function foundersOf(places: readonly Founder[], replicas: number): readonly Founder[] {
+export function initialNodesOf(
+  places: readonly InitialNode[],
+  replicas: number,
+): readonly InitialNode[] {
   const { assignments, shares } = allocate(places, replicas);
   const primaries = shares.map(({ node, first, last }) => ({
     ...node,
@@ -71,13 +74,16 @@ export function foundersOf(places: readonly Founder[], replicas: number): readon
 
 async function runningCluster(
   options: StartClusterOptions,
-  founders: readonly Founder[],
+  initialNodes: readonly InitialNode[],
 ): Promise<RunningCluster> {
   const cluster = new EmbeddedCluster(keepsProcess(options));
-  return startTogether(cluster, async () => {
+  return startGroup(cluster, async () => {
     await Promise.all(
-      founders.map(async (founder, i) => {
-        cluster.nodes[i] = await cluster.start(planFor(options, founders, founder), founder.port);
+      initialNodes.map(async (initialNode, i) => {
+        cluster.nodes[i] = await cluster.start(
+          planFor(options, initialNodes, initialNode),
+          initialNode.port,
+        );
       }),
     );
     await cluster.becomeReady();
@@ -102,7 +108,7 @@ class EmbeddedCluster extends Topology implements RunningCluster {
   async becomeReady(): Promise<void> {
     const servers = this.nodes.map(({ server }) => server);
     const what = 'the cluster is not ready';
-    await this.until(() => servers.every(isInStep), what);
+    await this.until(() => servers.every(isLinkInSync), what);
     // A replica is reported to clients once its offset is above 0. The next ping may be 10 s away.
     for (const server of servers) server.event(() => server.replication.ping());
     await this.until(() => servers.every(isReady), what);
@@ -133,21 +139,25 @@ class EmbeddedCluster extends Topology implements RunningCluster {
 
 function planFor(
   options: StartClusterOptions,
-  founders: readonly Founder[],
-  founder: Founder,
+  initialNodes: readonly InitialNode[],
+  initialNode: InitialNode,
 ): Plan {
-  const { busPort, port } = founder;
+  const { busPort, port } = initialNode;
   const plan = planOf({
     directives: { ...ofMembers(options), 'cluster-enabled': true, 'cluster-port': busPort },
     keepsProcess: keepsProcess(options),
     log: logOf(options, port),
   });
   if (plan.keepsFiles) throw new TypeError(`directives: ${noFiles}`);
-  const { shardId } = founder;
-  return { ...plan, historyId: shardId, files: { 'nodes.conf': foundingText(founders, founder) } };
+  const { shardId } = initialNode;
+  return {
+    ...plan,
+    historyId: shardId,
+    files: { 'nodes.conf': initialNodesText(initialNodes, initialNode) },
+  };
 }
 
-export function isInStep({ cluster, replication }: Server): boolean {
+export function isLinkInSync({ cluster, replication }: Server): boolean {
   const { link } = replication;
   if (link === undefined) return cluster?.cluster.myself.isPrimary === true;
   return link.state === 'connected';
@@ -155,7 +165,7 @@ export function isInStep({ cluster, replication }: Server): boolean {
 
 export function isReady(server: Server): boolean {
   const { cluster } = server.cluster ?? {};
-  if (cluster?.health.isOk !== true || !isInStep(server)) return false;
+  if (cluster?.health.isOk !== true || !isLinkInSync(server)) return false;
   const others = cluster.members.all.filter((node) => node !== cluster.myself);
   return others.every((node) => node.isPrimary || node.offset > 0);
 }

@@ -28,7 +28,7 @@ export class ConsoleLink {
     config.decide('http-console', 'yes');
     const password = config.text('requirepass');
     http.console.consoleLogins.invite(this.#token, { user: 'default', password });
-    http.console.follow();
+    http.console.applyConfig();
     await new Promise<void>((done) => http.service.listen(done));
     if (!http.service.isListening) throw new Error(`console: port ${this.#port} cannot be opened`);
   }

@@ -14,12 +14,12 @@ import type { GuestDisk } from '../testkit/guest-disk.ts';
 import type { Fault, Member } from '../testkit/members.ts';
 import type { NetworkHost } from '../testkit/wires.ts';
 import { ConsoleLink } from './console-link.ts';
-import { answerGuesses } from './guesses.ts';
 import { end, held, type Life, onFreePorts, type Site, turn } from './guest-server.ts';
 import type { RestartOptions, RestOptions, RunningNode } from './index.ts';
+import { addMethodHints } from './method-hints.ts';
 import { restartOptions } from './option-tables.ts';
 import { checkOptions } from './options.ts';
-import { RestEndpoint, restIsOff } from './rest-endpoint.ts';
+import { RestEndpoint, throwRestDisabled } from './rest-endpoint.ts';
 import { delayMs, type WorldClock } from './test-clock.ts';
 import type { World } from './world.ts';
 
@@ -118,7 +118,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
     return this.isRunning && !this.place.isPaused;
   }
 
-  get troubles(): readonly string[] {
+  get activeFaults(): readonly string[] {
     const { cutFrom, delayMs, isPaused } = this.place;
     return [
       ...(isPaused ? ['paused'] : []),
@@ -164,7 +164,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   }
 
   get rest(): RestOptions {
-    return this.#rest?.options ?? restIsOff();
+    return this.#rest?.options ?? throwRestDisabled();
   }
 
   // Life cycle.
@@ -327,4 +327,4 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   }
 }
 
-answerGuesses(EmbeddedNode, 'ofNodes');
+addMethodHints(EmbeddedNode, 'ofNodes');

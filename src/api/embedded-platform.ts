@@ -8,9 +8,9 @@
  * (2) An internal error in the guest is thrown in the application's process like any other.
  */
 import { unicodeText } from '../base/byte-text.ts';
-import { guestFolder } from '../node/folder.ts';
 import { nodePlatform } from '../node/platform.ts';
 import { monotonicMs } from '../node/timers.ts';
+import { guestDirectory } from '../node/working-directory.ts';
 import type { Clock, Timer } from '../platform/clock.ts';
 import { Failure, failure } from '../platform/failure.ts';
 import type { Host } from '../platform/host.ts';
@@ -19,7 +19,7 @@ import type { Listening, Network } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { RunningJob, Threads } from '../platform/threads.ts';
 import { GuestDisk } from '../testkit/guest-disk.ts';
-import { ScratchFolder } from '../testkit/scratch-directory.ts';
+import { ScratchDirectory } from '../testkit/scratch-directory.ts';
 import { NetworkHost } from '../testkit/wires.ts';
 import type { World } from './world.ts';
 
@@ -31,7 +31,7 @@ export interface GuestOptions {
   /** Whether its time of day advances steadily, ignoring changes to that of the other nodes. */
   readonly hasEvenDay?: boolean;
   /** Its existing files. Default: a new, empty directory. */
-  readonly scratch?: ScratchFolder | undefined;
+  readonly scratch?: ScratchDirectory | undefined;
   /** Whether its files persist. If so, relative paths start at the process's working directory. */
   readonly keepsFiles: boolean;
   /** Whether its timers, sockets and threads keep the process alive. */
@@ -70,7 +70,7 @@ export class Guest {
   readonly #listening = new Set<Listening>();
   readonly #jobs = new Set<RunningJob>();
   /** Undefined if the guest's files persist. */
-  readonly scratch: ScratchFolder | undefined;
+  readonly scratch: ScratchDirectory | undefined;
   /** If true, the guest's owner removes the scratch directory. */
   keepsScratch = false;
   #left: () => void = () => {};
@@ -84,8 +84,8 @@ export class Guest {
     this.left = new Promise((resolve) => {
       this.#left = resolve;
     });
-    this.scratch = options.keepsFiles ? undefined : (options.scratch ?? new ScratchFolder());
-    const real = nodePlatform(this.scratch ?? guestFolder(), options.keepsProcess);
+    this.scratch = options.keepsFiles ? undefined : (options.scratch ?? new ScratchDirectory());
+    const real = nodePlatform(this.scratch ?? guestDirectory(), options.keepsProcess);
     const clock = this.#clock(real.clock);
     this.disk = new GuestDisk(real.disk, this.scratch, clock.soon);
     this.platform = {
@@ -182,7 +182,7 @@ export class Guest {
       connect: wired.connect,
       resolve: (name, done) => real.resolve(name, done),
       secure: (settings) => real.secure(settings),
-      together: (work) => real.together(work),
+      batchWrites: (work) => real.batchWrites(work),
     };
   }
 
@@ -196,7 +196,7 @@ export class Guest {
         };
         this.scratch?.make();
         if (this.disk.isFull && fileJobs.has(kind.module)) {
-          const job = { tell: () => {}, cancel: () => {} };
+          const job = { send: () => {}, cancel: () => {} };
           this.platform.clock.soon(() => done(failure('ENOSPC')));
           return job;
         }

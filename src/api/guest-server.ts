@@ -11,7 +11,7 @@ import type { LaunchOptions } from '../server/launch.ts';
 import type { Runtime } from '../server/runtime.ts';
 import { Server } from '../server/server.ts';
 import { start } from '../server/startup.ts';
-import type { ScratchFolder } from '../testkit/scratch-directory.ts';
+import type { ScratchDirectory } from '../testkit/scratch-directory.ts';
 import type { NetworkHost } from '../testkit/wires.ts';
 import { spareArenas } from './data/spare-memory.ts';
 import { Guest } from './embedded-platform.ts';
@@ -40,7 +40,7 @@ export function planOf(options: StartServerOptions): Plan {
     options,
     args: [...usual, ...Object.entries(directives)].map(([name, value]) => argument(name, value)),
     keepsFiles: [...names].some((name) => fileDirectives.has(name)),
-    savesAsTold: [...names].some((name) => fileDirectives.has(name) || name === 'save'),
+    hasOwnPersistence: [...names].some((name) => fileDirectives.has(name) || name === 'save'),
     keepsProcess: options.keepsProcess ?? (options.port ?? 0) !== 0,
     log: typeof options.log === 'function' ? options.log : () => {},
   };
@@ -51,7 +51,7 @@ export interface Plan {
   readonly args: readonly string[];
   readonly keepsFiles: boolean;
   /** The directives control persistence. Otherwise a restart keeps all acknowledged writes. */
-  readonly savesAsTold: boolean;
+  readonly hasOwnPersistence: boolean;
   readonly keepsProcess: boolean;
   readonly log: (line: string) => void;
   /** Files written to its disk before the first start. */
@@ -126,7 +126,7 @@ function textOf(name: string, value: unknown): string {
 export interface Site {
   readonly world: World;
   readonly place?: NetworkHost;
-  readonly scratch?: ScratchFolder | undefined;
+  readonly scratch?: ScratchDirectory | undefined;
   readonly hasEvenDay?: boolean;
   readonly port: number;
 }
@@ -159,7 +159,7 @@ function linesOf(args: readonly string[]): string {
 
 type Begin<Node> = (
   guest: Guest,
-  options: Pick<LaunchOptions, 'complain' | 'platform'>,
+  options: Pick<LaunchOptions, 'reportError' | 'platform'>,
   started: (node: Node) => void,
 ) => void;
 
@@ -171,7 +171,7 @@ export function live<Node extends Runtime>(
 ): Promise<Life<Node>> {
   return new Promise((resolve, reject) => {
     const lines: string[] = [];
-    let complaint = '';
+    let errorText = '';
     let node: Node | undefined;
     const guest = new Guest({
       ...site,
@@ -182,14 +182,14 @@ export function live<Node extends Runtime>(
         log(line);
       },
       exited: (code) => {
-        if (node === undefined) reject(startFailure(complaint, lines, code));
+        if (node === undefined) reject(startFailure(errorText, lines, code));
         else closeAfterwards(node);
       },
     });
-    const complain = (text: string, reason = text): void => {
-      complaint += unicodeText(reason);
+    const reportError = (text: string, reason = text): void => {
+      errorText += unicodeText(reason);
     };
-    begin(guest, { platform: guest.platform, complain }, (running) => {
+    begin(guest, { platform: guest.platform, reportError }, (running) => {
       node = running;
       resolve({ guest, node: running });
     });
@@ -197,9 +197,9 @@ export function live<Node extends Runtime>(
 }
 
 /** Builds the start-up error from the server's error output or its last warnings. */
-function startFailure(complaint: string, lines: readonly string[], code: number): Error {
+function startFailure(errorText: string, lines: readonly string[], code: number): Error {
   const warnings = lines.filter((line) => line.includes(' # ')).slice(-2);
-  const why = complaint.trim() || warnings.join('\n') || `it exited with code ${code}`;
+  const why = errorText.trim() || warnings.join('\n') || `it exited with code ${code}`;
   const text = `the server could not start: ${why}`;
   return why.includes('Address already in use') ? new PortInUse(text) : new Error(text);
 }

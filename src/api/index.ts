@@ -14,7 +14,7 @@
  *     calling `close` is optional.
  * (3) By default a server leaves no files.
  */
-import { foundCluster } from './cluster.ts';
+import { bootstrapCluster } from './cluster.ts';
 import { expiringValue, jsonOf, sortedSetOf, timeSeriesOf } from './data/values.ts';
 import { held } from './guest-server.ts';
 import { startEmbedded } from './node.ts';
@@ -25,8 +25,8 @@ import {
   serverOptions,
 } from './option-tables.ts';
 import { checkOptions } from './options.ts';
-import { foundReplicas } from './replicas.ts';
-import { foundSentinels } from './sentinel-group.ts';
+import { bootstrapReplicas } from './replicas.ts';
+import { bootstrapSentinels } from './sentinel-group.ts';
 import { startThreaded } from './thread.ts';
 
 export type DirectiveValue = string | number | boolean;
@@ -427,7 +427,7 @@ export interface RunningReplicas extends RunningGroup {
  */
 export async function startReplicas(options: StartReplicasOptions = {}): Promise<RunningReplicas> {
   checkOptions(replicasOptions, options);
-  return held(foundReplicas(options));
+  return held(bootstrapReplicas(options));
 }
 
 export interface StartSentinelOptions extends StartReplicasOptions {
@@ -472,7 +472,7 @@ export async function startSentinel(
   options: StartSentinelOptions = {},
 ): Promise<RunningSentinelGroup> {
   checkOptions(sentinelOptions, options);
-  return held(foundSentinels(options));
+  return held(bootstrapSentinels(options));
 }
 
 export interface StartClusterOptions {
@@ -521,5 +521,5 @@ export interface RunningCluster extends RunningGroup {
  */
 export async function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
   checkOptions(clusterOptions, options);
-  return held(foundCluster(options));
+  return held(bootstrapCluster(options));
 }

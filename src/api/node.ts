@@ -88,7 +88,7 @@ export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServe
   }
 
   #began({ node }: Life): CommandFaults {
-    if (!this.#plan.keepsProcess) node.engine.monitors.addWitness(this.#recorder.take);
+    if (!this.#plan.keepsProcess) node.engine.monitors.addObserver(this.#recorder.take);
     return new CommandFaults(node, (session) => this.#isClient(session));
   }
 
@@ -117,11 +117,12 @@ export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServe
    * written immediately. Other servers save only what their configuration requires.
    */
   protected async leave(life: Life, end: End): Promise<void> {
-    const { keepsFiles, savesAsTold } = this.#plan;
-    if (end === 'close' ? keepsFiles : savesAsTold && end === 'restart') {
+    const { keepsFiles, hasOwnPersistence } = this.#plan;
+    if (end === 'close' ? keepsFiles : hasOwnPersistence && end === 'restart') {
       shutDown(life.node, () => endLife(life));
       await life.guest.left;
-    } else if (!savesAsTold && end !== 'close') life.node.event(() => life.node.saving.save());
+    } else if (!hasOwnPersistence && end !== 'close')
+      life.node.event(() => life.node.saving.save());
   }
 
   protected override lost({ node }: Life): string | undefined {

@@ -1,23 +1,23 @@
 /** A primary and its replicas in this process. */
 
-import { isInSync, leads, primaryAmong } from '../testkit/members.ts';
+import { isInSync, isWritablePrimary, primaryAmong } from '../testkit/members.ts';
 import { onFreePorts, planOf } from './guest-server.ts';
 import type { RunningReplicas, StartReplicasOptions, WaitOptions } from './index.ts';
 import type { EmbeddedServer } from './node.ts';
-import { checkNumber, portMax, randomId, startTogether, Topology } from './topology.ts';
+import { checkNumber, portMax, randomId, startGroup, Topology } from './topology.ts';
 
 const host = '127.0.0.1';
 const replicasMax = 99;
 export const noFiles = 'dir, dbfilename, appendonly and appenddirname need a single server';
 
-export async function foundReplicas(options: StartReplicasOptions): Promise<RunningReplicas> {
+export async function bootstrapReplicas(options: StartReplicasOptions): Promise<RunningReplicas> {
   const port = options.port ?? 0;
   const replicas = options.replicas ?? 1;
   checkNumber('replicas', replicas, 0, replicasMax);
   checkNumber('port', port, 0, portMax - replicas);
   return onPorts(port, replicas + 1, async (ports) => {
     const set = new EmbeddedReplicas(keepsProcess(options));
-    return startTogether(set, async () => {
+    return startGroup(set, async () => {
       await set.startServers(options, ports);
       if (options.console === true) await set.nodes[0].showConsole();
       if (options.rest === true) for (const node of set.nodes) await node.serveRest();
@@ -95,7 +95,7 @@ export class EmbeddedReplicas extends Topology implements RunningReplicas {
 
   /** Whether clients can find a primary that accepts writes. */
   protected get hasPrimary(): boolean {
-    return leads(this.primary);
+    return isWritablePrimary(this.primary);
   }
 
   get primary(): EmbeddedServer {

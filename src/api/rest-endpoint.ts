@@ -53,7 +53,7 @@ export function restVariables(server: RunningServer | undefined): NodeJS.Process
   };
 }
 
-export function restIsOff(): never {
+export function throwRestDisabled(): never {
   throw new Error('rest: start the server with { rest: true }');
 }
 

@@ -14,7 +14,7 @@ import type { RunningSentinel, RunningSentinelGroup, StartSentinelOptions } from
 import type { EmbeddedServer } from './node.ts';
 import { EmbeddedReplicas, keepsProcess, logOf, onPorts } from './replicas.ts';
 import { milliseconds } from './test-clock.ts';
-import { checkNumber, portMax, randomId, startTogether } from './topology.ts';
+import { checkNumber, portMax, randomId, startGroup } from './topology.ts';
 import type { World } from './world.ts';
 
 const host = '127.0.0.1';
@@ -25,7 +25,7 @@ const downAfterMsDefault = 1000;
 /** After a split vote, Sentinels retry after twice this time. */
 const failoverMsMax = 5000;
 
-export async function foundSentinels(options: StartSentinelOptions): Promise<EmbeddedGroup> {
+export async function bootstrapSentinels(options: StartSentinelOptions): Promise<EmbeddedGroup> {
   const port = options.port ?? 0;
   const replicas = options.replicas ?? 1;
   const sentinels = options.sentinels ?? 3;
@@ -42,7 +42,7 @@ export async function foundSentinels(options: StartSentinelOptions): Promise<Emb
   }
   return onPorts(port, replicas + 1 + sentinels, (ports) => {
     const group = new EmbeddedGroup(options, { name, quorum, downAfterMs });
-    return startTogether(group, async () => {
+    return startGroup(group, async () => {
       await group.startServers(options, ports.slice(0, replicas + 1));
       await group.startSentinels(ports.slice(replicas + 1));
       if (options.console === true) await group.sentinels[0].showConsole();

@@ -1,8 +1,8 @@
 /** The test clock of a server or group, and the parsing of durations and dates. */
 import { delayMsMax } from '../platform/clock.ts';
-import { answerGuesses } from './guesses.ts';
 import { held } from './guest-server.ts';
 import type { TestClock } from './index.ts';
+import { addMethodHints } from './method-hints.ts';
 import type { World } from './world.ts';
 
 const units: ReadonlyMap<string, number> = new Map([
@@ -109,4 +109,4 @@ export class WorldClock implements TestClock {
   }
 }
 
-answerGuesses(WorldClock, 'ofClocks');
+addMethodHints(WorldClock, 'ofClocks');

@@ -26,11 +26,11 @@ import type {
   ThreadedServer,
 } from './index.ts';
 import { startEmbedded } from './node.ts';
-import { restIsOff } from './rest-endpoint.ts';
+import { throwRestDisabled } from './rest-endpoint.ts';
 import { milliseconds } from './test-clock.ts';
 
 /** The directory of `main.cjs`. Undefined if the application was bundled into one module. */
-declare const starlingFolder: string | undefined;
+declare const starlingDirectory: string | undefined;
 
 type Address = Pick<RunningServer, 'host' | 'port' | 'url' | 'ioredis' | 'nodeRedis'> &
   Partial<Pick<RunningServer, 'rest'>>;
@@ -68,9 +68,9 @@ const starting = 0;
 
 export function startThreaded(options: StartServerOptions): Promise<ThreadedServer> {
   const { log, ...others } = options;
-  const folder = typeof starlingFolder === 'string' ? starlingFolder : '';
-  if (folder === '') throw new Error('thread: true is not supported in a bundled application');
-  const worker = new Worker(join(folder, 'thread.cjs'), {
+  const directory = typeof starlingDirectory === 'string' ? starlingDirectory : '';
+  if (directory === '') throw new Error('thread: true is not supported in a bundled application');
+  const worker = new Worker(join(directory, 'thread.cjs'), {
     workerData: { options: others, isLogged: typeof log === 'function' } satisfies ThreadStart,
   });
   const remote = new Remote(worker, typeof log === 'function' ? log : () => {});
@@ -141,7 +141,7 @@ class Remote {
     const server: ThreadedServer = {
       ...address,
       get rest() {
-        return rest ?? restIsOff();
+        return rest ?? throwRestDisabled();
       },
       ...(Object.fromEntries(calls) as Pick<ThreadedServer, (typeof plainCalls)[number]>),
       clock: {

@@ -6,10 +6,9 @@
 import { randomBytes } from 'node:crypto';
 import { layoutOf, restoreNodes } from '../testkit/group-reset.ts';
 import { isSyncPending } from '../testkit/members.ts';
-import { placeOf, stateText } from '../testkit/state-text.ts';
+import { addressOf, stateText } from '../testkit/state-text.ts';
 import type { NetworkHost } from '../testkit/wires.ts';
 import type { EmbeddedNode } from './embedded-node.ts';
-import { answerGuesses } from './guesses.ts';
 import { attempt, held, type Plan } from './guest-server.ts';
 import type {
   LoadOptions,
@@ -19,6 +18,7 @@ import type {
   Side,
   WaitOptions,
 } from './index.ts';
+import { addMethodHints } from './method-hints.ts';
 import { EmbeddedServer } from './node.ts';
 import { waitOptions } from './option-tables.ts';
 import { checkOptions } from './options.ts';
@@ -152,7 +152,7 @@ export abstract class Topology implements RunningGroup {
   #noteCut(event: string, one: Side, other: Side | undefined): void {
     const nameOf = (end: End): string => {
       const member = this.members.find(({ place }) => place === end);
-      return member === undefined ? 'clients' : placeOf(member);
+      return member === undefined ? 'clients' : addressOf(member);
     };
     const near = this.#placesOf(one);
     const far = other === undefined ? this.#allBut(near) : this.#placesOf(other);
@@ -237,7 +237,7 @@ export function checkNumber(name: string, value: number, least: number, most: nu
 }
 
 /** Runs `work` to start a group, and closes all of its nodes if that fails. */
-export async function startTogether<Group extends Topology>(
+export async function startGroup<Group extends Topology>(
   group: Group,
   work: () => Promise<void>,
 ): Promise<Group> {
@@ -254,4 +254,4 @@ export async function startTogether<Group extends Topology>(
   }
 }
 
-answerGuesses(Topology, 'ofGroups');
+addMethodHints(Topology, 'ofGroups');

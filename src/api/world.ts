@@ -28,11 +28,11 @@ const steppedAfterMs = 1000;
 /** Clients are considered idle after this many event loop turns without traffic. */
 const quietTurns = 2;
 /** Limits the wait for clients that never become idle. */
-const talkTurnsMax = 50;
+const exchangeTurnsMax = 50;
 /** After this many turns, sleep instead of spinning, so that other threads can run. */
 const busyTurnsMax = 100;
 /** How often a condition is checked while there is no traffic. */
-const lookEveryUs = 50_000;
+const checkIntervalUs = 50_000;
 /** Limits the wait for a job. After that, time advances while the job continues. */
 const settleMsMax = 10_000;
 /** A replica normally reconnects within a second. */
@@ -80,7 +80,7 @@ export class World {
   setDay(ms: number): void {
     this.time.setDay(ms);
     for (const node of this.nodes) {
-      if (node instanceof Server) node.event(() => node.replication.daySet());
+      if (node instanceof Server) node.event(() => node.replication.wallClockChanged());
     }
   }
 
@@ -127,7 +127,7 @@ export class World {
 
   resume(): void {
     this.#isFrozen = false;
-    if (!this.isPassing) this.time.goOn(false);
+    if (!this.isPassing) this.time.resume(false);
   }
 
   async #alone<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -144,7 +144,7 @@ export class World {
       return await work();
     } finally {
       this.isPassing = false;
-      if (!this.#isFrozen) time.goOn(true);
+      if (!this.#isFrozen) time.resume(true);
       done();
     }
   }
@@ -159,17 +159,17 @@ export class World {
     await this.#settle();
     const endUs = time.monotonicUs() + ms * 1000;
     let { events } = wires;
-    let lookUs = 0;
+    let checkUs = 0;
     while (time.nextUs <= endUs) {
-      if (time.monotonicUs() >= lookUs) {
+      if (time.monotonicUs() >= checkUs) {
         if (isTrue()) return true;
-        lookUs = time.monotonicUs() + lookEveryUs;
+        checkUs = time.monotonicUs() + checkIntervalUs;
       }
       moveTo(Math.max(time.nextUs, time.monotonicUs()));
       if (events === wires.events && wires.pending === 0) continue;
       await this.#settle();
       ({ events } = wires);
-      lookUs = 0;
+      checkUs = 0;
     }
     moveTo(endUs);
     await this.#settle();
@@ -186,7 +186,7 @@ export class World {
       await new Promise<void>((resolve) => setImmediate(resolve));
       quiet = events === wires.events ? quiet + 1 : 0;
       ({ events } = wires);
-      if (wires.isQuiet && (quiet >= quietTurns || turns >= talkTurnsMax)) return;
+      if (wires.isQuiet && (quiet >= quietTurns || turns >= exchangeTurnsMax)) return;
       if (turns < busyTurnsMax) continue;
       if (monotonicMs() - startMs > settleMsMax) return;
       await new Promise<void>((resolve) => setTimeout(resolve, 1));

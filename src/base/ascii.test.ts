@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { asciiLower, asciiUpper, splitBlanks, trimEnds } from './ascii.ts';
+import { asciiLower, asciiUpper, splitOnWhitespace, trimEnds } from './ascii.ts';
 
 const allBytes = String.fromCharCode(...Array.from({ length: 256 }, (_, byte) => byte));
 
@@ -13,10 +13,13 @@ test('only ASCII letters have a case', () => {
 });
 
 test("only C's whitespace characters are trimmed, or separate words", () => {
-  const blanks = ' \t\n\v\f\r';
-  assert.equal(trimEnds(`${blanks}\xa0l\xc3\xa0${blanks}`), '\xa0l\xc3\xa0');
+  const whitespace = ' \t\n\v\f\r';
+  assert.equal(trimEnds(`${whitespace}\xa0l\xc3\xa0${whitespace}`), '\xa0l\xc3\xa0');
   assert.equal(trimEnds('\v\fx\f\r\n', ' \t\r\n'), '\v\fx\f');
-  assert.equal(trimEnds(blanks), '');
-  assert.deepEqual(splitBlanks(`${blanks}a\xa0b${blanks}c\x85${blanks}`), ['a\xa0b', 'c\x85']);
-  assert.deepEqual(splitBlanks(blanks), []);
+  assert.equal(trimEnds(whitespace), '');
+  assert.deepEqual(splitOnWhitespace(`${whitespace}a\xa0b${whitespace}c\x85${whitespace}`), [
+    'a\xa0b',
+    'c\x85',
+  ]);
+  assert.deepEqual(splitOnWhitespace(whitespace), []);
 });

@@ -4,7 +4,7 @@
  * which ends à, Š and Р in UTF-8. Redis uses the C functions, which handle only ASCII.
  */
 
-const blanks = ' \t\n\v\f\r';
+const whitespace = ' \t\n\v\f\r';
 
 /** For pure ASCII, JavaScript's faster built-in functions give the same result. */
 const isPlain = (text: string): boolean => !/[^\0-\x7f]/.test(text);
@@ -22,12 +22,12 @@ export function asciiUpper(text: string): string {
 }
 
 /** `isspace` of the C locale. */
-export function isBlank(letter: string): boolean {
+export function isWhitespace(letter: string): boolean {
   return letter === ' ' || (letter >= '\t' && letter <= '\r');
 }
 
 /** Trims the characters in `letters` from both ends. The default is that of `isspace`. */
-export function trimEnds(text: string, letters: string = blanks): string {
+export function trimEnds(text: string, letters: string = whitespace): string {
   let from = 0;
   let end = text.length;
   while (from < end && letters.includes(text[from])) from++;
@@ -36,6 +36,6 @@ export function trimEnds(text: string, letters: string = blanks): string {
 }
 
 /** Splits at white space. Returns an empty array if there is nothing else. */
-export function splitBlanks(text: string): string[] {
+export function splitOnWhitespace(text: string): string[] {
   return text.split(/[ \t-\r]+/).filter((word) => word !== '');
 }

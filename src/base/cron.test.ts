@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isoText, momentOf } from './calendar.ts';
-import { isDue, nextTime, parseSchedule, restAfter } from './cron.ts';
+import { backoffAfter, isDue, nextTime, parseSchedule } from './cron.ts';
 
 const hourMs = 3_600_000;
 
@@ -76,5 +76,5 @@ test('failures cause exponential backoff, and missed runs are due once', () => {
   assert(!due({ lastMs: nowMs - hourMs + 1 }));
   assert(!due({ failures: 2, failedUs: 1e9 - 9_999_000 }));
   assert(due({ failures: 2, failedUs: 1e9 - 10_000_000 }));
-  assert.equal(restAfter(100), 600_000);
+  assert.equal(backoffAfter(100), 600_000);
 });

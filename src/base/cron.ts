@@ -168,8 +168,8 @@ export interface SnapshotTimes {
   readonly nowUs: number;
 }
 
-const restMsFirst = 5000;
-const restMsMax = 600_000;
+const backoffMsFirst = 5000;
+const backoffMsMax = 600_000;
 
 /** Returns true if a backup should start now. */
 export function isDue(
@@ -177,13 +177,13 @@ export function isDue(
   { failedUs, failures, lastMs, nowMs, nowUs }: SnapshotTimes,
   offsetMs: (atMs: number) => number,
 ): boolean {
-  if (failures > 0 && nowUs - failedUs < restAfter(failures) * 1000) return false;
+  if (failures > 0 && nowUs - failedUs < backoffAfter(failures) * 1000) return false;
   if (lastMs === undefined) return true;
   const nextMs = nextTime(schedule, lastMs, offsetMs);
   return nextMs !== undefined && nextMs <= nowMs;
 }
 
 /** Returns the backoff after this many consecutive failures, in milliseconds. */
-export function restAfter(failures: number): number {
-  return Math.min(restMsMax, restMsFirst * 2 ** Math.min(20, failures - 1));
+export function backoffAfter(failures: number): number {
+  return Math.min(backoffMsMax, backoffMsFirst * 2 ** Math.min(20, failures - 1));
 }

@@ -19,5 +19,5 @@ test('paths are resolved against a directory, also on systems with drives', () =
     ['C:\\', 'redis.conf', 'C:/redis.conf'],
     ['\\\\files\\conf', 'redis.conf', '//files/conf/redis.conf'],
   ];
-  for (const [folder, path, whole] of cases) assert.equal(absolutePath(folder, path), whole);
+  for (const [directory, path, whole] of cases) assert.equal(absolutePath(directory, path), whole);
 });

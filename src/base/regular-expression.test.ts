@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from './bytes.ts';
 import { Prng } from './prng.ts';
-import { Effort, RegularExpression, rememberedMax } from './regular-expression.ts';
+import { Budget, RegularExpression, rememberedMax } from './regular-expression.ts';
 import { TextFinder } from './text-finder.ts';
 
-function compiled(source: string, ignoresCase = false, effort = new Effort()): RegularExpression {
-  return new RegularExpression(latin1Bytes(source), ignoresCase, effort);
+function compiled(source: string, ignoresCase = false, budget = new Budget()): RegularExpression {
+  return new RegularExpression(latin1Bytes(source), ignoresCase, budget);
 }
 
 /** Which of the words have a match. */
@@ -62,22 +62,22 @@ test("an invalid expression gets Redis's error message", () => {
 test('expressions with exponential backtracking are fast, or are aborted', () => {
   const text = latin1Bytes('a'.repeat(5000));
   assert.equal(compiled('^(a*)*(a|aa)+b$').matches(text, 0, text.length), false);
-  const effort = new Effort(10_000_000);
-  const hard = compiled(`(${'[ab]?'.repeat(200)}a[ab]{200}){2,9}c`, false, effort);
+  const budget = new Budget(10_000_000);
+  const hard = compiled(`(${'[ab]?'.repeat(200)}a[ab]{200}){2,9}c`, false, budget);
   const random = new Prng(1);
   const mixed = Uint8Array.from({ length: 100_000 }, () => 0x61 + random.below(2));
   assert.equal(hard.matches(mixed, 0, mixed.length), false);
-  assert(effort.isExhausted);
-  assert(effort.remembered <= rememberedMax);
+  assert(budget.isExhausted);
+  assert(budget.remembered <= rememberedMax);
 });
 
 test('many expressions share the budget of one', () => {
-  const effort = new Effort(100);
-  const [first, second] = ['a[ab]{9}c', 'b'].map((source) => compiled(source, false, effort));
+  const budget = new Budget(100);
+  const [first, second] = ['a[ab]{9}c', 'b'].map((source) => compiled(source, false, budget));
   const text = latin1Bytes('abbaababbbaabab');
   assert.equal(second.matches(text, 0, text.length), true);
   assert.equal(first.matches(text, 0, text.length), false);
-  assert(effort.isExhausted);
+  assert(budget.isExhausted);
   assert.equal(second.matches(text, 0, text.length), false);
 });
 

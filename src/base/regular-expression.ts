@@ -7,7 +7,7 @@
  *
  * (1) A byte costs one table lookup, or one walk through the steps if the transition is new.
  *     Matching therefore takes O(input length × steps) for any expression.
- * (2) The cost of walks is counted across all inputs and expressions that share an `Effort`. Once
+ * (2) The cost of walks is counted across all inputs and expressions that share an `Budget`. Once
  *     it is exhausted, nothing matches.
  * (3) A state holds the steps that wait for the next byte, because assertions depend on that byte.
  */
@@ -49,7 +49,7 @@ interface State {
 }
 
 /** The work and memory budget that the expressions of one search share. */
-export class Effort {
+export class Budget {
   remembered = 0;
   #left: number;
 
@@ -72,8 +72,8 @@ export class RegularExpression {
   readonly #states = new Map<string, State>();
   #start: State;
   #visits = 0;
-  readonly #effort: Effort;
-  /** This expression's share of `Effort.remembered`. */
+  readonly #budget: Budget;
+  /** This expression's share of `Budget.remembered`. */
   #remembered = 0;
   /** The number of the walk in which each step was last visited. */
   readonly #seen: Int32Array;
@@ -81,8 +81,8 @@ export class RegularExpression {
   readonly #found: number[] = [];
 
   /** Throws a SyntaxError if the expression is invalid. */
-  constructor(source: Uint8Array, ignoresCase: boolean, effort: Effort) {
-    this.#effort = effort;
+  constructor(source: Uint8Array, ignoresCase: boolean, budget: Budget) {
+    this.#budget = budget;
     this.#first = this.#compile(parseExpression(source, ignoresCase), 0);
     this.#seen = new Int32Array(this.#steps.length);
     this.#start = this.#stateOf([this.#first], edge);
@@ -91,7 +91,7 @@ export class RegularExpression {
   /** Returns true if bytes[start, end) contains a match. */
   matches(bytes: Uint8Array, start: number, end: number): boolean {
     let state = this.#start;
-    for (let at = start; at <= end && !this.#effort.isExhausted; at++) {
+    for (let at = start; at <= end && !this.#budget.isExhausted; at++) {
       const byte = at === end ? ending : bytes[at];
       let next = state.next[byte];
       if (next === undefined) {
@@ -154,8 +154,8 @@ export class RegularExpression {
     const known = this.#states.get(name);
     if (known !== undefined) return known;
     const size = ending + steps.length;
-    if (this.#effort.remembered + size > rememberedMax) this.#forget();
-    this.#effort.remembered += size;
+    if (this.#budget.remembered + size > rememberedMax) this.#forget();
+    this.#budget.remembered += size;
     this.#remembered += size;
     const state = { steps: Int32Array.from(steps), before, next: new Array(ending + 1) };
     this.#states.set(name, state);
@@ -165,7 +165,7 @@ export class RegularExpression {
   /** Clears the state cache. States that are in use stay valid and lead to new ones. */
   #forget(): void {
     this.#states.clear();
-    this.#effort.remembered -= this.#remembered;
+    this.#budget.remembered -= this.#remembered;
     this.#remembered = 0;
     this.#start = { ...this.#start, next: new Array(ending + 1) };
   }
@@ -187,7 +187,7 @@ export class RegularExpression {
     }
     // A match may begin anywhere.
     steps.add(this.#first);
-    this.#effort.take(found.length + steps.size);
+    this.#budget.take(found.length + steps.size);
     return this.#stateOf(
       [...steps].sort((a, b) => a - b),
       sideOf(byte),
@@ -200,7 +200,7 @@ export class RegularExpression {
     for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {
       if (this.#seen[at] === this.#walk) continue;
       this.#seen[at] = this.#walk;
-      this.#effort.take(1);
+      this.#budget.take(1);
       const step = this.#steps[at];
       if (step.is === 'end') return true;
       if (step.is === 'bytes') this.#found.push(at);

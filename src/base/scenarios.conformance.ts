@@ -11,8 +11,8 @@ type Play = (words: readonly string[]) => readonly string[];
  * Runs each file in a directory, given relative to the project root. A file has `> input` lines,
  * each followed by its expected output. UPDATE=1 rewrites the expected output; review the diff.
  */
-export function testScenarios(folder: string, begin: () => Play): void {
-  const path = join(import.meta.dirname, '../../..', folder);
+export function testScenarios(directory: string, begin: () => Play): void {
+  const path = join(import.meta.dirname, '../../..', directory);
   for (const file of readdirSync(path).filter((name) => name.endsWith('.txt'))) {
     const text = readFileSync(join(path, file), 'utf8');
     test(text.split('\n')[0].replace(/^# /, ''), () => {

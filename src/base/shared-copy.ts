@@ -41,7 +41,7 @@ export function copyShared(
   const length = end - start;
   if (length >= nativeBytesMin && source.buffer !== target.buffer) {
     nativeCopy(source, start, end, target, at);
-  } else if (length < stagedBytesMin || liesAlike(source, start, target, at)) {
+  } else if (length < stagedBytesMin || hasSameAlignment(source, start, target, at)) {
     target.set(source.subarray(start, end), at);
   } else if (length <= stageBytes) {
     copyStaged(source, start, end, target, at);
@@ -87,7 +87,12 @@ export function copyFromShared(
   if (likeAt !== at) target.copyWithin(at, likeAt, likeAt + end - start);
 }
 
-function liesAlike(source: Uint8Array, start: number, target: Uint8Array, at: number): boolean {
+function hasSameAlignment(
+  source: Uint8Array,
+  start: number,
+  target: Uint8Array,
+  at: number,
+): boolean {
   return ((source.byteOffset + start - target.byteOffset - at) & wordMask) === 0;
 }
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /** The benchmark; see `src/tools/benchmark/main.ts`. */
-import { tryAddressesPatiently } from '../node/network/addresses.ts';
+import { setConnectDefaults } from '../node/network/addresses.ts';
 import { main } from '../tools/benchmark/main.ts';
 
 // The explicit exit below prevents open connections from keeping the process alive.
-tryAddressesPatiently();
+setConnectDefaults();
 void main().then((code) => process.exit(code));

@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /** The command-line client; see `src/tools/cli/main.ts`. */
-import { keepDebuggerShut } from '../node/debugger.ts';
-import { tryAddressesPatiently } from '../node/network/addresses.ts';
+import { disableInspectorSignal } from '../node/debugger.ts';
+import { setConnectDefaults } from '../node/network/addresses.ts';
 import { main } from '../tools/cli/main.ts';
 
-keepDebuggerShut();
-tryAddressesPatiently();
+disableInspectorSignal();
+setConnectDefaults();
 // Exit without waiting for open sockets. All output is synchronous, so none is lost.
 void main().then((code) => process.exit(code));

@@ -2,7 +2,7 @@
 /** The multi-call executable; see `src/programs/joint-program.ts`. */
 import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { assetOf, isOneFile } from '../node/one-file.ts';
+import { assetOf, isStandaloneExecutable } from '../node/standalone-executable.ts';
 import { choose, type ProgramName, usage } from '../programs/joint-program.ts';
 
 const programs: Readonly<Record<ProgramName, () => Promise<unknown>>> = {
@@ -25,12 +25,13 @@ if (license !== undefined) {
 } else if (choice === undefined) {
   const isAsked = words.length === 0 || words[0] === '--help' || words[0] === '-h';
   (isAsked ? process.stdout : process.stderr).write(usage);
-  if (isAsked && isOneFile()) process.stdout.write('Run with --license to print the licenses.\n');
+  if (isAsked && isStandaloneExecutable())
+    process.stdout.write('Run with --license to print the licenses.\n');
   process.exitCode = isAsked ? 0 : 1;
 } else {
   // The name that the program sees in argv. A server uses it to re-execute itself.
   const file = `starling-${choice.name}`;
-  const name = isOneFile()
+  const name = isStandaloneExecutable()
     ? (choice.calledAs ?? file)
     : join(dirname(realpathSync(own)), `${file}.js`);
   process.argv.splice(0, process.argv.length, runtime, name, ...choice.args);

@@ -39,7 +39,7 @@ import { Voter } from './voter.ts';
 
 export interface ClusterOptions {
   readonly settings: Settings;
-  readonly holdings: DataState;
+  readonly dataState: DataState;
   readonly random: Random;
   readonly nowMs: number;
   /** Allocator for outgoing packets. */
@@ -51,7 +51,7 @@ const settleRoundsMax = 4;
 
 export class Cluster {
   readonly settings: Settings;
-  readonly holdings: DataState;
+  readonly dataState: DataState;
   readonly random: Random;
   readonly slots = new SlotMap();
   myself: ClusterNode;
@@ -87,10 +87,10 @@ export class Cluster {
   #isUnsettled = true;
   #mayFailOver = false;
 
-  constructor({ holdings, nowMs, allocatePacket, random, settings }: ClusterOptions) {
+  constructor({ dataState, nowMs, allocatePacket, random, settings }: ClusterOptions) {
     this.#allocatePacket = allocatePacket;
     this.settings = settings;
-    this.holdings = holdings;
+    this.dataState = dataState;
     this.random = random;
     this.nowMs = nowMs;
     this.members = new Membership(this);
@@ -128,13 +128,13 @@ export class Cluster {
     for (let round = 0; this.#mayFailOver && round < settleRoundsMax; round++) {
       this.#mayFailOver = false;
       keepFence(this);
-      this.manual.look();
-      this.election.look();
+      this.manual.check();
+      this.election.check();
     }
     if (this.#isUnsettled) {
       this.#isUnsettled = false;
       this.version++;
-      this.slotMigrations.look();
+      this.slotMigrations.check();
       this.health.update();
     }
     this.gossip.broadcastIfNeeded();
@@ -190,7 +190,7 @@ export class Cluster {
   }
 
   /** Recomputes the cluster state without saving. For PFAIL, which a restart detects again. */
-  doubted(): void {
+  recomputeState(): void {
     this.#isUnsettled = true;
   }
 

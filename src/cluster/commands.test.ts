@@ -14,7 +14,7 @@ interface Member {
   readonly propagated: readonly string[];
   run(...words: string[]): Plain;
   /** Runs a command as if it came from the node's primary. */
-  told(...words: string[]): Plain;
+  fromPrimary(...words: string[]): Plain;
   asked(...words: string[]): Plain;
   marks(): string[];
 }
@@ -67,7 +67,7 @@ function memberOf(lab: Lab, node: LabNode): Member {
     node,
     propagated: engine.propagated,
     run: (...words) => engine.run(...words),
-    told: (...words) => primary.run('CLUSTER', 'SETSLOT', ...words),
+    fromPrimary: (...words) => primary.run('CLUSTER', 'SETSLOT', ...words),
     asked: (...words) => engine.run('CLUSTER', 'SETSLOT', ...words),
     marks: () => {
       const { importingFrom, migratingTo } = cluster.slots;
@@ -84,11 +84,11 @@ test('a replica accepts commands only from its primary', () => {
   const [, , replica] = members;
   const refusal = { error: 'ERR Please use SETSLOT only with masters.' };
   assert.deepEqual(replica.asked('7', 'IMPORTING', a), refusal);
-  assert.equal(replica.told('7', 'IMPORTING', a), 'OK');
-  assert.equal(replica.told('9000', 'MIGRATING', a, 'TIMEOUT', '500'), 'OK');
+  assert.equal(replica.fromPrimary('7', 'IMPORTING', a), 'OK');
+  assert.equal(replica.fromPrimary('9000', 'MIGRATING', a, 'TIMEOUT', '500'), 'OK');
   assert.deepEqual(replica.marks(), ['9000 to a', '7 from a']);
-  assert.equal(replica.told('9000', 'STABLE'), 'OK');
-  assert.equal(replica.told('7', 'NODE', b), 'OK');
+  assert.equal(replica.fromPrimary('9000', 'STABLE'), 'OK');
+  assert.equal(replica.fromPrimary('7', 'NODE', b), 'OK');
   assert.deepEqual(replica.marks(), []);
   assert.equal(replica.node.cluster.slots.owners[7]?.id, b);
   assert.equal(replica.node.cluster.myself.configEpoch, 3);
@@ -117,16 +117,16 @@ test('a command that a replica cannot apply does not stop its stream', () => {
   const { lab, members } = threeNodes();
   const [, , replica] = members;
   lab.lines.length = 0;
-  assert.equal(replica.told('7', 'IMPORTING', 'e'.repeat(40)), 'OK');
+  assert.equal(replica.fromPrimary('7', 'IMPORTING', 'e'.repeat(40)), 'OK');
   assert.deepEqual(replica.marks(), []);
   assert.match(lab.lines.join('\n'), /command for slot 7: ERR I don't know about node/);
 });
 
 test('a replica clears its migration state when gossip reports that the slot has moved', () => {
   const { lab, members } = threeNodes();
-  const [giver, taker, replica] = members;
-  for (const member of [taker, replica]) member.told('7', 'IMPORTING', a);
-  assert.equal(giver.asked('7', 'MIGRATING', b), 'OK');
+  const [source, taker, replica] = members;
+  for (const member of [taker, replica]) member.fromPrimary('7', 'IMPORTING', a);
+  assert.equal(source.asked('7', 'MIGRATING', b), 'OK');
   lab.run(1000);
   assert.deepEqual(replica.marks(), ['7 from a']);
   assert.equal(taker.asked('7', 'NODE', b), 'OK');
@@ -137,9 +137,9 @@ test('a replica clears its migration state when gossip reports that the slot has
 
 test('the timeout for waiting for replicas is parsed if a tool passes one', () => {
   const { members } = threeNodes();
-  const [giver] = members;
-  assert.equal(giver.asked('7', 'MIGRATING', b, 'timeout', '500'), 'OK');
-  assert.equal(giver.asked('7', 'STABLE', 'TIMEOUT', '0'), 'OK');
+  const [source] = members;
+  assert.equal(source.asked('7', 'MIGRATING', b, 'timeout', '500'), 'OK');
+  assert.equal(source.asked('7', 'STABLE', 'TIMEOUT', '0'), 'OK');
   const errors = [
     [['TIMEOUT'], 'ERR Missing timeout value'],
     [['TIMEOUT', '-1'], 'ERR timeout is negative'],
@@ -147,9 +147,9 @@ test('the timeout for waiting for replicas is parsed if a tool passes one', () =
     [['5'], 'ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP'],
   ] as const;
   for (const [words, error] of errors) {
-    assert.deepEqual(giver.asked('7', 'MIGRATING', b, ...words), { error });
+    assert.deepEqual(source.asked('7', 'MIGRATING', b, ...words), { error });
   }
-  assert.deepEqual(giver.marks(), []);
+  assert.deepEqual(source.marks(), []);
 });
 
 test('all nodes list shards and replicas in the same order', () => {
@@ -167,12 +167,12 @@ test('all nodes list shards and replicas in the same order', () => {
     lab.run(4000);
   }
   for (const { node, run } of [...members, ...names.map((name) => memberOf(lab, lab.get(name)))]) {
-    const told = (...words: string[]): string =>
+    const fromPrimary = (...words: string[]): string =>
       JSON.stringify(run('CLUSTER', ...words))
         .match(/([a-f])\1{39}(?=")/g)
         ?.map(([letter]) => letter)
         .join('') ?? '';
-    assert.equal(told('SLOTS').slice(0, 4), 'acef', node.name);
-    assert.equal(told('SHARDS').replace('bd', ''), 'acef', node.name);
+    assert.equal(fromPrimary('SLOTS').slice(0, 4), 'acef', node.name);
+    assert.equal(fromPrimary('SHARDS').replace('bd', ''), 'acef', node.name);
   }
 });

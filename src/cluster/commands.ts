@@ -24,13 +24,13 @@ import {
 } from './slot-migration/commands.ts';
 import { migration } from './slot-migration/redis-commands.ts';
 import {
+  type ClientView,
   infoText,
   nodesText,
   replyFields,
   replyLinks,
   replyShards,
   replySlots,
-  type Viewpoint,
 } from './topology.ts';
 
 const busPortDistance = 10_000;
@@ -48,7 +48,7 @@ export interface ClusterService {
   readonly linksOverLimit: number;
   /** Runs `work` as an input to the state machine and performs the effects. */
   run(work: () => void): void;
-  viewOf(session: Session): Viewpoint;
+  viewOf(session: Session): ClientView;
   pendingBytes(link: Link): number;
   /** Returns at most `count` keys of a slot. */
   keysOfSlot(database: number, slot: number, count: number): readonly Uint8Array[];

@@ -32,7 +32,7 @@ const quietMs = 5000;
 type IneligibilityReason = 'age' | 'forbidden' | 'stalled' | 'unsynced';
 type CannotFailOverReason = IneligibilityReason | 'delay' | 'expired' | 'votes';
 
-const hindrances: Readonly<Record<CannotFailOverReason, string>> = {
+const reasonTexts: Readonly<Record<CannotFailOverReason, string>> = {
   age:
     'Disconnected from master for longer than allowed. Please check the ' +
     "'cluster-replica-validity-factor' configuration option.",
@@ -52,7 +52,7 @@ const unfitness: Readonly<Record<IneligibilityReason, string>> = {
   unsynced: 'it has never synchronized with this primary',
 };
 
-interface Campaign {
+interface ElectionAttempt {
   /** When to request votes. */
   startMs: number;
   rank: number;
@@ -70,8 +70,8 @@ interface Campaign {
 
 export class Election {
   readonly #cluster: Cluster;
-  #campaign: Campaign | undefined;
-  #hindrance: CannotFailOverReason | undefined;
+  #attempt: ElectionAttempt | undefined;
+  #reason: CannotFailOverReason | undefined;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(cluster: Cluster) {
@@ -79,7 +79,7 @@ export class Election {
   }
 
   reset(): void {
-    this.#campaign = undefined;
+    this.#attempt = undefined;
   }
 
   get #timeoutMs(): number {
@@ -87,33 +87,34 @@ export class Election {
   }
 
   /** Performs the next election step, if one is due. */
-  look(): void {
+  check(): void {
     const cluster = this.#cluster;
     const { health, manual, myself, nowMs } = cluster;
     const { primary } = myself;
     const isManual = manual.mayStart;
     const isWanted = primary?.hasFailed === true;
     if (primary === undefined || primary.slots.size === 0 || !(isManual || isWanted)) {
-      this.#hindrance = undefined;
+      this.#reason = undefined;
       return;
     }
-    const unfit = isManual ? undefined : this.#unfitness();
-    if (unfit !== undefined) {
-      if (unfit !== this.#hindrance) cluster.note('election-barred', myself, unfitness[unfit]);
-      this.#complain(unfit);
+    const ineligible = isManual ? undefined : this.#ineligibility();
+    if (ineligible !== undefined) {
+      if (ineligible !== this.#reason)
+        cluster.note('election-barred', myself, unfitness[ineligible]);
+      this.#logCannotFailOver(ineligible);
       return;
     }
-    const campaign = this.#campaign;
-    if (campaign === undefined || this.#isOver(campaign)) {
+    const attempt = this.#attempt;
+    if (attempt === undefined || this.#isOver(attempt)) {
       this.#plan();
       return;
     }
-    if (campaign.epoch === 0 && !manual.mayStart) this.#delayIfRankWorsened(campaign);
-    if (nowMs < campaign.startMs) this.#complain('delay');
-    else if (nowMs - campaign.startMs > this.#timeoutMs) this.#complain('expired');
-    else if (campaign.epoch === 0) this.#begin(campaign);
-    else if (campaign.voters.size >= health.quorum) this.#win(campaign);
-    else this.#complain('votes');
+    if (attempt.epoch === 0 && !manual.mayStart) this.#delayIfRankWorsened(attempt);
+    if (nowMs < attempt.startMs) this.#logCannotFailOver('delay');
+    else if (nowMs - attempt.startMs > this.#timeoutMs) this.#logCannotFailOver('expired');
+    else if (attempt.epoch === 0) this.#begin(attempt);
+    else if (attempt.voters.size >= health.quorum) this.#win(attempt);
+    else this.#logCannotFailOver('votes');
   }
 
   /**
@@ -121,7 +122,7 @@ export class Election {
    * failover, we do not wait for the full timeout. We do wait for the votes in flight, because a
    * node that has just voted refuses the next request.
    */
-  #isOver({ isManual, isOutdated, startMs, voters }: Campaign): boolean {
+  #isOver({ isManual, isOutdated, startMs, voters }: ElectionAttempt): boolean {
     const { health, manual, nowMs } = this.#cluster;
     if (isManual && !manual.mayStart) return nowMs - startMs > answerMs;
     const isRefused = isOutdated && voters.size < health.quorum;
@@ -130,28 +131,27 @@ export class Election {
 
   /** Called when we learn that the primary's config epoch is newer than we thought. */
   corrected(): void {
-    if (this.#campaign !== undefined && this.#campaign.epoch !== 0)
-      this.#campaign.isOutdated = true;
+    if (this.#attempt !== undefined && this.#attempt.epoch !== 0) this.#attempt.isOutdated = true;
   }
 
   /** Delays our election when a sibling that is not behind us requests votes. See (2). */
-  heard(candidate: ClusterNode, offset: number): void {
+  noteOffset(candidate: ClusterNode, offset: number): void {
     const { myself, nowMs, roles } = this.#cluster;
-    const campaign = this.#campaign;
-    if (campaign === undefined || campaign.epoch !== 0 || campaign.isManual) return;
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.epoch !== 0 || attempt.isManual) return;
     if (candidate.primary !== myself.primary || offset < roles.offset) return;
-    campaign.startMs = Math.max(campaign.startMs, nowMs + rankMs);
+    attempt.startMs = Math.max(attempt.startMs, nowMs + rankMs);
   }
 
   /** Returns the reason why this replica may not stand, if any. */
-  #unfitness(): IneligibilityReason | undefined {
-    const { holdings, settings } = this.#cluster;
+  #ineligibility(): IneligibilityReason | undefined {
+    const { dataState, settings } = this.#cluster;
     const { nodeTimeoutMs, replicaValidityFactor, replicationPingMs } = settings;
     if (settings.neverFailsOver) return 'forbidden';
-    if (!holdings.isSynced) return 'unsynced';
-    if (holdings.isStalled && this.#yieldsToSibling()) return 'stalled';
+    if (!dataState.isSynced) return 'unsynced';
+    if (dataState.isStalled && this.#yieldsToSibling()) return 'stalled';
     if (replicaValidityFactor === 0) return undefined;
-    const { primaryAgeMs } = holdings;
+    const { primaryAgeMs } = dataState;
     const ageMs = primaryAgeMs > nodeTimeoutMs ? primaryAgeMs - nodeTimeoutMs : primaryAgeMs;
     return ageMs > replicationPingMs + nodeTimeoutMs * replicaValidityFactor ? 'age' : undefined;
   }
@@ -184,12 +184,12 @@ export class Election {
 
   #plan(): void {
     const cluster = this.#cluster;
-    const { holdings, manual, myself, nowMs, random } = cluster;
+    const { dataState, manual, myself, nowMs, random } = cluster;
     const isManual = manual.mayStart;
     const rank = isManual ? 0 : this.#rank();
     const firstMs = isManual || this.#wasJustRefused() ? 0 : delayMs + random.below(delayJitterMs);
     const waitMs = isManual ? 0 : Math.max(firstMs + rank * rankMs, this.#pauseMs());
-    this.#campaign = {
+    this.#attempt = {
       startMs: nowMs + waitMs,
       rank,
       epoch: 0,
@@ -199,12 +199,12 @@ export class Election {
       isManual,
       isOutdated: false,
     };
-    const place = `(rank #${rank}, offset ${holdings.offset})`;
+    const place = `(rank #${rank}, offset ${dataState.offset})`;
     cluster.log('notice', `Start of election delayed for ${waitMs} milliseconds ${place}.`);
     cluster.note(
       'election-planned',
       myself,
-      `delay-ms=${waitMs} rank=${rank} offset=${holdings.offset}`,
+      `delay-ms=${waitMs} rank=${rank} offset=${dataState.offset}`,
     );
     // Announce our offset, so that siblings that are behind us delay their elections.
     cluster.gossip.announceTo(myself.primary?.replicas ?? []);
@@ -213,9 +213,9 @@ export class Election {
 
   /** See (2). The failure and the offsets have already had time to propagate. */
   #wasJustRefused(): boolean {
-    const campaign = this.#campaign;
-    if (campaign === undefined || campaign.isManual) return false;
-    return campaign.isOutdated && this.#cluster.nowMs - campaign.startMs <= rankMs;
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.isManual) return false;
+    return attempt.isOutdated && this.#cluster.nowMs - attempt.startMs <= rankMs;
   }
 
   /**
@@ -225,51 +225,51 @@ export class Election {
    */
   #pauseMs(): number {
     const { health, members, nowMs } = this.#cluster;
-    const campaign = this.#campaign;
-    if (campaign === undefined || campaign.spent.size === 0) return 0;
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.spent.size === 0) return 0;
     const isFree = (node: ClusterNode): boolean =>
-      node.isVoter && !node.isPfailOrFail && !campaign.spent.has(node);
+      node.isVoter && !node.isPfailOrFail && !attempt.spent.has(node);
     if (members.all.filter(isFree).length >= health.quorum) return 0;
-    return Math.max(0, campaign.votedMs + votePauseMs(this.#cluster) - nowMs);
+    return Math.max(0, attempt.votedMs + votePauseMs(this.#cluster) - nowMs);
   }
 
   /** Extends the delay if more siblings have reported that they are ahead of us. */
-  #delayIfRankWorsened(campaign: Campaign): void {
+  #delayIfRankWorsened(attempt: ElectionAttempt): void {
     const rank = this.#rank();
-    if (rank <= campaign.rank) return;
-    const addedMs = (rank - campaign.rank) * rankMs;
-    campaign.startMs += addedMs;
-    campaign.rank = rank;
+    if (rank <= attempt.rank) return;
+    const addedMs = (rank - attempt.rank) * rankMs;
+    attempt.startMs += addedMs;
+    attempt.rank = rank;
     const words = `Replica rank updated to #${rank}, added ${addedMs} milliseconds of delay.`;
     this.#cluster.log('notice', words);
   }
 
-  #begin(campaign: Campaign): void {
+  #begin(attempt: ElectionAttempt): void {
     const cluster = this.#cluster;
     const { manual, myself } = cluster;
     cluster.currentEpoch++;
-    campaign.epoch = cluster.currentEpoch;
+    attempt.epoch = cluster.currentEpoch;
     cluster.changedDurably();
-    cluster.log('notice', `Starting a failover election for epoch ${campaign.epoch}.`);
-    cluster.note('election-started', myself, `offset=${cluster.holdings.offset}`);
+    cluster.log('notice', `Starting a failover election for epoch ${attempt.epoch}.`);
+    cluster.note('election-started', myself, `offset=${cluster.dataState.offset}`);
     cluster.broadcast({ is: 'auth-req' }, manual.mayStart ? marks.forced : 0);
   }
 
   voted(voter: ClusterNode, epoch: number): void {
     const cluster = this.#cluster;
-    const campaign = this.#campaign;
-    const counts = campaign !== undefined && campaign.epoch !== 0 && epoch >= campaign.epoch;
+    const attempt = this.#attempt;
+    const counts = attempt !== undefined && attempt.epoch !== 0 && epoch >= attempt.epoch;
     if (!counts) return;
     // A new primary's vote can arrive before we learn of its promotion.
-    campaign.spent.add(voter);
-    campaign.votedMs = cluster.nowMs;
+    attempt.spent.add(voter);
+    attempt.votedMs = cluster.nowMs;
     if (!voter.isVoter) return;
-    campaign.voters.add(voter);
+    attempt.voters.add(voter);
     cluster.note('vote-received', voter);
     cluster.wantsFailover();
   }
 
-  #win({ epoch, voters }: Campaign): void {
+  #win({ epoch, voters }: ElectionAttempt): void {
     const cluster = this.#cluster;
     const { myself } = cluster;
     cluster.log('notice', "Failover election won: I'm the new master.");
@@ -278,26 +278,26 @@ export class Election {
       myself.configEpoch = epoch;
       cluster.log('notice', `configEpoch set to ${epoch} after successful failover`);
     }
-    this.#campaign = undefined;
+    this.#attempt = undefined;
     cluster.roles.replacePrimary();
   }
 
   /** Logs why the failover is not progressing. Rate-limited, and silent just after a failure. */
-  #complain(hindrance: CannotFailOverReason): void {
+  #logCannotFailOver(reason: CannotFailOverReason): void {
     const cluster = this.#cluster;
     const { health, myself, nowMs, settings } = cluster;
-    const isNew = hindrance !== this.#hindrance;
+    const isNew = reason !== this.#reason;
     if (!isNew && nowMs - this.#warnedMs < warningIntervalMs) return;
-    this.#hindrance = hindrance;
-    if (isNew && hindrance === 'expired') cluster.note('election-expired', myself);
+    this.#reason = reason;
+    if (isNew && reason === 'expired') cluster.note('election-expired', myself);
     const { primary } = myself;
     const isInTime =
       primary?.hasFailed === true && nowMs - primary.failedMs < settings.nodeTimeoutMs + quietMs;
     if (isInTime) return;
     this.#warnedMs = nowMs;
-    cluster.log('notice', `Currently unable to failover: ${hindrances[hindrance]}`);
-    if (hindrance !== 'votes' && hindrance !== 'expired') return;
-    const votes = this.#campaign?.voters.size ?? 0;
+    cluster.log('notice', `Currently unable to failover: ${reasonTexts[reason]}`);
+    if (reason !== 'votes' && reason !== 'expired') return;
+    const votes = this.#attempt?.voters.size ?? 0;
     const words = `Needed quorum: ${health.quorum}. Number of votes received so far: ${votes}`;
     cluster.log('notice', words);
   }

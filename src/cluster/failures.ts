@@ -34,7 +34,7 @@ export class Failures {
     const cluster = this.#cluster;
     if (node.isPfailOrFail) return;
     node.set(nodeFlags.suspected, true);
-    cluster.doubted();
+    cluster.recomputeState();
     cluster.note('suspected', node);
     cluster.log('debug', `*** NODE ${node.id} possibly failing`);
     this.judge(node);
@@ -88,7 +88,7 @@ export class Failures {
     const cluster = this.#cluster;
     if (node.is(nodeFlags.suspected)) {
       node.set(nodeFlags.suspected, false);
-      cluster.doubted();
+      cluster.recomputeState();
       cluster.note('reachable', node);
     } else if (node.hasFailed) {
       this.#forgive(node);

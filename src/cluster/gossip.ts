@@ -16,7 +16,7 @@ const drawsPerEntry = 3;
 /** Tolerated amount by which another node's clock is ahead of ours. */
 const aheadMsMax = 500;
 
-const untold = nodeFlags.handshake | nodeFlags.noAddress;
+const notGossiped = nodeFlags.handshake | nodeFlags.noAddress;
 
 export class Gossip {
   readonly #cluster: Cluster;
@@ -31,7 +31,7 @@ export class Gossip {
 
   // Sending.
 
-  greet(link: Link | undefined, is: HeartbeatType): void {
+  sendHeartbeat(link: Link | undefined, is: HeartbeatType): void {
     if (link?.isOpen !== true) return;
     const cluster = this.#cluster;
     const { node } = link;
@@ -64,7 +64,7 @@ export class Gossip {
   announceTo(nodes: Iterable<ClusterNode>): void {
     const { myself } = this.#cluster;
     for (const node of nodes) {
-      if (node !== myself && !node.isInHandshake) this.greet(node.link, 'pong');
+      if (node !== myself && !node.isInHandshake) this.sendHeartbeat(node.link, 'pong');
     }
   }
 
@@ -74,7 +74,7 @@ export class Gossip {
     const { hostname, humanName, shardId } = myself;
     if (receiver?.is(nodeFlags.extensions) === true) {
       const views = receiver.isStarling ? settings.views : '';
-      const openSlots = receiver.isStarling && receiver.primary === myself ? open.told : '';
+      const openSlots = receiver.isStarling && receiver.primary === myself ? open.announced : '';
       return { hostname, humanName, shardId, views, openSlots, forgotten: members.bans() };
     }
     if (hostname === '') return undefined;
@@ -89,7 +89,8 @@ export class Gossip {
     const packet = ++this.#packet;
     for (let draws = wanted * drawsPerEntry; draws > 0 && chosen.length < wanted; draws--) {
       const node = all[random.below(all.length)];
-      if (node === receiver || node.gossipedInPacket === packet || !this.#isTold(node)) continue;
+      if (node === receiver || node.gossipedInPacket === packet || !this.#isGossiped(node))
+        continue;
       node.gossipedInPacket = packet;
       chosen.push(node);
     }
@@ -100,7 +101,7 @@ export class Gossip {
     return chosen;
   }
 
-  #isTold(node: ClusterNode): boolean {
+  #isGossiped(node: ClusterNode): boolean {
     if (node === this.#cluster.myself || node.isInHandshake) return false;
     if (node.is(nodeFlags.noAddress)) return node.hasFailed && node.slots.size > 0;
     return node.link !== undefined || node.slots.size > 0;
@@ -127,7 +128,7 @@ export class Gossip {
   // Receiving.
 
   /** `sender` is undefined for a MEET from an unknown node. */
-  hear(entries: readonly GossipEntry[], sender: ClusterNode | undefined): void {
+  processEntries(entries: readonly GossipEntry[], sender: ClusterNode | undefined): void {
     const { members } = this.#cluster;
     for (const entry of entries) {
       const node = members.get(entry.id);
@@ -151,8 +152,8 @@ export class Gossip {
     const isUseful = node.isPfailOrFail && (entry.flags & nodeFlags.noAddress) === 0;
     if (!isUseful || address.host === '' || isSameAddress(address, node.address)) return;
     // A node that is talking to us reports its own address, and the gossip may be stale.
-    const isTalking = cluster.nowMs - node.dataReceivedMs < cluster.settings.nodeTimeoutMs / 2;
-    if (!isTalking || node.is(nodeFlags.noAddress)) members.relocate(node, address);
+    const isActive = cluster.nowMs - node.dataReceivedMs < cluster.settings.nodeTimeoutMs / 2;
+    if (!isActive || node.is(nodeFlags.noAddress)) members.relocate(node, address);
   }
 
   /** Adopts another node's more recent pong time, which saves a ping. */
@@ -165,7 +166,7 @@ export class Gossip {
   #meetByName(entry: GossipEntry): void {
     const { members } = this.#cluster;
     const { flags, id } = entry;
-    if ((flags & untold) !== 0 || members.isBanned(id)) return;
+    if ((flags & notGossiped) !== 0 || members.isBanned(id)) return;
     const kept = nodeFlags.primary | nodeFlags.replica | nodeFlags.noFailover;
     members.create(id, flags & kept, this.#addressOf(entry));
   }

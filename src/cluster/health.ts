@@ -67,8 +67,8 @@ export class Health {
     for (const node of members.all) {
       if (!node.isVoter) continue;
       voters++;
-      const isHeard = node === myself || node.dataReceivedMs >= this.#resumedMs;
-      if (isHeard && !node.isPfailOrFail) reached++;
+      const isResponsive = node === myself || node.dataReceivedMs >= this.#resumedMs;
+      if (isResponsive && !node.isPfailOrFail) reached++;
     }
     this.voters = voters;
     return reached;

@@ -97,8 +97,8 @@ export class ManualFailover {
     this.#successor = by;
     cluster.effect({ do: 'pause', forMs: cluster.settings.manualFailoverMs * pauseTimeouts });
     cluster.log('notice', `Manual failover requested by replica ${by.shown}.`);
-    cluster.note('manual-failover', by, `offset=${cluster.holdings.offset}`);
-    cluster.gossip.greet(link, 'ping');
+    cluster.note('manual-failover', by, `offset=${cluster.dataState.offset}`);
+    cluster.gossip.sendHeartbeat(link, 'ping');
   }
 
   /** Records the offset at which our primary has paused writes. */
@@ -113,7 +113,7 @@ export class ManualFailover {
   }
 
   /** Aborts the failover on timeout, or starts the election once the replica has caught up. */
-  look(): void {
+  check(): void {
     const cluster = this.#cluster;
     if (!this.isRunning) return;
     if (cluster.nowMs > this.#untilMs) {
@@ -121,7 +121,7 @@ export class ManualFailover {
       this.reset();
       return;
     }
-    if (!this.awaitsData || cluster.holdings.offset !== this.#primaryOffset) return;
+    if (!this.awaitsData || cluster.dataState.offset !== this.#primaryOffset) return;
     const words = 'All master replication stream processed, manual failover can start.';
     cluster.log('notice', words);
     this.#start();

@@ -58,8 +58,8 @@ export class Membership {
     const cluster = this.#cluster;
     cluster.slots.forget(node);
     for (const other of this.all) other.reports.delete(node);
-    for (const replica of [...node.replicas]) replica.follow(undefined);
-    node.follow(undefined);
+    for (const replica of [...node.replicas]) replica.setPrimary(undefined);
+    node.setPrimary(undefined);
     this.drop(node.link);
     this.drop(node.inboundLink);
     this.#nodes.delete(node.id);

@@ -56,7 +56,7 @@ interface MovedKey {
   readonly request: Words;
 }
 
-interface Way {
+interface CachedConnection {
   readonly link: Link;
   /** The database selected on the target, or -1 if unknown. */
   database: number;
@@ -75,14 +75,14 @@ export function migrateFamily(migration: () => Migration): CommandDefinition[] {
 }
 
 export class Migration {
-  readonly #world: MigrationHost;
+  readonly #host: MigrationHost;
   readonly #writer: PayloadWriter;
-  readonly #ways = new Map<string, Way>();
+  readonly #connections = new Map<string, CachedConnection>();
 
-  constructor(world: MigrationHost) {
-    this.#world = world;
+  constructor(host: MigrationHost) {
+    this.#host = host;
     // Later versions also accept the format of Redis 7.0.
-    this.#writer = new PayloadWriter(world.engine.keyspace, rdbVersions.redis70);
+    this.#writer = new PayloadWriter(host.engine.keyspace, rdbVersions.redis70);
   }
 
   migrate(ctx: Context): void {
@@ -104,19 +104,19 @@ export class Migration {
 
   /** Number of cached connections. */
   get connectionCount(): number {
-    this.#forgetIdle(this.#world.engine.keyspace.nowMs);
-    return this.#ways.size;
+    this.#forgetIdle(this.#host.engine.keyspace.nowMs);
+    return this.#connections.size;
   }
 
-  get world(): MigrationHost {
-    return this.#world;
+  get host(): MigrationHost {
+    return this.#host;
   }
 
   #pack(ctx: Context, order: Order): MovedKey[] {
     const { args, keyspace, nowMs } = ctx;
     const keys: MovedKey[] = [];
-    const compresses = this.#world.engine.config.bool('rdbcompression');
-    const restore = this.#world.isCluster ? 'RESTORE-ASKING' : 'RESTORE';
+    const compresses = this.#host.engine.config.bool('rdbcompression');
+    const restore = this.#host.isCluster ? 'RESTORE-ASKING' : 'RESTORE';
     const more = order.replaces ? ['REPLACE'] : [];
     for (let i = order.firstKey; i < order.endKey; i++) {
       args.checkText(i);
@@ -133,40 +133,43 @@ export class Migration {
   }
 
   /** Returns a cached connection to the target, or opens a new one. */
-  connectionTo({ host, port, timeoutMs }: Order): { readonly way: Way; readonly isNew: boolean } {
-    const { engine, platform } = this.#world;
+  connectionTo({ host, port, timeoutMs }: Order): {
+    readonly way: CachedConnection;
+    readonly isNew: boolean;
+  } {
+    const { engine, platform } = this.#host;
     const { nowMs } = engine.keyspace;
     this.#forgetIdle(nowMs);
     const name = `${host}:${port}:${timeoutMs}`;
-    const known = this.#ways.get(name);
+    const known = this.#connections.get(name);
     if (known !== undefined && !known.link.isClosed) {
       known.usedMs = nowMs;
       return { way: known, isNew: false };
     }
     const link = new Link({
       platform,
-      to: { host, port, isTls: this.#world.isTls },
+      to: { host, port, isTls: this.#host.isTls },
       connectMsMax: timeoutMs,
       replyMsMax: timeoutMs,
-      event: (work) => this.#world.event(work),
+      event: (work) => this.#host.event(work),
       listener: {
         lost: (reason) => {
-          way.lossReason = reason;
+          cached.lossReason = reason;
         },
       },
     });
-    const way: Way = { link, database: -1, usedMs: nowMs, lossReason: '' };
-    this.#ways.set(name, way);
+    const cached: CachedConnection = { link, database: -1, usedMs: nowMs, lossReason: '' };
+    this.#connections.set(name, cached);
     link.open();
-    return { way, isNew: true };
+    return { way: cached, isNew: true };
   }
 
   #forgetIdle(nowMs: number): void {
-    for (const [name, { link, usedMs }] of this.#ways) {
-      const isIdle = nowMs - usedMs > idleMsMax || this.#ways.size > cachedConnectionsMax;
+    for (const [name, { link, usedMs }] of this.#connections) {
+      const isIdle = nowMs - usedMs > idleMsMax || this.#connections.size > cachedConnectionsMax;
       if (link.pendingCount > 0 || !(isIdle || link.isClosed)) continue;
       link.close();
-      this.#ways.delete(name);
+      this.#connections.delete(name);
     }
   }
 }
@@ -192,13 +195,13 @@ class Move {
     this.#migration = migration;
     this.#plan = plan;
     this.#names = plan.keys.map(({ name }) => name);
-    if (!plan.order.copies) migration.world.engine.moving.begin(plan.db.index, this.#names);
+    if (!plan.order.copies) migration.host.engine.moving.begin(plan.db.index, this.#names);
   }
 
   send(): void {
     const { keys, order } = this.#plan;
-    const { isNew, way } = this.#migration.connectionTo(order);
-    const { link } = way;
+    const { isNew, way: cached } = this.#migration.connectionTo(order);
+    const { link } = cached;
     this.#arrived = [];
     this.#error = undefined;
     this.#unanswered = 0;
@@ -209,41 +212,41 @@ class Move {
       isRefused = true;
     };
     if (order.auth !== undefined) link.send(order.auth, check);
-    if (way.database !== order.database) link.send(['SELECT', order.database], check);
-    way.database = order.database;
-    link.together(() => {
+    if (cached.database !== order.database) link.send(['SELECT', order.database], check);
+    cached.database = order.database;
+    link.batchWrites(() => {
       for (const [i, moved] of keys.entries()) {
         link.send(moved.request, (reply) => {
           if (reply === undefined) this.#unanswered++;
           else if (reply.is === 'error') this.#error ??= reply.text;
           else if (!isRefused) this.#arrived.push(moved);
-          if (i === keys.length - 1) this.#answered(way, isNew);
+          if (i === keys.length - 1) this.#answered(cached, isNew);
         });
       }
     });
   }
 
-  #answered(way: Way, isNew: boolean): void {
+  #answered(cached: CachedConnection, isNew: boolean): void {
     const { keys } = this.#plan;
-    if (this.#error !== undefined || this.#unanswered > 0) way.database = -1;
+    if (this.#error !== undefined || this.#unanswered > 0) cached.database = -1;
     const wasStale = this.#unanswered === keys.length && !isNew && !this.#isAgain;
-    const { platform } = this.#migration.world;
+    const { platform } = this.#migration.host;
     if (wasStale) {
       // The target may just have closed an idle cached connection. Retry once.
       this.#isAgain = true;
-      platform.clock.soon(() => this.#migration.world.event(() => this.send()));
+      platform.clock.soon(() => this.#migration.host.event(() => this.send()));
       return;
     }
     // The link reports why it was lost only after it has failed all pending requests.
-    platform.clock.soon(() => this.#migration.world.event(() => this.#settle(way)));
+    platform.clock.soon(() => this.#migration.host.event(() => this.#settle(cached)));
   }
 
   /** Deletes the transferred keys as soon as that is allowed, then replies. */
-  #settle(way: Way): void {
-    const { engine, event, mayDeleteKeys, platform } = this.#migration.world;
+  #settle(cached: CachedConnection): void {
+    const { engine, event, mayDeleteKeys, platform } = this.#migration.host;
     const { db, order, session } = this.#plan;
     if (mayDeleteKeys === 'later') {
-      platform.clock.after(retryMs, () => event(() => this.#settle(way)));
+      platform.clock.after(retryMs, () => event(() => this.#settle(cached)));
       return;
     }
     if (!order.copies) {
@@ -251,7 +254,7 @@ class Move {
       if (mayDeleteKeys === 'yes') for (const { key } of this.#arrived) this.#remove(key);
     }
     const isLost = this.#unanswered > 0;
-    const lost = isLost ? lossError(way) : undefined;
+    const lost = isLost ? lossError(cached) : undefined;
     const refused =
       this.#error === undefined ? lost : `ERR Target instance replied with error: ${this.#error}`;
     if (!session.isClosed) engine.unblock(session, refused);
@@ -259,7 +262,7 @@ class Move {
   }
 
   #remove(key: Uint8Array): void {
-    const { engine } = this.#migration.world;
+    const { engine } = this.#migration.host;
     const { db } = this.#plan;
     const { keyspace } = engine;
     const ref = db.find(key, 0, key.length);
@@ -271,7 +274,7 @@ class Move {
   }
 }
 
-function lossError({ lossReason }: Way): string {
+function lossError({ lossReason }: CachedConnection): string {
   const isLate = late.has(lossReason);
   if (!isLate && lossReason !== 'closed') return 'IOERR error or timeout connecting to the client';
   return 'IOERR error or timeout reading to target instance';

@@ -183,7 +183,7 @@ export class ClusterNode {
   }
 
   /** Sets its primary and updates both primaries' replica lists. */
-  follow(primary: ClusterNode | undefined): void {
+  setPrimary(primary: ClusterNode | undefined): void {
     if (this.primary === primary) return;
     if (this.primary !== undefined) {
       const { replicas } = this.primary;

@@ -6,7 +6,7 @@
  *   id host:port@bus,hostname,key=value… flags primary ping-sent pong-received epoch link slot…
  *   vars currentEpoch 6 lastVoteEpoch 0
  */
-import { asciiLower, splitBlanks } from '../base/ascii.ts';
+import { asciiLower, splitOnWhitespace } from '../base/ascii.ts';
 import { slotCount } from '../base/crc16.ts';
 import { isNodeId, nameText } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -22,7 +22,7 @@ export function writeNodes(cluster: Cluster): string {
   const { currentEpoch, lastVoteEpoch, members } = cluster;
   const lines = members.all
     .filter((node) => !node.isInHandshake)
-    .map((node) => nodeLine(cluster, node, placeOf(cluster, node), extraFields(cluster, node)));
+    .map((node) => nodeLine(cluster, node, endpointOf(cluster, node), extraFields(cluster, node)));
   lines.push(`vars currentEpoch ${currentEpoch} lastVoteEpoch ${lastVoteEpoch}`);
   return `${lines.join('\n')}\n`;
 }
@@ -34,7 +34,7 @@ export interface ClientEndpoint {
   readonly isView?: boolean;
 }
 
-function placeOf({ settings }: Cluster, { address }: ClusterNode): ClientEndpoint {
+function endpointOf({ settings }: Cluster, { address }: ClusterNode): ClientEndpoint {
   return { host: address.host, port: settings.hasTls ? address.tlsPort : address.port };
 }
 
@@ -79,7 +79,7 @@ const namesOfNodes = /(?<=,nodename=).*?(?=,shard-id=[0-9a-f]{40} )/gs;
 /** Loads the file into a new state machine. Returns false if the file is corrupt. */
 export function readNodes(cluster: Cluster, text: string): boolean {
   const reader = new Reader(cluster);
-  const lines = text.replace(namesOfNodes, nameText).split('\n').map(splitBlanks);
+  const lines = text.replace(namesOfNodes, nameText).split('\n').map(splitOnWhitespace);
   return lines.every((words) => words.length === 0 || reader.read(words)) && reader.end();
 }
 
@@ -187,7 +187,7 @@ class Reader {
 
   #readPrimary(node: ClusterNode, id: string): boolean {
     if (!isNodeId(id) || id === node.id) return false;
-    node.follow(this.#nodeOf(id));
+    node.setPrimary(this.#nodeOf(id));
     return true;
   }
 

@@ -51,21 +51,21 @@ export class OpenSlots {
   }
 
   /** The open slots as announced to our replicas; empty if there are none. */
-  get told(): string {
+  get announced(): string {
     const { slots } = this.#cluster;
     if (slots.migratingTo.size + slots.importingFrom.size === 0) return '';
     return openSlotWords(slots).slice(0, announcedSlotsMax).join(' ');
   }
 
   /** Notifies the replicas immediately, because keys may move before the next ping. */
-  tell(): void {
+  announce(): void {
     this.#cluster.gossip.announceToReplicas();
   }
 
   /** After a promotion, adopts the open slots that the old primary announced (1). */
-  inherit(told: string): void {
+  inherit(announced: string): void {
     const { members, myself, slots } = this.#cluster;
-    for (const word of told.split(' ')) {
+    for (const word of announced.split(' ')) {
       const open = readOpenSlot(word);
       const other = open && members.get(open.id)?.head;
       if (open === undefined || other === undefined || other === myself) continue;

@@ -46,7 +46,7 @@ export class Operator {
 
   flush(): Refusal {
     const cluster = this.#cluster;
-    if (cluster.holdings.keyCount > 0) {
+    if (cluster.dataState.keyCount > 0) {
       return 'ERR DB must be empty to perform CLUSTER FLUSHSLOTS.';
     }
     cluster.slots.unassignAll(cluster.myself);
@@ -64,7 +64,7 @@ export class Operator {
     if (order.to === 'stable') {
       slots.close(slot);
       cluster.changed();
-      cluster.openSlots.tell();
+      cluster.openSlots.announce();
       return undefined;
     }
     const isOurs = slots.owners[slot] === myself;
@@ -86,16 +86,16 @@ export class Operator {
     else if (order.to === 'importing') slots.importingFrom.set(slot, node);
     else return this.#bind(slot, node);
     cluster.changed();
-    cluster.openSlots.tell();
+    cluster.openSlots.announce();
     return undefined;
   }
 
   /** SETSLOT NODE: assigns the slot and ends its migration, if any. */
   #bind(slot: number, node: ClusterNode): Refusal {
     const cluster = this.#cluster;
-    const { gossip, holdings, myself, roles, settings, slots } = cluster;
+    const { gossip, dataState, myself, roles, settings, slots } = cluster;
     const wasOurs = slots.owners[slot] === myself;
-    const hasKeys = holdings.keysInSlot(slot) > 0;
+    const hasKeys = dataState.keysInSlot(slot) > 0;
     if (wasOurs && node !== myself && hasKeys) {
       return (
         `ERR Can't assign hashslot ${slot} to a different node while I still hold keys for this ` +
@@ -114,7 +114,7 @@ export class Operator {
         'notice',
         `Configuration change detected. Reconfiguring myself as a replica of ${node.shown}`,
       );
-      roles.follow(node);
+      roles.replicateFrom(node);
     }
     if (node === myself.primary) slots.importingFrom.delete(slot);
     const from = slots.importingFrom.get(slot);
@@ -132,11 +132,11 @@ export class Operator {
   /** After loading data, claims or reopens every slot that has keys here but is not ours. */
   verify(): void {
     const cluster = this.#cluster;
-    const { holdings, myself, slotMigrations, slots } = cluster;
-    slotMigrations.look();
-    if (myself.isReplica || holdings.keyCount === 0) return;
+    const { dataState, myself, slotMigrations, slots } = cluster;
+    slotMigrations.check();
+    if (myself.isReplica || dataState.keyCount === 0) return;
     for (let slot = 0; slot < slotCount; slot++) {
-      if (slots.owners[slot] !== undefined || holdings.keysInSlot(slot) === 0) continue;
+      if (slots.owners[slot] !== undefined || dataState.keysInSlot(slot) === 0) continue;
       const words = `I have keys for unassigned slot ${slot}. Taking responsibility for it.`;
       cluster.log('notice', words);
       slots.assign(slot, myself);
@@ -152,13 +152,13 @@ export class Operator {
    */
   reopen(): void {
     const cluster = this.#cluster;
-    const { holdings, myself, slotMigrations, slots } = cluster;
+    const { dataState, myself, slotMigrations, slots } = cluster;
     // Keys left by an atomic migration are deleted instead.
     const halves = new Set(slotMigrations.imports.open.flatMap((job) => job.slots));
     for (let slot = 0; slot < slotCount; slot++) {
       const owner = slots.owners[slot];
       const isExplained = owner === undefined || owner === myself || slots.importingFrom.has(slot);
-      if (isExplained || halves.has(slot) || holdings.keysInSlot(slot) === 0) continue;
+      if (isExplained || halves.has(slot) || dataState.keysInSlot(slot) === 0) continue;
       cluster.log(
         'notice',
         `I have keys for slot ${slot}, but the slot is assigned to another node. Setting it to ` +
@@ -183,15 +183,15 @@ export class Operator {
   }
 
   replicate(id: string): Refusal {
-    const { holdings, members, myself, roles } = this.#cluster;
+    const { dataState, members, myself, roles } = this.#cluster;
     const node = members.get(id);
     if (node === undefined) return `ERR Unknown node ${id}`;
     if (node === myself) return "ERR Can't replicate myself";
     if (node.isReplica) return 'ERR I can only replicate a master, not a replica.';
-    if (myself.isPrimary && (myself.slots.size > 0 || holdings.keyCount > 0)) {
+    if (myself.isPrimary && (myself.slots.size > 0 || dataState.keyCount > 0)) {
       return 'ERR To set a master the node must be empty and without assigned slots.';
     }
-    roles.follow(node);
+    roles.replicateFrom(node);
     return undefined;
   }
 
@@ -213,7 +213,7 @@ export class Operator {
 
   #becomeEmptyPrimary(): void {
     const cluster = this.#cluster;
-    cluster.roles.lead(cluster.myself);
+    cluster.roles.promote(cluster.myself);
     cluster.effect({ do: 'lead' });
     cluster.effect({ do: 'deleteAll' });
   }
@@ -234,7 +234,7 @@ export class Operator {
   }
 
   failOver(form: FailoverForm): Refusal {
-    const { holdings, manual, myself } = this.#cluster;
+    const { dataState, manual, myself } = this.#cluster;
     const { primary } = myself;
     if (myself.isPrimary) return 'ERR You should send CLUSTER FAILOVER to a replica';
     if (primary === undefined) return "ERR I'm a replica but my master is unknown to me";
@@ -247,7 +247,7 @@ export class Operator {
       return 'ERR Master is down or failed, please use CLUSTER FAILOVER FORCE';
     }
     // The primary would pause writes until we reach its offset, which a stalled replica never does.
-    if (form === 'plain' && holdings.isStalled) {
+    if (form === 'plain' && dataState.isStalled) {
       return 'ERR Replication is stalled on this replica, see master_link_setback in INFO';
     }
     manual.begin(form);
@@ -277,8 +277,8 @@ export class Operator {
   /** Leaves the cluster. A hard reset also changes the node ID and clears the epochs. */
   reset(isHard: boolean): Refusal {
     const cluster = this.#cluster;
-    const { election, holdings, manual, members, myself, slots } = cluster;
-    if (myself.isPrimary && holdings.keyCount > 0) {
+    const { election, dataState, manual, members, myself, slots } = cluster;
+    if (myself.isPrimary && dataState.keyCount > 0) {
       return "ERR CLUSTER RESET can't be called with master nodes containing keys";
     }
     if (myself.isReplica) this.#becomeEmptyPrimary();

@@ -46,9 +46,9 @@ export class Reception {
     const sender = this.#senderOf(link, header);
     if (sender !== undefined) this.#learn(sender, header);
     if (isHeartbeat(body)) {
-      this.#greeted(link, header, body, sender);
+      this.#handleHeartbeat(link, header, body, sender);
     } else if (sender !== undefined) {
-      this.#told(link, header, body, sender);
+      this.#handleMessage(link, header, body, sender);
     } else if (body.is === 'fail') {
       const words = `Ignoring FAIL message from unknown node ${header.sender} about ${body.id}`;
       cluster.log('notice', words);
@@ -127,17 +127,22 @@ export class Reception {
   /** Sends our address views immediately, because the node needs them to redirect clients. */
   #sendAddressViews({ link }: ClusterNode): void {
     const { gossip, settings } = this.#cluster;
-    if (settings.views !== '') gossip.greet(link, 'pong');
+    if (settings.views !== '') gossip.sendHeartbeat(link, 'pong');
   }
 
   // PING, PONG and MEET.
 
-  #greeted(link: Link, header: Header, body: Heartbeat, sender: ClusterNode | undefined): void {
+  #handleHeartbeat(
+    link: Link,
+    header: Header,
+    body: Heartbeat,
+    sender: ClusterNode | undefined,
+  ): void {
     const { gossip } = this.#cluster;
     if (body.is !== 'pong') {
       this.#learnOwnAddress(link, body.is, sender !== undefined);
-      if (sender === undefined && body.is === 'meet') this.#sentToUs(link, header, body);
-      gossip.greet(link, 'pong');
+      if (sender === undefined && body.is === 'meet') this.#handleMeet(link, header, body);
+      gossip.sendHeartbeat(link, 'pong');
     }
     if (!link.isInbound && !this.#answered(link, header, body, sender)) return;
     if (sender === undefined) return;
@@ -147,7 +152,7 @@ export class Reception {
     if (this.#isStalePacket(sender, header)) return;
     this.#learnRole(sender, header);
     this.#learnSlots(sender, header);
-    gossip.hear(body.gossip, sender);
+    gossip.processEntries(body.gossip, sender);
     if (body.extensions !== undefined) this.#learnNames(sender, body.extensions);
   }
 
@@ -173,12 +178,12 @@ export class Reception {
   }
 
   /** Handles MEET from an unknown node by starting a handshake with it. */
-  #sentToUs(link: Link, header: Header, body: Heartbeat): void {
+  #handleMeet(link: Link, header: Header, body: Heartbeat): void {
     const { gossip, members } = this.#cluster;
     const address = this.#addressOf(link, header);
     if (address.host === '') return;
     members.create(this.#cluster.randomId(), nodeFlags.handshake, address);
-    gossip.hear(body.gossip, undefined);
+    gossip.processEntries(body.gossip, undefined);
   }
 
   /** Handles a packet on our outbound link. Returns false if the link has been dropped. */
@@ -242,7 +247,7 @@ export class Reception {
 
   #learnRole(sender: ClusterNode, { primary }: Header): void {
     const { members, roles } = this.#cluster;
-    if (primary === '') roles.lead(sender);
+    if (primary === '') roles.promote(sender);
     else roles.follows(sender, members.get(primary));
   }
 
@@ -326,7 +331,12 @@ export class Reception {
 
   // All other packet types, which are accepted only from known nodes.
 
-  #told(link: Link, header: Header, body: Exclude<Body, Heartbeat>, sender: ClusterNode): void {
+  #handleMessage(
+    link: Link,
+    header: Header,
+    body: Exclude<Body, Heartbeat>,
+    sender: ClusterNode,
+  ): void {
     const cluster = this.#cluster;
     switch (body.is) {
       case 'fail':
@@ -340,7 +350,7 @@ export class Reception {
         return;
       }
       case 'auth-req':
-        cluster.election.heard(sender, header.offset);
+        cluster.election.noteOffset(sender, header.offset);
         cluster.voter.asked(sender, header);
         return;
       case 'auth-ack':
@@ -375,7 +385,7 @@ export class Reception {
       cluster.log('notice', 'Discarding UPDATE message about myself.');
       return;
     }
-    roles.lead(node);
+    roles.promote(node);
     node.configEpoch = configEpoch;
     cluster.changed();
     if (node === myself.primary) election.corrected();

@@ -17,7 +17,7 @@ import { findRoutedKeys, KeyPositions, type Request } from '../engine/registry/k
 import type { Session } from '../engine/session.ts';
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode } from './node.ts';
-import { preferredHost, type Viewpoint } from './topology.ts';
+import { type ClientView, preferredHost } from './topology.ts';
 
 const down = 'CLUSTERDOWN The cluster is down';
 const onlyReads = 'CLUSTERDOWN The cluster is down and only accepts read commands';
@@ -30,11 +30,11 @@ export interface RedirectSettings {
   readonly publishesWhenDown: boolean;
   /** Whether the state machine has missed its ticks for too long, as of this event. */
   readonly wasSuspended: boolean;
-  viewOf(session: Session): Viewpoint;
+  viewOf(session: Session): ClientView;
 }
 
 /** Summary of the keys of a request. */
-interface Survey {
+interface KeySummary {
   readonly database: number;
   /** -1 without keys. */
   slot: number;
@@ -74,9 +74,9 @@ export class Redirects {
     const { args } = this.#engine.context;
     const quickSlot = this.#quickSlot(command, args);
     if (quickSlot >= 0 && this.#isStableLocalSlot(quickSlot)) return undefined;
-    const survey = this.#survey(session, command, args);
-    if (survey.slot < 0) return undefined;
-    return this.#judge(session, command, survey, isAsking);
+    const summary = this.#summarize(session, command, args);
+    if (summary.slot < 0) return undefined;
+    return this.#judge(session, command, summary, isAsking);
   }
 
   /** Returns the slot of the first key in the context's arguments, or -1 if there is none. */
@@ -105,8 +105,8 @@ export class Redirects {
     return slots.migratingTo.size === 0 || !slots.migratingTo.has(slot);
   }
 
-  #survey(session: Session, command: Command, request: Request): Survey {
-    const survey: Survey = {
+  #summarize(session: Session, command: Command, request: Request): KeySummary {
+    const summary: KeySummary = {
       database: session.database,
       slot: -1,
       isCrossSlot: false,
@@ -117,15 +117,15 @@ export class Redirects {
     };
     const { transaction } = session;
     if (command.name !== 'exec') {
-      this.#add(survey, command, request);
+      this.#add(summary, command, request);
     } else if (transaction !== undefined) {
-      for (const queued of transaction.queue) this.#add(survey, queued.command, queued);
-      transaction.slot = survey.slot;
+      for (const queued of transaction.queue) this.#add(summary, queued.command, queued);
+      transaction.slot = summary.slot;
     }
-    return survey;
+    return summary;
   }
 
-  #add(survey: Survey, command: Command, request: Request): void {
+  #add(summary: KeySummary, command: Command, request: Request): void {
     const positions = this.#positions;
     const { bounds, bytes } = request;
     findRoutedKeys(command, request, positions);
@@ -133,19 +133,19 @@ export class Redirects {
       const start = bounds[2 * positions.indexes[i]];
       const end = bounds[2 * positions.indexes[i] + 1];
       const slot = keySlot(bytes, start, end);
-      if (survey.slot < 0) survey.slot = slot;
-      else if (survey.slot !== slot) {
-        survey.isCrossSlot = true;
+      if (summary.slot < 0) summary.slot = slot;
+      else if (summary.slot !== slot) {
+        summary.isCrossSlot = true;
         return;
       }
       if (!this.#isMigratingOrImporting(slot) || isShardPubSub(command)) continue;
-      const { first } = survey;
-      if (first === undefined) survey.first = { bytes, start, end };
-      else if (!survey.isMultiple) {
-        survey.isMultiple = !bytesEqual(first.bytes, first.start, first.end, bytes, start, end);
+      const { first } = summary;
+      if (first === undefined) summary.first = { bytes, start, end };
+      else if (!summary.isMultiple) {
+        summary.isMultiple = !bytesEqual(first.bytes, first.start, first.end, bytes, start, end);
       }
-      if (this.#isHere(survey.database, bytes, start, end)) survey.present++;
-      else survey.missing++;
+      if (this.#isHere(summary.database, bytes, start, end)) summary.present++;
+      else summary.missing++;
     }
   }
 
@@ -164,14 +164,14 @@ export class Redirects {
   #judge(
     session: Session,
     command: Command,
-    survey: Survey,
+    summary: KeySummary,
     isAsking: boolean,
   ): string | undefined {
     const { importingFrom, migratingTo, owners } = this.#cluster.slots;
-    const { missing, present, slot } = survey;
+    const { missing, present, slot } = summary;
     const owner = owners[slot];
     if (owner === undefined) return unserved;
-    if (survey.isCrossSlot) return crossSlot;
+    if (summary.isCrossSlot) return crossSlot;
     const refusal = this.#refusalWhenDown(session, command);
     if (refusal !== undefined) return refusal;
     const { myself, slotMigrations } = this.#cluster;
@@ -188,7 +188,7 @@ export class Redirects {
       return target === myself ? undefined : this.#redirect('ASK', slot, target, session);
     }
     if (isImporting && (isAsking || (command.flags & commandFlags.asking) !== 0)) {
-      return survey.isMultiple && missing > 0 ? tryAgain : undefined;
+      return summary.isMultiple && missing > 0 ? tryAgain : undefined;
     }
     const isServed =
       owner === myself || (this.#mayRead(session, command) && owner === myself.primary);

@@ -29,7 +29,7 @@ export class ReplicaMigration {
   }
 
   /** Migrates this replica to an orphaned primary if it is the chosen candidate. */
-  look(): void {
+  check(): void {
     const cluster = this.#cluster;
     const { health, members, myself, nowMs, roles, settings } = cluster;
     const orphans = members.all.filter((node) => this.#isOrphan(node));
@@ -51,7 +51,7 @@ export class ReplicaMigration {
     if (target === undefined || nowMs - target.orphanedMs <= migrationDelayMs) return;
     if (this.#firstOf(most) !== myself) return;
     cluster.log('notice', `Migrating to orphaned master ${target.id}`);
-    cluster.roles.follow(target);
+    cluster.roles.replicateFrom(target);
   }
 
   /** Returns true if the node is an orphaned primary, and records when it became one. */

@@ -26,11 +26,11 @@ export class Roles {
   }
 
   /** Marks the node as a primary. */
-  lead(node: ClusterNode): void {
+  promote(node: ClusterNode): void {
     if (node.isPrimary) return;
     const cluster = this.#cluster;
     const hadPrimary = node.primary !== undefined;
-    node.follow(undefined);
+    node.setPrimary(undefined);
     node.set(nodeFlags.replica, false);
     node.set(nodeFlags.primary, true);
     if (hadPrimary && node !== cluster.myself) node.set(nodeFlags.migrationTarget, true);
@@ -52,7 +52,7 @@ export class Roles {
       cluster.changed();
     }
     if (primary === undefined || primary === node || node.primary === primary) return;
-    node.follow(primary);
+    node.setPrimary(primary);
     node.shardId = primary.shardId;
     cluster.openSlots.replace(node, primary);
     cluster.note('follows', node, `primary=${primary.id}`);
@@ -60,7 +60,7 @@ export class Roles {
   }
 
   /** Makes this node a replica of `primary`. This node must have no slots. */
-  follow(primary: ClusterNode): void {
+  replicateFrom(primary: ClusterNode): void {
     const cluster = this.#cluster;
     const { manual, myself, slots } = cluster;
     if (myself.isPrimary) {
@@ -71,7 +71,7 @@ export class Roles {
       slots.closeAll();
     }
     this.#isNewToShard ||= myself.shardId !== primary.shardId;
-    myself.follow(primary);
+    myself.setPrimary(primary);
     myself.shardId = primary.shardId;
     manual.reset();
     cluster.election.reset();
@@ -87,10 +87,10 @@ export class Roles {
    * acknowledged some writes.
    */
   get offset(): number {
-    const { holdings, myself, settings } = this.#cluster;
-    if (myself.isPrimary || holdings.isSynced) this.#isNewToShard = false;
-    const isHidden = this.#isNewToShard || (holdings.isStalled && !settings.isSemiSync);
-    return isHidden ? 0 : holdings.offset;
+    const { dataState, myself, settings } = this.#cluster;
+    if (myself.isPrimary || dataState.isSynced) this.#isNewToShard = false;
+    const isHidden = this.#isNewToShard || (dataState.isStalled && !settings.isSemiSync);
+    return isHidden ? 0 : dataState.offset;
   }
 
   /** Starts replicating from our primary's current address. */
@@ -111,7 +111,7 @@ export class Roles {
     const { primary } = myself;
     if (primary === undefined) return;
     const ranges = rangesText(primary.slots.ranges());
-    this.lead(myself);
+    this.promote(myself);
     cluster.effect({ do: 'lead' });
     for (let slot = 0; slot < slotCount; slot++) {
       if (primary.slots.has(slot)) slots.assign(slot, myself);
@@ -127,7 +127,7 @@ export class Roles {
   /** Applies a primary's claim that it owns exactly these slots in `epoch`. */
   claimed(claimer: ClusterNode, epoch: number, claimedBits: Uint8Array): void {
     const cluster = this.#cluster;
-    const { holdings, myself, slotMigrations, slots } = cluster;
+    const { dataState, myself, slotMigrations, slots } = cluster;
     if (claimer === myself) return;
     cluster.openSlots.claimed(claimer, epoch, claimedBits);
     const ours = myself.head;
@@ -154,8 +154,8 @@ export class Roles {
       }
       // A slot that we are importing changes owner only by command, unless it has no owner, its
       // owner has stopped claiming it, or the claimer is the source of the import.
-      const giver = slots.importingFrom.get(slot);
-      const isGiven = giver !== undefined && giver !== claimer;
+      const source = slots.importingFrom.get(slot);
+      const isGiven = source !== undefined && source !== claimer;
       const isGivenUp = slots.unclaimed.has(slot);
       const isKept = isGiven && owner !== undefined && myself.isPrimary && !isGivenUp;
       const isHandedOver = slotMigrations.exports.gives(slot, claimer);
@@ -165,7 +165,7 @@ export class Roles {
         isContested = true;
         continue;
       }
-      if (owner === myself && holdings.keysInSlot(slot) > 0) lost.push(slot);
+      if (owner === myself && dataState.keysInSlot(slot) > 0) lost.push(slot);
       if (isHandedOver) given.add(slot);
       if (owner === ours) lostCount++;
       wasFree ||= owner === undefined;
@@ -174,7 +174,7 @@ export class Roles {
       cluster.changed();
     }
     // We may have inherited keys of a slot before we knew its owner.
-    if (wasFree && myself.isPrimary && holdings.keyCount > 0) cluster.operator.reopen();
+    if (wasFree && myself.isPrimary && dataState.keyCount > 0) cluster.operator.reopen();
     if (isContested && cluster.bumpEpoch()) cluster.gossip.announce();
     if (lostCount > 0) this.noteLoss(claimer, lostCount, epoch);
     const taken = lost.filter((slot) => !given.has(slot));
@@ -187,7 +187,7 @@ export class Roles {
       );
       // A claimer in our own shard has the data, and reports where our histories diverged.
       if (claimer.shardId !== myself.shardId) this.#save(taken);
-      this.follow(claimer);
+      this.replicateFrom(claimer);
     } else if (!this.leaveReplica() && lost.length > 0) {
       this.#save(taken);
       slotMigrations.imports.leave(lost);
@@ -222,7 +222,7 @@ export class Roles {
       'notice',
       `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${above.shown}`,
     );
-    this.follow(above);
+    this.replicateFrom(above);
     return true;
   }
 

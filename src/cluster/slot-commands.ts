@@ -87,11 +87,11 @@ export function clusterScan(ctx: Context, service: ClusterService): void {
 /** SLOTSRANGE first last | ORDERBY metric [LIMIT limit] [ASC|DESC] */
 export function slotStats(ctx: Context, { cluster }: ClusterService): void {
   const { args, engine, reply } = ctx;
-  const { holdings, myself, slots } = cluster;
+  const { dataState, myself, slots } = cluster;
   const metrics = ['key-count', ...enabledMetrics(engine.config)] as const;
   const figureOf = (slot: number, metric: (typeof metrics)[number]): number =>
     metric === 'key-count'
-      ? holdings.keysInSlot(slot)
+      ? dataState.keysInSlot(slot)
       : (engine.commandTiming.slotStats?.of(slot, metric) ?? 0);
   let shown = slots.owners.flatMap((owner, slot) => (owner === myself.head ? [slot] : []));
   if (args.is(2, 'slotsrange') && args.count === 5) {

@@ -35,8 +35,9 @@ export function chooseSuccessor(
   const [best] = replicas
     .filter(({ isOnline, lagSeconds, nodeId }) => {
       const node = myself.replicas.find(({ id }) => id === nodeId);
-      const mayLead = node !== undefined && !node.isPfailOrFail && !node.is(nodeFlags.noFailover);
-      return mayLead && isOnline && lagSeconds <= lagSecondsMax;
+      const isEligible =
+        node !== undefined && !node.isPfailOrFail && !node.is(nodeFlags.noFailover);
+      return isEligible && isOnline && lagSeconds <= lagSecondsMax;
     })
     .sort((one, other) => other.ackOffset - one.ackOffset || one.lagSeconds - other.lagSeconds);
   if (best !== undefined) return { id: best.nodeId };

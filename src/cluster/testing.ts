@@ -106,7 +106,7 @@ export class Lab {
     const random = this.#random;
     return new Cluster({
       settings,
-      holdings: this.#dataStateOf(node),
+      dataState: this.#dataStateOf(node),
       random: {
         next32: () => random.next32(),
         below: (limit) => random.below(limit),

@@ -33,7 +33,7 @@ test('a replica that stale gossip sent to a replica finds the primary in an idle
   lab.run(2000);
   const other = e.cluster.members.get(a.cluster.myself.id);
   assert.ok(other?.isReplica);
-  lab.input(e, () => e.cluster.roles.follow(other));
+  lab.input(e, () => e.cluster.roles.replicateFrom(other));
   lab.run(5000);
   assert.equal(e.cluster.myself.primary?.id, primaryId);
 });

@@ -66,10 +66,10 @@ export class Ticks {
     if (wasSuspended) health.resumed();
     cluster.wantsFailover();
     cluster.voter.tick();
-    if (myself.isReplica) migration.look();
+    if (myself.isReplica) migration.check();
     this.#unchain();
-    if (myself.isReplica && !cluster.holdings.isReplicating) cluster.roles.connect();
-    if (!health.isOk) cluster.doubted();
+    if (myself.isReplica && !cluster.dataState.isReplicating) cluster.roles.connect();
+    if (!health.isOk) cluster.recomputeState();
     this.#announceData();
     cluster.slotMigrations.tick();
   }
@@ -138,7 +138,7 @@ export class Ticks {
     const { node } = link;
     if (node === undefined) return;
     link.isOpen = true;
-    gossip.greet(link, node.is(nodeFlags.meet) ? 'meet' : 'ping');
+    gossip.sendHeartbeat(link, node.is(nodeFlags.meet) ? 'meet' : 'ping');
   }
 
   /** Called when a connection fails or closes. On an outbound link, this starts the ping timer. */
@@ -160,7 +160,7 @@ export class Ticks {
       if (chosen === undefined || node.pongReceivedMs < chosen.pongReceivedMs) chosen = node;
     }
     if (chosen === undefined) return;
-    gossip.greet(chosen.link, 'ping');
+    gossip.sendHeartbeat(chosen.link, 'ping');
     chosen.pingSentMs = Math.min(chosen.pingSentMs, this.#dueSince(chosen));
   }
 
@@ -188,7 +188,7 @@ export class Ticks {
     if (link !== undefined && this.#isStuck(node, link)) members.drop(link);
     const isDue = node.pingSentMs === 0 && nowMs - node.pongReceivedMs > this.#intervalMs;
     if (isDue || (manual.successor === node && manual.isRunning)) {
-      gossip.greet(node.link, 'ping');
+      gossip.sendHeartbeat(node.link, 'ping');
       // Without a connection, the ping still counts as sent.
       if (isDue) node.pingSentMs = this.#dueSince(node);
       else if (node.pingSentMs === 0) node.pingSentMs = nowMs;

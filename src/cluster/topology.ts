@@ -1,7 +1,7 @@
 /**
  * Formats the replies of CLUSTER NODES, SLOTS, SHARDS, LINKS and INFO.
  *
- * (1) A client gets the address at which it can reach each node, as determined by `Viewpoint`.
+ * (1) A client gets the address at which it can reach each node, as determined by `ClientView`.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
@@ -13,7 +13,7 @@ import { type ClientEndpoint, nodeLine } from './nodes-file.ts';
 export type EndpointType = 'ip' | 'hostname' | 'unknown-endpoint';
 
 /** The node addresses that apply to one client. */
-export interface Viewpoint {
+export interface ClientView {
   /** The preferred endpoint type for redirects. */
   readonly prefers: EndpointType;
   /** Whether the client uses TLS, and therefore gets the TLS ports. */
@@ -22,7 +22,7 @@ export interface Viewpoint {
 }
 
 /** Returns the node's endpoint for MOVED and CLUSTER SHARDS. */
-export function preferredHost(node: ClusterNode, view: Viewpoint): string {
+export function preferredHost(node: ClusterNode, view: ClientView): string {
   const { host, isView } = view.addressOf(node);
   if (view.prefers === 'ip') return host;
   if (view.prefers === 'unknown-endpoint') return '';
@@ -33,7 +33,7 @@ export function preferredHost(node: ClusterNode, view: Viewpoint): string {
 export function nodesText(
   cluster: Cluster,
   nodes: readonly ClusterNode[],
-  view: Viewpoint,
+  view: ClientView,
 ): string[] {
   return nodes.map((node) => nodeLine(cluster, node, view.addressOf(node)));
 }
@@ -59,7 +59,7 @@ function ownedRanges({ slots: { owners } }: Cluster): Range[] {
   return ranges;
 }
 
-export function replySlots(cluster: Cluster, reply: ReplyWriter, view: Viewpoint): void {
+export function replySlots(cluster: Cluster, reply: ReplyWriter, view: ClientView): void {
   const ranges = ownedRanges(cluster);
   reply.array(ranges.length);
   for (const { first, last, owner } of ranges) {
@@ -69,11 +69,11 @@ export function replySlots(cluster: Cluster, reply: ReplyWriter, view: Viewpoint
     reply.array(3 + replicas.length);
     reply.integer(first);
     reply.integer(last);
-    for (const node of [owner, ...replicas]) replyPlace(reply, node, view);
+    for (const node of [owner, ...replicas]) replyEndpoint(reply, node, view);
   }
 }
 
-function replyPlace(reply: ReplyWriter, node: ClusterNode, view: Viewpoint): void {
+function replyEndpoint(reply: ReplyWriter, node: ClusterNode, view: ClientView): void {
   const { host, port } = view.addressOf(node);
   const more: [string, string][] = [];
   if (view.prefers !== 'ip') more.push(['ip', host]);
@@ -93,7 +93,7 @@ function offsetOf({ myself, roles }: Cluster, node: ClusterNode): number {
 
 // CLUSTER SHARDS
 
-export function replyShards(cluster: Cluster, reply: ReplyWriter, view: Viewpoint): void {
+export function replyShards(cluster: Cluster, reply: ReplyWriter, view: ClientView): void {
   const shards = new Map<string, ClusterNode[]>();
   for (const node of cluster.members.all) {
     if (node.isInHandshake) continue;
@@ -125,7 +125,7 @@ function byRole(one: ClusterNode, other: ClusterNode): number {
 
 type Fields = readonly (readonly [name: string, value: string | number])[];
 
-function shardFields(cluster: Cluster, node: ClusterNode, view: Viewpoint): Fields {
+function shardFields(cluster: Cluster, node: ClusterNode, view: ClientView): Fields {
   const seen = view.addressOf(node);
   const { host } = seen;
   const port = view.isTls ? node.address.port : seen.port;

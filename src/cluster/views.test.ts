@@ -20,29 +20,29 @@ test('a TLS client is given the TLS port', () => {
 test('a client is given the address for the first network that contains it', () => {
   const views =
     parseViews('172.18.0.1/32=127.0.0.1:7001 10.0.0.0/9=db1.example fd00::/8=[fd00::1]:7') ?? [];
-  const told = (client: string): string => {
+  const reported = (client: string): string => {
     const { host, port } = addressFor(addressBytes(client), address, views);
     return `${host}:${port}`;
   };
-  assert.equal(told('172.18.0.1'), '127.0.0.1:7001');
-  assert.equal(told('172.18.0.3'), '172.18.0.2:6379');
-  assert.equal(told('10.127.1.1'), 'db1.example:6379');
-  assert.equal(told('10.128.1.1'), '172.18.0.2:6379');
-  assert.equal(told('fd12::9'), 'fd00::1:7');
-  assert.equal(told('/tmp/socket'), '172.18.0.2:6379');
+  assert.equal(reported('172.18.0.1'), '127.0.0.1:7001');
+  assert.equal(reported('172.18.0.3'), '172.18.0.2:6379');
+  assert.equal(reported('10.127.1.1'), 'db1.example:6379');
+  assert.equal(reported('10.128.1.1'), '172.18.0.2:6379');
+  assert.equal(reported('fd12::9'), 'fd00::1:7');
+  assert.equal(reported('/tmp/socket'), '172.18.0.2:6379');
 });
 
 test('the host name is given to clients that match no view', () => {
   const views = parseViews('172.18.0.1/32=127.0.0.1:7001') ?? [];
   const node = new ClusterNode('a'.repeat(40), 'b'.repeat(40), 0, 0);
   node.hostname = 'node1';
-  const told = (client: string, prefers: EndpointType): string => {
+  const reported = (client: string, prefers: EndpointType): string => {
     const addressOf = () => addressFor(addressBytes(client), address, views);
     return preferredHost(node, { prefers, isTls: false, addressOf });
   };
-  assert.equal(told('172.18.0.1', 'hostname'), '127.0.0.1');
-  assert.equal(told('172.18.0.3', 'hostname'), 'node1');
-  assert.equal(told('172.18.0.1', 'unknown-endpoint'), '');
+  assert.equal(reported('172.18.0.1', 'hostname'), '127.0.0.1');
+  assert.equal(reported('172.18.0.3', 'hostname'), 'node1');
+  assert.equal(reported('172.18.0.1', 'unknown-endpoint'), '');
 });
 
 test('an invalid view is refused', () => {

@@ -114,7 +114,7 @@ export class Engine implements KeyspaceListener {
    * Handles the message of a PING from the primary or from the AOF being loaded. Returns true if
    * the PING should be propagated to this server's replicas and AOF.
    */
-  hear: ((text: string) => boolean) | undefined;
+  onAnnotation: ((text: string) => boolean) | undefined;
   /** Called with the session whose command was just propagated. */
   fed: ((author: Session) => void) | undefined;
   /** The server-wide gates that are enabled. */
@@ -154,7 +154,7 @@ export class Engine implements KeyspaceListener {
       executeAgain(this, session, queued);
     });
     this.keyspace.listener = this;
-    this.keyspace.arena.becameScarce = (isScarce) => this.gates.set('arena', isScarce);
+    this.keyspace.arena.onLowMemory = (isLowOnMemory) => this.gates.set('arena', isLowOnMemory);
     const { config } = options;
     bindKeyspaceSettings(this.keyspace.settings, config);
     bindValueLimits(this.keyspace.values, config);
@@ -217,7 +217,7 @@ export class Engine implements KeyspaceListener {
     session.reply.resp = 2;
     session.isAuthenticated = this.allowsUnauthenticated;
     session.user = this.acl.users.default;
-    session.tell(this.heapUse, 'name', '');
+    session.setClientInfo(this.heapUse, 'name', '');
     if (session.replyMode !== 'skip') session.replyMode = 'on';
     session.resetModes();
   }
@@ -280,11 +280,11 @@ export class Engine implements KeyspaceListener {
 
   /** A data set is being loaded while the old one is served: some commands are refused. */
   get isAsyncLoading(): boolean {
-    return this.gates.isOn('loadingBeside');
+    return this.gates.isOn('asyncLoading');
   }
 
   set isAsyncLoading(is: boolean) {
-    this.gates.set('loadingBeside', is);
+    this.gates.set('asyncLoading', is);
   }
 
   /** The error reply for write commands, if they are refused because of a disk error. */

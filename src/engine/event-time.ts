@@ -32,7 +32,7 @@ export class EventTime {
   }
 
   /** Starts a further event in the same event loop iteration, without reading the wall clock. */
-  goesOn(us: number): void {
+  continueTurn(us: number): void {
     this.#stopwatch.startAt(us);
     this.pass(us);
   }

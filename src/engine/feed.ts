@@ -78,7 +78,7 @@ export interface FeedPosition {
 /** A server's feed. Encodes each change once and appends it to every stream. */
 export class ChangeFeed implements Feed {
   /** Undefined if the changes do not belong to this server's own replication stream. */
-  place: FeedPosition | undefined;
+  position: FeedPosition | undefined;
   readonly #streams: FeedStream[] = [];
 
   get isEmpty(): boolean {
@@ -111,14 +111,15 @@ export class ChangeFeed implements Feed {
   }
 
   unitEnds(isAtomic: boolean): boolean {
-    const { place } = this;
+    const { position } = this;
     let hasEnded = false;
     for (let i = 0; i < this.#streams.length; i++) {
       if (this.#streams[i].unitEnds(isAtomic)) hasEnded = true;
     }
-    if (place === undefined) return hasEnded;
+    if (position === undefined) return hasEnded;
     for (let i = 0; i < this.#streams.length; i++) {
-      if (this.#streams[i].annotatesOffset) this.#streams[i].annotateOffset(place.id, place.offset);
+      if (this.#streams[i].annotatesOffset)
+        this.#streams[i].annotateOffset(position.id, position.offset);
     }
     return hasEnded;
   }

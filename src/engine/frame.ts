@@ -48,7 +48,8 @@ export function callInside(
 ): void {
   engine.context.args.set(request.bytes, request.bounds, request.count);
   // Earlier commands of the frame may have used up the arena.
-  const isFull = engine.keyspace.arena.isScarce && (command.flags & commandFlags.denyOom) !== 0;
+  const isFull =
+    engine.keyspace.arena.isLowOnMemory && (command.flags & commandFlags.denyOom) !== 0;
   if (isFull) replyError(engine, session, replyErrors.arenaFull);
   else call(engine, session, command, false);
 }

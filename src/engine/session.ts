@@ -67,7 +67,7 @@ export const repeatingId = 0;
 
 export class Session implements HeapUser {
   /** The gates that the session's state enables, as bits (gates/gates.ts). */
-  gates = gateBits.stranger;
+  gates = gateBits.unauthenticated;
   #user: User | undefined;
   #transaction: Transaction | undefined;
   #subscriptions: Subscriptions | undefined;
@@ -160,11 +160,11 @@ export class Session implements HeapUser {
   }
 
   get isAuthenticated(): boolean {
-    return (this.gates & gateBits.stranger) === 0;
+    return (this.gates & gateBits.unauthenticated) === 0;
   }
 
   set isAuthenticated(is: boolean) {
-    this.#gate(gateBits.stranger, !is);
+    this.#gate(gateBits.unauthenticated, !is);
   }
 
   /** Undefined for unrestricted sessions: the primary and AOF loading. */
@@ -252,7 +252,7 @@ export class Session implements HeapUser {
   }
 
   /** Sets the client's name or library info and charges its length to the session. */
-  tell(heap: HeapUse, about: 'name' | 'libName' | 'libVersion', word: string): void {
+  setClientInfo(heap: HeapUse, about: 'name' | 'libName' | 'libVersion', word: string): void {
     heap.drop(this, 0, this[about].length);
     this[about] = word;
     heap.keep(this, 0, word.length);

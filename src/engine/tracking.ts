@@ -204,7 +204,7 @@ export class Tracking {
       const tracking = session?.tracking;
       if (session === undefined || tracking === undefined) continue;
       if (tracking.mode === 'broadcast' || (tracking.isSilent && session === author)) continue;
-      this.#tell(session, [key]);
+      this.#sendInvalidation(session, [key]);
     }
   }
 
@@ -213,7 +213,7 @@ export class Tracking {
     this.#forgetKeys();
     if (this.#isFlushed) return;
     this.#isFlushed = this.#engine.running !== undefined;
-    for (const session of this.#sessions) this.#tell(session, undefined);
+    for (const session of this.#sessions) this.#sendInvalidation(session, undefined);
   }
 
   #forgetKeys(): void {
@@ -255,7 +255,7 @@ export class Tracking {
     }
   }
 
-  #tell(session: Session, keys: readonly string[] | undefined): void {
+  #sendInvalidation(session: Session, keys: readonly string[] | undefined): void {
     if (this.#engine.running === undefined) this.#send(session, keys);
     else this.#late.push({ session, keys });
   }

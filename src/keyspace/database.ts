@@ -40,7 +40,7 @@ import type { OwnKeys } from './own-keys.ts';
 import { SlotIndex } from './slot-index.ts';
 
 /** Dependencies shared by all databases of a server. */
-export interface Ground {
+export interface DatabaseHost {
   readonly arena: Arena;
   readonly tables: Tables;
   readonly hasher: Hasher;
@@ -65,7 +65,7 @@ export class Database {
   /** Estimated by active expiry, for INFO; 0 when nothing expires. */
   averageTtlMs = 0;
   sizes: KeySizes;
-  readonly #ground: Ground;
+  readonly #host: DatabaseHost;
   #keys: number;
   #expiring: number;
   /** The position at which active expiry resumes. */
@@ -73,24 +73,24 @@ export class Database {
   #fields: FieldIndex;
   #slots: SlotIndex | undefined;
 
-  constructor(ground: Ground, index: number) {
-    this.#ground = ground;
+  constructor(host: DatabaseHost, index: number) {
+    this.#host = host;
     this.index = index;
-    this.#keys = ground.tables.create();
-    this.#expiring = ground.tables.create();
-    this.#fields = new FieldIndex(ground);
-    this.sizes = new KeySizes(ground);
-    this.#slots = ground.knowsSlots ? new SlotIndex(ground.arena, ground.tables) : undefined;
+    this.#keys = host.tables.create();
+    this.#expiring = host.tables.create();
+    this.#fields = new FieldIndex(host);
+    this.sizes = new KeySizes(host);
+    this.#slots = host.knowsSlots ? new SlotIndex(host.arena, host.tables) : undefined;
   }
 
   /** The number of keys, including expired keys that have not been deleted yet. */
   get size(): number {
-    return this.#ground.tables.count(this.#keys);
+    return this.#host.tables.count(this.#keys);
   }
 
   /** The number of keys with an expiry. */
   get expiringSize(): number {
-    return this.#ground.tables.count(this.#expiring);
+    return this.#host.tables.count(this.#expiring);
   }
 
   /** The number of hashes with expiring fields. */
@@ -110,13 +110,13 @@ export class Database {
 
   /** Bytes that the tables take, without the records. */
   get tableBytes(): { readonly keys: number; readonly expiring: number } {
-    const { tables } = this.#ground;
+    const { tables } = this.#host;
     return { keys: tables.bytesUsed(this.#keys), expiring: tables.bytesUsed(this.#expiring) };
   }
 
   /** Occupancy statistics of the tables. */
   get statistics(): { readonly keys: TableStatistics; readonly expiring: TableStatistics } {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     return {
       keys: tableStatistics(arena, this.#keys),
       expiring: tableStatistics(arena, this.#expiring),
@@ -127,12 +127,12 @@ export class Database {
 
   /** The key's record, or 0. */
   find(key: Uint8Array, start: number, end: number): number {
-    return this.findHashed(this.#ground.hasher.hash(key, start, end), key, start, end);
+    return this.findHashed(this.#host.hasher.hash(key, start, end), key, start, end);
   }
 
   /** Like `find`, for callers that already have the key's hash. */
   findHashed(hash: number, key: Uint8Array, start: number, end: number): number {
-    return this.#ground.tables.find(this.#keys, hash, key, start, end);
+    return this.#host.tables.find(this.#keys, hash, key, start, end);
   }
 
   /**
@@ -140,7 +140,7 @@ export class Database {
    * most likely record for each hash in `refs`, or 0 for none. `places` is scratch space.
    */
   prefetchRecords(hashes: Int32Array, count: number, refs: Int32Array, places: Int32Array): void {
-    const { arena, tables } = this.#ground;
+    const { arena, tables } = this.#host;
     const root = this.#keys;
     for (let i = 0; i < count; i++) places[i] = tables.home(root, hashes[i]);
     arena.loadAll(places, count);
@@ -155,7 +155,7 @@ export class Database {
 
   /** Returns true if a key with this hash may exist. No record is read. */
   mayHave(hash: number): boolean {
-    return this.#ground.tables.candidate(this.#keys, hash) !== 0;
+    return this.#host.tables.candidate(this.#keys, hash) !== 0;
   }
 
   // Walks.
@@ -165,7 +165,7 @@ export class Database {
    * or -1 at the end. No key may be added or removed during the traversal.
    */
   collect(place: number, found: number[]): number {
-    const { tables } = this.#ground;
+    const { tables } = this.#host;
     const next = tables.recordsOfSegment(this.#keys, place, found);
     return next < tables.directorySize(this.#keys) ? next : -1;
   }
@@ -174,7 +174,7 @@ export class Database {
    * Runs one SCAN call, pushing about `count` records. Returns the next cursor, or 0 at the end.
    */
   scan(cursor: number, count: number, found: number[]): number {
-    return scanTable(this.#ground.tables, this.#keys, cursor, count, found);
+    return scanTable(this.#host.tables, this.#keys, cursor, count, found);
   }
 
   /**
@@ -182,7 +182,7 @@ export class Database {
    * next call then starts over and may return the same records.
    */
   nextExpiring(found: number[]): boolean {
-    const { tables } = this.#ground;
+    const { tables } = this.#host;
     this.#expiryCursor = tables.sweep(this.#expiring, this.#expiryCursor, found);
     return this.#expiryCursor !== 0;
   }
@@ -214,7 +214,7 @@ export class Database {
   /** As `scan`, for the keys of one slot. */
   scanSlot(slot: number, cursor: number, count: number, found: number[]): number {
     const root = this.#slots?.rootOf(slot) ?? 0;
-    return root === 0 ? 0 : scanTable(this.#ground.tables, root, cursor, count, found);
+    return root === 0 ? 0 : scanTable(this.#host.tables, root, cursor, count, found);
   }
 
   /** Returns the roots for walking the keys of these slots only. */
@@ -235,7 +235,7 @@ export class Database {
 
   /** Presizes the tables. Does nothing unless the database is empty. */
   reserve(keys: number, expiring: number): void {
-    const { tables } = this.#ground;
+    const { tables } = this.#host;
     if (this.size > 0) return;
     tables.free(this.#keys);
     tables.free(this.#expiring);
@@ -248,7 +248,7 @@ export class Database {
    * key must not exist. Used when loading a data set.
    */
   load(hash: number, ref: number): void {
-    const { arena, tables } = this.#ground;
+    const { arena, tables } = this.#host;
     this.#insert(hash, ref);
     if (expires(arena, ref)) tables.insert(this.#expiring, hash, ref);
     this.#fields.update(ref);
@@ -263,7 +263,7 @@ export class Database {
     encoding: Encoding,
     root: number,
   ): number {
-    const { hasher, records } = this.#ground;
+    const { hasher, records } = this.#host;
     const ref = records.createCollection(key, start, end, type, encoding, root);
     this.#insert(hasher.hash(key, start, end), ref);
     this.#announce(ref, key, start, end);
@@ -279,7 +279,7 @@ export class Database {
     from: number,
     to: number,
   ): number {
-    const hash = this.#ground.hasher.hash(key, start, end);
+    const hash = this.#host.hasher.hash(key, start, end);
     return this.addStringHashed(hash, key, start, end, value, from, to);
   }
 
@@ -292,7 +292,7 @@ export class Database {
     from: number,
     to: number,
   ): number {
-    const ref = this.#ground.records.createString(key, start, end, value, from, to);
+    const ref = this.#host.records.createString(key, start, end, value, from, to);
     this.#insert(hash, ref);
     this.#announce(ref, key, start, end);
     return ref;
@@ -300,7 +300,7 @@ export class Database {
 
   /** Adds an integer-encoded string and returns its record. The key must not exist. */
   addInteger(key: Uint8Array, start: number, end: number, lo: number, hi: number): number {
-    const { hasher, records } = this.#ground;
+    const { hasher, records } = this.#host;
     const ref = records.createInteger(key, start, end, lo, hi);
     this.#insert(hasher.hash(key, start, end), ref);
     this.#announce(ref, key, start, end);
@@ -309,7 +309,7 @@ export class Database {
 
   /** Adds a zero-filled string (`Records.createZeros`) and returns its record. */
   addZeros(key: Uint8Array, start: number, end: number, length: number): number {
-    const { hasher, records } = this.#ground;
+    const { hasher, records } = this.#host;
     const ref = records.createZeros(key, start, end, length);
     this.#insert(hasher.hash(key, start, end), ref);
     this.#announce(ref, key, start, end);
@@ -328,7 +328,7 @@ export class Database {
     to: number,
     keepsExpiry: boolean,
   ): number {
-    const { arena, records, tables } = this.#ground;
+    const { arena, records, tables } = this.#host;
     this.sizes.stringResized(records.readableLength(ref), to - from);
     let kept = ref;
     if (!keepsExpiry && expires(arena, ref)) {
@@ -348,7 +348,7 @@ export class Database {
    * if `keepsExpiry` is set. No `new` event is published.
    */
   replace(hash: number, ref: number, by: number, keepsExpiry: boolean): number {
-    const { arena, listener, records, tables } = this.#ground;
+    const { arena, listener, records, tables } = this.#host;
     let placed = by;
     listener?.gone(this.index, ref);
     this.#fields.remove(ref);
@@ -375,17 +375,17 @@ export class Database {
 
   /** See `Records.setText`. */
   setText(ref: number, value: Uint8Array, from: number, to: number): number {
-    this.sizes.stringResized(this.#ground.records.readableLength(ref), to - from);
-    return this.#placed(ref, this.#ground.records.setText(ref, value, from, to));
+    this.sizes.stringResized(this.#host.records.readableLength(ref), to - from);
+    return this.#placed(ref, this.#host.records.setText(ref, value, from, to));
   }
 
   /** See `Records.convertIntegerToRaw`. */
   convertIntegerToRaw(ref: number): number {
-    return this.#placed(ref, this.#ground.records.convertIntegerToRaw(ref));
+    return this.#placed(ref, this.#host.records.convertIntegerToRaw(ref));
   }
 
   setInteger(ref: number, lo: number, hi: number): number {
-    const { records } = this.#ground;
+    const { records } = this.#host;
     const before = records.readableLength(ref);
     const moved = records.setInteger(ref, lo, hi);
     this.sizes.stringResized(before, records.readableLength(moved));
@@ -394,13 +394,13 @@ export class Database {
 
   /** See `Records.growString`. */
   growString(ref: number, length: number): number {
-    this.sizes.stringResized(this.#ground.records.stringLength(ref), length);
-    return this.#placed(ref, this.#ground.records.growString(ref, length));
+    this.sizes.stringResized(this.#host.records.stringLength(ref), length);
+    return this.#placed(ref, this.#host.records.growString(ref, length));
   }
 
   /** Sets the expiry to `atMs` (Unix milliseconds). Returns the record's new reference. */
   setExpiry(ref: number, atMs: number): number {
-    const { arena, ownKeys, records, tables } = this.#ground;
+    const { arena, ownKeys, records, tables } = this.#host;
     if (ownKeys !== undefined) this.#remember(ownKeys, ref);
     if (expires(arena, ref)) return records.setExpiry(ref, atMs);
     const hash = this.#hashOf(ref);
@@ -415,13 +415,13 @@ export class Database {
   /** Like `setExpiry`, for any int64 given as its low and high 32 bits. */
   setExpiryHalves(ref: number, lo: number, hi: number): number {
     const moved = this.setExpiry(ref, 0);
-    setExpiryHalves(this.#ground.arena, moved, lo, hi);
+    setExpiryHalves(this.#host.arena, moved, lo, hi);
     return moved;
   }
 
   /** Removes the expiry. Returns the record's new reference. */
   clearExpiry(ref: number): number {
-    const { arena, records, tables } = this.#ground;
+    const { arena, records, tables } = this.#host;
     if (!expires(arena, ref)) return ref;
     const hash = this.#hashOf(ref);
     tables.remove(this.#expiring, hash, ref);
@@ -441,12 +441,12 @@ export class Database {
   /** Removes the key and frees its record and value. */
   delete(ref: number): void {
     this.detach(ref);
-    this.#ground.values.free(ref);
+    this.#host.values.free(ref);
   }
 
   /** Removes the key. The caller then owns the record and its value. */
   detach(ref: number): void {
-    const { arena, listener, tables } = this.#ground;
+    const { arena, listener, tables } = this.#host;
     const hash = this.#hashOf(ref);
     listener?.gone(this.index, ref);
     this.#fields.remove(ref);
@@ -458,7 +458,7 @@ export class Database {
 
   /** Takes ownership of a record detached from this or another database, keeping its expiry. */
   attach(ref: number): void {
-    const { arena, hasher, ownKeys, tables, values } = this.#ground;
+    const { arena, hasher, ownKeys, tables, values } = this.#host;
     const start = arena.base(ref) + keyAt(arena, ref);
     const end = start + keyLength(arena, ref);
     const hash = hasher.hash(arena.bytes(ref), start, end);
@@ -474,12 +474,12 @@ export class Database {
 
   /** A key chosen uniformly, or 0 when there is none. */
   randomKey(prng: Prng): number {
-    return this.#ground.tables.random(this.#keys, prng);
+    return this.#host.tables.random(this.#keys, prng);
   }
 
   /** Returns a uniformly random key that has an expiry, or 0. */
   randomExpiring(prng: Prng): number {
-    return this.#ground.tables.random(this.#expiring, prng);
+    return this.#host.tables.random(this.#expiring, prng);
   }
 
   /**
@@ -494,12 +494,12 @@ export class Database {
     hashes: Int32Array,
   ): number {
     const root = isExpiring ? this.#expiring : this.#keys;
-    return sampleTable(this.#ground.arena, root, prng, count, refs, hashes);
+    return sampleTable(this.#host.arena, root, prng, count, refs, hashes);
   }
 
   /** Returns true if the record is in the main table or, with `isExpiring`, the expiry table. */
   holds(isExpiring: boolean, hash: number, ref: number): boolean {
-    const { arena, tables } = this.#ground;
+    const { arena, tables } = this.#host;
     const segment = tables.segmentFor(isExpiring ? this.#expiring : this.#keys, hash);
     return segmentHolds(arena, segment, hash, ref);
   }
@@ -512,8 +512,8 @@ export class Database {
     this.#expiryCursor = 0;
     this.#fields.clear();
     this.sizes.clear();
-    this.#keys = this.#ground.tables.create();
-    this.#expiring = this.#ground.tables.create();
+    this.#keys = this.#host.tables.create();
+    this.#expiring = this.#host.tables.create();
     return taken;
   }
 
@@ -546,25 +546,25 @@ export class Database {
   }
 
   #insert(hash: number, ref: number): void {
-    this.#ground.tables.insert(this.#keys, hash, ref);
+    this.#host.tables.insert(this.#keys, hash, ref);
     this.sizes.add(ref);
     if (this.#slots !== undefined) this.#slots.add(hash, ref);
   }
 
   /** Updates the main table and the slot index after a key's record has moved. */
   #moved(hash: number, ref: number, moved: number): void {
-    this.#ground.tables.replace(this.#keys, hash, ref, moved);
+    this.#host.tables.replace(this.#keys, hash, ref, moved);
     if (this.#slots !== undefined) this.#slots.replace(hash, ref, moved);
   }
 
   #remember(ownKeys: OwnKeys, ref: number): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const start = arena.base(ref) + keyAt(arena, ref);
     ownKeys.add(this.index, arena.bytes(ref), start, start + keyLength(arena, ref));
   }
 
   #announce(ref: number, key: Uint8Array, start: number, end: number): void {
-    const { arena, clockOfNewKeys, listener } = this.#ground;
+    const { arena, clockOfNewKeys, listener } = this.#host;
     setAccessClock(arena, ref, clockOfNewKeys);
     if (listener === undefined) return;
     listener.ready(this.index, key, start, end);
@@ -573,7 +573,7 @@ export class Database {
 
   #placed(ref: number, moved: number): number {
     if (moved === ref) return ref;
-    const { arena, tables } = this.#ground;
+    const { arena, tables } = this.#host;
     const hash = this.#hashOf(moved);
     this.#moved(hash, ref, moved);
     if (expires(arena, moved)) tables.replace(this.#expiring, hash, ref, moved);
@@ -581,7 +581,7 @@ export class Database {
   }
 
   #hashOf(ref: number): number {
-    const { arena, hasher } = this.#ground;
+    const { arena, hasher } = this.#host;
     const start = arena.base(ref) + keyAt(arena, ref);
     return hasher.hash(arena.bytes(ref), start, start + keyLength(arena, ref));
   }

@@ -29,7 +29,7 @@ const stepWorkMax = 128;
 /** Type and encoding in a record's kind word. */
 const kindMask = 0xff;
 
-interface Ground {
+interface DefragmenterHost {
   readonly arena: Arena;
   readonly tables: Tables;
   readonly values: Values;
@@ -47,12 +47,12 @@ export class Defragmenter {
   keyHits = 0;
   keyMisses = 0;
   readonly mover: Relocator;
-  readonly #ground: Ground;
+  readonly #host: DefragmenterHost;
   #cycle: Walk | undefined;
 
-  constructor(ground: Ground) {
-    this.#ground = ground;
-    this.mover = new Relocator(ground.arena);
+  constructor(host: DefragmenterHost) {
+    this.#host = host;
+    this.mover = new Relocator(host.arena);
   }
 
   get isRunning(): boolean {
@@ -73,7 +73,7 @@ export class Defragmenter {
 
   stop(): void {
     this.#cycle = undefined;
-    this.#ground.arena.compaction.endEvacuations();
+    this.#host.arena.compaction.endEvacuations();
   }
 
   resetStats(): void {
@@ -84,7 +84,7 @@ export class Defragmenter {
   }
 
   *#run(holeShareMin: number): Walk {
-    const { arena, databases, values } = this.#ground;
+    const { arena, databases, values } = this.#host;
     const relocation = new ValueRelocation(this.mover, values);
     const done = new Set<number>();
     for (;;) {
@@ -107,7 +107,7 @@ export class Defragmenter {
 
   /** Returns the sparsest chunks that have not been processed yet. */
   *#choose(holeShareMin: number, done: ReadonlySet<number>): Generator<void, number[]> {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const sparse: { chunk: number; usedBytes: number; density: number }[] = [];
     for (let chunk = 0; chunk < arena.memory.length; chunk++) {
       if (done.has(chunk)) continue;
@@ -153,7 +153,7 @@ export class Defragmenter {
 
   /** Moves the record of a key and updates the indexes. The caller updates the table of keys. */
   #moveRecord(db: Database, hash: number, ref: number): number {
-    const { arena, tables } = this.#ground;
+    const { arena, tables } = this.#host;
     const moved = this.mover.copy(ref);
     if (moved === ref) return ref;
     const { fields, slots } = db.indexes;
@@ -166,9 +166,7 @@ export class Defragmenter {
 
   /** Returns `ref` if it is still in the database, or else any record with this hash, or 0. */
   #find(db: Database, hash: number, ref: number): number {
-    return db.holds(false, hash, ref)
-      ? ref
-      : this.#ground.tables.candidate(db.roots.keysRoot, hash);
+    return db.holds(false, hash, ref) ? ref : this.#host.tables.candidate(db.roots.keysRoot, hash);
   }
 
   *#largeValue(db: Database, key: LargeKey, relocation: ValueRelocation): Walk {
@@ -191,7 +189,7 @@ export class Defragmenter {
   }
 
   *#returnPages(chunk: number): Walk {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const { renewals } = arena.compaction;
     // The arena may already be copying another chunk to new memory (memory/renewals.ts).
     yield* this.#finishRenewal();
@@ -201,7 +199,7 @@ export class Defragmenter {
   }
 
   *#finishRenewal(): Walk {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     while (arena.compaction.renewals.isActive) {
       arena.decaySlice(() => true);
       yield;

@@ -67,7 +67,7 @@ export class ActiveExpiry {
   /** Keys and hash fields that the cycles have deleted. */
   expiredKeys = 0;
   expiredFields = 0;
-  readonly #ground: Expirable;
+  readonly #host: Expirable;
   readonly #found: number[] = [];
   readonly #loaded = new Int32Array(loadedMax);
   #nextDatabase = 0;
@@ -78,8 +78,8 @@ export class ActiveExpiry {
   #sampled = 0;
   #expired = 0;
 
-  constructor(ground: Expirable) {
-    this.#ground = ground;
+  constructor(host: Expirable) {
+    this.#host = host;
   }
 
   resetStats(): void {
@@ -92,8 +92,8 @@ export class ActiveExpiry {
 
   /** To be called `hz` times a second. */
   slowCycle(nowUs: () => number): void {
-    const { hz } = this.#ground.settings;
-    if (this.isEnabled) this.#ground.ownKeys?.cycle(this.#ground);
+    const { hz } = this.#host.settings;
+    if (this.isEnabled) this.#host.ownKeys?.cycle(this.#host);
     const percent = slowCyclePercent + 2 * this.#effort;
     const limitUs = Math.max(1, Math.floor(((percent / 100) * secondUs) / hz));
     this.#cycle(limitUs, nowUs);
@@ -111,11 +111,11 @@ export class ActiveExpiry {
 
   /** From 0 to 9. */
   get #effort(): number {
-    return this.#ground.settings.expireEffort - 1;
+    return this.#host.settings.expireEffort - 1;
   }
 
   #cycle(limitUs: number, nowUs: () => number): void {
-    const { databases, expiryMode } = this.#ground;
+    const { databases, expiryMode } = this.#host;
     if (!this.isEnabled || expiryMode !== 'delete') return;
     const startUs = nowUs();
     const count = this.#hitTimeLimit
@@ -149,11 +149,11 @@ export class ActiveExpiry {
 
   /** Deletes expired fields. Returns true if it ran out of time before finishing. */
   #expireFieldsTimedOut(db: Database, isOver: () => boolean): boolean {
-    const { fieldExpiry, nowMs } = this.#ground;
+    const { fieldExpiry, nowMs } = this.#host;
     for (let steps = 1; ; steps++) {
       const ref = db.nextTimedHash(nowMs);
       // A hidden hash blocks the others until it is visible again or deleted.
-      if (ref === 0 || this.#ground.isHidden(ref)) return false;
+      if (ref === 0 || this.#host.isHidden(ref)) return false;
       const before = fieldExpiry.expired;
       fieldExpiry.deleteOldest(db, ref, fieldsPerStep);
       this.expiredFields += fieldExpiry.expired - before;
@@ -187,7 +187,7 @@ export class ActiveExpiry {
    * Samples about `keysPerRound` keys, rounded up to whole sweep steps, and deletes expired ones.
    */
   #round(db: Database): void {
-    const { arena, nowMs } = this.#ground;
+    const { arena, nowMs } = this.#host;
     const wanted = Math.min(keysPerRound + (keysPerRound / 4) * this.#effort, db.expiringSize);
     const found = this.#found;
     found.length = 0;
@@ -206,8 +206,8 @@ export class ActiveExpiry {
         ttlSumMs += ttlMs;
         living++;
       }
-      if (ttlMs >= 0 || this.#ground.isHidden(ref)) continue;
-      this.#ground.expire(db, ref);
+      if (ttlMs >= 0 || this.#host.isHidden(ref)) continue;
+      this.#host.expire(db, ref);
       this.#expired++;
     }
     this.#sampled += found.length;

@@ -35,23 +35,23 @@ export interface NamedFields {
 export class FieldExpiry {
   /** The number of fields deleted by expiry. */
   expired = 0;
-  readonly #ground: FieldExpiryHost;
+  readonly #host: FieldExpiryHost;
 
-  constructor(ground: FieldExpiryHost) {
-    this.#ground = ground;
+  constructor(host: FieldExpiryHost) {
+    this.#host = host;
   }
 
   /**
    * Returns true if the hash has expired fields and this server is responsible for deleting them.
    */
   isDue(ref: number): boolean {
-    const { arena, expiryMode, nowMs } = this.#ground;
+    const { arena, expiryMode, nowMs } = this.#host;
     return hasTimes(arena, ref) && expiryMode === 'delete' && indexedAt(arena, ref) < nowMs;
   }
 
   /** Deletes the named fields that have expired. Returns false if the hash was deleted too. */
   deleteNamed(db: Database, ref: number, named: NamedFields): boolean {
-    const { hashes } = this.#ground.values;
+    const { hashes } = this.#host.values;
     const { bounds, bytes, end, first, step } = named;
     const names: Uint8Array[] = [];
     for (let i = first; i < end; i += step) {
@@ -66,14 +66,14 @@ export class FieldExpiry {
 
   /** Deletes up to `most` expired fields. Returns false if the hash was deleted too. */
   deleteOldest(db: Database, ref: number, most: number): boolean {
-    const { nowMs, values } = this.#ground;
+    const { nowMs, values } = this.#host;
     const names: Uint8Array[] = [];
     values.hashes.deleteOldest(ref, nowMs, most, names);
     return this.#deleted(db, ref, names);
   }
 
   #deleted(db: Database, ref: number, names: readonly Uint8Array[]): boolean {
-    const { arena, listener, values } = this.#ground;
+    const { arena, listener, values } = this.#host;
     db.fieldsChanged(ref);
     if (names.length === 0) return true;
     this.expired += names.length;

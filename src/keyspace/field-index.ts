@@ -22,32 +22,32 @@ interface FieldIndexHost {
 }
 
 export class FieldIndex {
-  readonly #ground: FieldIndexHost;
+  readonly #host: FieldIndexHost;
   readonly #trees: OrderedTrees;
   /** 0 while the index is empty. */
   #root = 0;
   readonly #first = new Int32Array(1);
 
-  constructor(ground: FieldIndexHost) {
-    this.#ground = ground;
-    this.#trees = new OrderedTrees(ground.arena);
+  constructor(host: FieldIndexHost) {
+    this.#host = host;
+    this.#trees = new OrderedTrees(host.arena);
   }
 
   /** The number of hashes with expiring fields. */
   get size(): number {
-    return this.#root === 0 ? 0 : treeCount(this.#ground.arena, this.#root);
+    return this.#root === 0 ? 0 : treeCount(this.#host.arena, this.#root);
   }
 
   /** Returns the hash with the earliest field expiry if that is before `beforeMs`, or else 0. */
   next(beforeMs: number): number {
-    if (this.size === 0 || lowestScore(this.#ground.arena, this.#root) >= beforeMs) return 0;
+    if (this.size === 0 || lowestScore(this.#host.arena, this.#root) >= beforeMs) return 0;
     this.#trees.peekEnd(this.#root, false, 1, this.#first);
     return this.#first[0];
   }
 
   /** Reindexes a key that was added, or whose fields or field expiries have changed. */
   update(ref: number): void {
-    const { arena, values } = this.#ground;
+    const { arena, values } = this.#host;
     if (!hasTimes(arena, ref)) return;
     const atMs = nextTime(arena, ref);
     const had = indexedAt(arena, ref);
@@ -64,7 +64,7 @@ export class FieldIndex {
 
   /** Removes a key that is about to be deleted or to get a new record. */
   remove(ref: number): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     if (!hasTimes(arena, ref)) return;
     const had = indexedAt(arena, ref);
     if (had === notIndexed) return;
@@ -74,7 +74,7 @@ export class FieldIndex {
 
   /** The key's record was copied; the old one is still readable. */
   replace(ref: number, moved: number): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const had = hasTimes(arena, ref) ? indexedAt(arena, ref) : notIndexed;
     if (had !== notIndexed) this.#trees.replace(this.#root, had, ref, moved);
   }

@@ -44,15 +44,15 @@ export class OwnKeys {
   }
 
   /** Deletes expired keys, and drops stale entries. */
-  cycle(ground: OwnKeysHost): void {
+  cycle(host: OwnKeysHost): void {
     for (const [index, names] of this.#names) {
-      this.#database(ground, ground.databases[index], names);
+      this.#database(host, host.databases[index], names);
       if (names.size === 0) this.#names.delete(index);
     }
   }
 
-  #database(ground: OwnKeysHost, db: Database, names: Set<string>): void {
-    const { arena, nowMs } = ground;
+  #database(host: OwnKeysHost, db: Database, names: Set<string>): void {
+    const { arena, nowMs } = host;
     let living = 0;
     let left = Math.min(names.size, keysPerCycle);
     for (const name of names) {
@@ -62,7 +62,7 @@ export class OwnKeys {
       const ref = db.find(key, 0, key.length);
       if (ref === 0 || !expires(arena, ref)) continue;
       if (expiryOf(arena, ref) < nowMs) {
-        ground.expire(db, ref);
+        host.expire(db, ref);
       } else {
         names.add(name);
         living++;

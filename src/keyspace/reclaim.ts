@@ -41,14 +41,14 @@ type Job =
 export class Reclaimer {
   pendingObjects = 0;
   freedObjects = 0;
-  readonly #ground: Reclaimable;
+  readonly #host: Reclaimable;
   /** The queue. Jobs before `#first` are finished. */
   readonly #jobs: Job[] = [];
   #first = 0;
   readonly #records: number[] = [];
 
-  constructor(ground: Reclaimable) {
-    this.#ground = ground;
+  constructor(host: Reclaimable) {
+    this.#host = host;
   }
 
   get isIdle(): boolean {
@@ -57,7 +57,7 @@ export class Reclaimer {
 
   /** Frees a detached record: immediately if it is small, otherwise in slices. */
   free(ref: number): void {
-    const { values } = this.#ground;
+    const { values } = this.#host;
     if (values.effort(ref) <= effortMax) {
       values.free(ref);
       return;
@@ -68,14 +68,14 @@ export class Reclaimer {
 
   /** Frees a database's tables and records in slices. */
   freeKeys({ indexes, keys }: TakenKeys): void {
-    this.pendingObjects += this.#ground.tables.count(keys);
+    this.pendingObjects += this.#host.tables.count(keys);
     for (const root of indexes) this.#jobs.push({ is: 'index', root, entry: 0 });
     this.#jobs.push({ is: 'keys', root: keys, entry: 0 });
   }
 
   /** Like `freeKeys`, but synchronous. */
   freeKeysNow({ indexes, keys }: TakenKeys): void {
-    const { tables, values } = this.#ground;
+    const { tables, values } = this.#host;
     for (const root of indexes) tables.free(root);
     const records = this.#records;
     for (let entry = 0; entry >= 0; ) {
@@ -112,7 +112,7 @@ export class Reclaimer {
   /** Works on the first job, and returns the number of items used. */
   #work(job: Job, items: number): number {
     if (job.is !== 'value') return this.#takeSegment(job);
-    const { values } = this.#ground;
+    const { values } = this.#host;
     const effort = values.effort(job.ref);
     if (!values.freeSlice(job.ref, items)) return items;
     this.#freed(1);
@@ -127,7 +127,7 @@ export class Reclaimer {
   }): number {
     const records = this.#records;
     records.length = 0;
-    job.entry = this.#ground.tables.takeSegment(job.root, job.entry, records);
+    job.entry = this.#host.tables.takeSegment(job.root, job.entry, records);
     if (job.entry < 0) this.#done();
     if (job.is === 'index') return 1;
     for (const ref of records) this.#freeOrQueue(ref);
@@ -136,7 +136,7 @@ export class Reclaimer {
 
   /** Frees or queues a record that is already counted in `pendingObjects`. */
   #freeOrQueue(ref: number): void {
-    const { values } = this.#ground;
+    const { values } = this.#host;
     if (values.effort(ref) > effortMax) {
       this.#jobs.push({ is: 'value', ref });
       return;

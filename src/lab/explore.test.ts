@@ -95,17 +95,17 @@ test('a test can partition, pause and restart servers itself', async () => {
     const [old] = group.nodes;
     const socket = await connectedTo(old);
     await group.cut(old);
-    const heir = await group.waitForPrimary();
-    assert.notEqual(heir, old);
+    const successor = await group.waitForPrimary();
+    assert.notEqual(successor, old);
     assert.equal(await ask(socket, 'SET lost write'), '+OK\r\n', 'clients still reach it');
     await group.heal();
     await once(socket, 'close');
     // It takes the data of the other one over.
     await sleep(1000);
-    await heir.pause();
+    await successor.pause();
     const third = await group.waitForPrimary();
-    assert.ok(third !== heir && third !== undefined);
-    await heir.resume();
+    assert.ok(third !== successor && third !== undefined);
+    await successor.resume();
     await third.kill();
     assert.equal(third.isRunning, false);
     await third.restart();
@@ -115,7 +115,7 @@ test('a test can partition, pause and restart servers itself', async () => {
 });
 
 test('every fault can hit a standalone server, and ends', async () => {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const wait: LabTest = async (world) => {
     const server = await world.startServer();
     await sleep(80_000);
@@ -124,10 +124,10 @@ test('every fault can hit a standalone server, and ends', async () => {
   };
   const trace = (line: string): void => {
     const fault = /⚡ .*?(killed|paused|breaks|partition|clock)/.exec(line);
-    if (fault !== null) told.add(fault[1]);
+    if (fault !== null) reported.add(fault[1]);
   };
   for (let seed = 1; seed <= 30; seed++) await lab.replay(wait, `${seed}/0/0/80000`, { trace });
-  assert.equal(told.size, 5, [...told].join());
+  assert.equal(reported.size, 5, [...reported].join());
 });
 
 /** Sends commands without waiting for replies or minding errors. */

@@ -7,6 +7,7 @@
 import { aNumber, checkOptions, type OptionTable } from '../api/options.ts';
 import { checkNumber } from '../api/topology.ts';
 import { type Faults, faultKinds, type Workload } from './faults.ts';
+import { replaceGlobals } from './globals.ts';
 import type { ExploreOptions, ExploreSummary, FaultKind, LabTest } from './index.ts';
 import { Journal } from './journal.ts';
 import { LabWorld } from './lab-world.ts';
@@ -14,7 +15,6 @@ import { OutsideError, watchOutside } from './outside.ts';
 import { type Failed, Run } from './run.ts';
 import { connectPrograms } from './sockets.ts';
 import { counted, summaryText, Tally } from './summary.ts';
-import { surround } from './surroundings.ts';
 
 const seedsDefault = 100;
 const limitMsDefault = 120_000;
@@ -235,7 +235,7 @@ let last: Promise<unknown> = Promise.resolve();
 /** Explorations run one at a time, because each replaces the clocks and sockets of the process. */
 export function alone<Result>(work: () => Promise<Result>): Promise<Result> {
   const done = last.then(async () => {
-    const restore = [surround(), connectPrograms()];
+    const restore = [replaceGlobals(), connectPrograms()];
     try {
       return await work();
     } finally {

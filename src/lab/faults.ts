@@ -227,7 +227,7 @@ export class Faults {
   }
 
   #log(text: string): void {
-    this.#run.journal?.tell(`⚡ ${text}`);
+    this.#run.journal?.record(`⚡ ${text}`);
   }
 
   #later(delayMs: number, run: () => void): void {

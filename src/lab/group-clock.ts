@@ -9,8 +9,8 @@
  *     the servers' time of day.
  */
 
-import { answerGuesses } from '../api/guesses.ts';
 import type { TestClock } from '../api/index.ts';
+import { addMethodHints } from '../api/method-hints.ts';
 import { dayMs, milliseconds } from '../api/test-clock.ts';
 import type { Clock, Timer } from '../platform/clock.ts';
 import type { Run } from './run.ts';
@@ -22,11 +22,11 @@ const steppedAfterMs = 1000;
 export class GroupClock implements TestClock {
   readonly #run: Run;
   /** Notifies the servers that the time of day was set. */
-  readonly #daySet: () => void;
+  readonly #wallClockChanged: () => void;
   /** Added to the time of day. */
   #aheadMs = 0;
   /** The total time spent frozen, up to the last resume. */
-  #stoodUs = 0;
+  #frozenAtUs = 0;
   /** The time at which the clock was frozen; undefined while it runs. */
   #stopsUs: number | undefined;
   #isFrozen = false;
@@ -36,9 +36,9 @@ export class GroupClock implements TestClock {
   #passing: Promise<void> = Promise.resolve();
   #isPassing = false;
 
-  constructor(run: Run, daySet: () => void) {
+  constructor(run: Run, wallClockChanged: () => void) {
     this.#run = run;
-    this.#daySet = daySet;
+    this.#wallClockChanged = wallClockChanged;
   }
 
   /** Copies the time of day from `other`, and freezes if `other` is frozen. */
@@ -64,18 +64,18 @@ export class GroupClock implements TestClock {
   }
 
   get #behindUs(): number {
-    if (this.#stopsUs === undefined) return this.#stoodUs;
-    return this.#stoodUs + this.#run.world.nowUs - this.#stopsUs;
+    if (this.#stopsUs === undefined) return this.#frozenAtUs;
+    return this.#frozenAtUs + this.#run.world.nowUs - this.#stopsUs;
   }
 
   #after(real: Clock, delayMs: number, run: () => void): Timer {
     const dueUs = this.#run.world.nowUs - this.#behindUs + delayMs * 1000;
-    const stoodUs = this.#behindUs;
+    const frozenAtUs = this.#behindUs;
     let isCancelled = false;
     const due = (): void => {
       if (isCancelled) return;
       // If no freeze occurred since the timer started, trust the machine clock and its rounding.
-      const isDue = this.#behindUs === stoodUs;
+      const isDue = this.#behindUs === frozenAtUs;
       const leftUs = isDue ? 0 : dueUs - (this.#run.world.nowUs - this.#behindUs);
       if (leftUs <= 0) run();
       else if (this.#stopsUs !== undefined) this.#held.push(due);
@@ -110,7 +110,7 @@ export class GroupClock implements TestClock {
 
   #setDay(ms: number): void {
     this.#aheadMs += ms - this.nowMs();
-    this.#daySet();
+    this.#wallClockChanged();
   }
 
   freeze(): void {
@@ -120,7 +120,7 @@ export class GroupClock implements TestClock {
 
   resume(): void {
     this.#isFrozen = false;
-    this.#goOn();
+    this.#proceed();
   }
 
   reset(): void {
@@ -133,8 +133,8 @@ export class GroupClock implements TestClock {
     this.#stopsUs ??= this.#run.world.nowUs;
   }
 
-  #goOn(): void {
-    this.#stoodUs = this.#behindUs;
+  #proceed(): void {
+    this.#frozenAtUs = this.#behindUs;
     this.#stopsUs = undefined;
     const held = this.#held;
     this.#held = [];
@@ -156,7 +156,7 @@ export class GroupClock implements TestClock {
 
   async #pass(ms: number): Promise<void> {
     this.#isPassing = true;
-    this.#goOn();
+    this.#proceed();
     // A key is still valid during the millisecond of its expiry time.
     this.#aheadMs++;
     const steps = Math.min(ms, steppedMs);
@@ -171,4 +171,4 @@ export class GroupClock implements TestClock {
   }
 }
 
-answerGuesses(GroupClock, 'ofClocks');
+addMethodHints(GroupClock, 'ofClocks');

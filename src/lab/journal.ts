@@ -52,11 +52,11 @@ export class Journal {
     world.tracer = (effect) => this.#effect(effect);
   }
 
-  tell(text: string): void {
-    this.#tell(text, false);
+  record(text: string): void {
+    this.#record(text, false);
   }
 
-  #tell(text: string, isExchange: boolean): void {
+  #record(text: string, isExchange: boolean): void {
     const isRepeated = this.#latest.filter((other) => other === text).length > 1;
     this.#latest.push(text);
     if (this.#latest.length > latestMax) this.#latest.shift();
@@ -81,7 +81,7 @@ export class Journal {
       const found = line.exec(effect);
       if (found === null) continue;
       const text = told.replace(/\$(\d)/g, (_, i) => this.#nameOf(found[Number(i)]));
-      this.tell(`${who} ${text}`);
+      this.record(`${who} ${text}`);
     }
   }
 
@@ -102,7 +102,7 @@ export class Journal {
           const message = parser.next(bytes, at, bytes.length);
           if (message === undefined || message.is === 'broken') return;
           const text = textOf(message);
-          if (!isLeftOut(text, message.is)) this.#tell(`${parties} ${shortened(text)}`, true);
+          if (!isLeftOut(text, message.is)) this.#record(`${parties} ${shortened(text)}`, true);
         }
       };
     };

@@ -63,7 +63,7 @@ export class LabWorld implements Lab {
     return this.#run.addProgram(name ?? `program-${++this.#spawned}`).run(work);
   };
 
-  readonly note = (text: string): void => this.#run.journal?.tell(`“${text}”`);
+  readonly note = (text: string): void => this.#run.journal?.record(`“${text}”`);
 
   readonly stopFaults = (): void => this.faults.stop();
 }

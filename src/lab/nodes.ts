@@ -5,8 +5,8 @@
  *     Everything else is on the prototype.
  */
 
-import { answerGuesses } from '../api/guesses.ts';
 import type { RestartOptions, RunningNode } from '../api/index.ts';
+import { addMethodHints } from '../api/method-hints.ts';
 import { restartOptions } from '../api/option-tables.ts';
 import { checkOptions } from '../api/options.ts';
 import { delayMs } from '../api/test-clock.ts';
@@ -142,7 +142,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   }
 
   async kill(): Promise<void> {
-    this.tell('killed');
+    this.record('killed');
     if (this.isRunning) this.machine.stop();
   }
 
@@ -156,7 +156,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     if (!disk) this.#loseFiles('/', this.configurationFiles);
     this.boot();
     await this.run.until(() => this.isStarted);
-    this.tell(disk ? 'restarted' : 'restarted with an empty disk');
+    this.record(disk ? 'restarted' : 'restarted with an empty disk');
   }
 
   async powerOff(): Promise<void> {
@@ -177,12 +177,12 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   /** The files that survive a restart with an empty disk. They define group membership. */
   protected abstract readonly configurationFiles: readonly string[];
 
-  #loseFiles(folder: string, kept: readonly string[]): void {
+  #loseFiles(directory: string, kept: readonly string[]): void {
     const { disk } = this.machine;
-    const names = disk.readDirectory(folder);
+    const names = disk.readDirectory(directory);
     if (!Array.isArray(names)) return;
     for (const name of names) {
-      const path = disk.resolve(folder, name);
+      const path = disk.resolve(directory, name);
       if (disk.kindOf(path) === 'directory') this.#loseFiles(path, kept);
       else if (!kept.includes(path)) disk.unlink(path);
     }
@@ -203,12 +203,12 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     this.#faults.push({ atMs: this.nowMs, event });
   }
 
-  protected tell(event: string): void {
+  protected record(event: string): void {
     this.note(event);
-    this.run.journal?.tell(`⚡ ${this.machine.name}: ${event}`);
+    this.run.journal?.record(`⚡ ${this.machine.name}: ${event}`);
   }
 
-  get troubles(): readonly string[] {
+  get activeFaults(): readonly string[] {
     const { isPaused, lateMs } = this.machine;
     const cuts = this.run.cutsOf(this.machine);
     return [
@@ -228,18 +228,18 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   }
 
   async pause(): Promise<void> {
-    this.tell('paused');
+    this.record('paused');
     this.machine.pause();
   }
 
   async resume(): Promise<void> {
-    this.tell('resumed');
+    this.record('resumed');
     this.machine.resume();
   }
 
   async delay(duration: number | string): Promise<void> {
     const ms = delayMs(duration);
-    this.tell(ms === 0 ? 'delay removed' : `delayed by ${ms} ms`);
+    this.record(ms === 0 ? 'delay removed' : `delayed by ${ms} ms`);
     this.machine.lateMs = ms;
   }
 
@@ -258,7 +258,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   }
 
   async dropConnections(): Promise<void> {
-    this.tell('client connections dropped');
+    this.record('client connections dropped');
     const { clients, engine } = this.server;
     this.server.event(() => {
       for (const session of [...engine.sessions.values()]) {
@@ -308,9 +308,9 @@ export class SimSentinel extends SimNode<SentinelNode> {
     if (this.machine.disk.contentOf(sentinelFile) === undefined) {
       keepFile(platform, sentinelFile, this.#config);
     }
-    const complain = (text: string): void => platform.log.write(text);
-    startSentinel({ platform, args: [sentinelFile], complain }, started);
+    const reportError = (text: string): void => platform.log.write(text);
+    startSentinel({ platform, args: [sentinelFile], reportError }, started);
   }
 }
 
-answerGuesses(SimNode, 'ofNodes');
+addMethodHints(SimNode, 'ofNodes');

@@ -23,7 +23,7 @@ const turnMs = 1;
 /** The maximum number of events that run before yielding to Node's event loop. */
 const eventsMax = 2000;
 /** The run fails if no event is pending for this long in real time. */
-const restMsMax = 500;
+const idleMsMax = 500;
 
 export interface Failed {
   readonly error: unknown;
@@ -44,7 +44,7 @@ export class Run implements ProgramOwner, Turns {
   #isEntered = false;
   #isOver = false;
   #failure: Failed | undefined;
-  #restsSinceMs: number | undefined;
+  #idleSinceMs: number | undefined;
   /** The number of active partitions on each directed link. A link heals when it reaches 0. */
   readonly #cuts = new Map<string, number>();
   readonly #waiting = new Set<Waiting>();
@@ -52,17 +52,17 @@ export class Run implements ProgramOwner, Turns {
   readonly #numbers = new Map<string, number>();
   readonly #programs: Program[] = [];
   readonly #atEnd: (() => void)[] = [];
-  readonly #tellEnd: () => void;
+  readonly #reportEnd: () => void;
   readonly #ended: Promise<void>;
 
   constructor(seed: number, limitMs: number) {
     this.world = new World(seed);
     this.#limitMs = limitMs;
-    let tellEnd = (): void => {};
+    let reportEnd = (): void => {};
     this.#ended = new Promise((resolve) => {
-      tellEnd = resolve;
+      reportEnd = resolve;
     });
-    this.#tellEnd = tellEnd;
+    this.#reportEnd = reportEnd;
   }
 
   get nowMs(): number {
@@ -109,7 +109,7 @@ export class Run implements ProgramOwner, Turns {
           (error) => this.failed(error),
         );
       });
-      this.#goOn();
+      this.#proceed();
       await this.#ended;
     } finally {
       giveBack();
@@ -165,8 +165,8 @@ export class Run implements ProgramOwner, Turns {
 
   /** Partitions the two sides. Returns a function that heals this partition. */
   cut(near: readonly Machine[], far: readonly Machine[]): () => void {
-    this.journal?.tell(`⚡ network partition between ${named(near)} and ${named(far)}`);
-    for (const { from, name, to } of waysBetween(near, far)) {
+    this.journal?.record(`⚡ network partition between ${named(near)} and ${named(far)}`);
+    for (const { from, name, to } of routesBetween(near, far)) {
       this.#cuts.set(name, (this.#cuts.get(name) ?? 0) + 1);
       this.world.wire.cut(from, to);
     }
@@ -175,8 +175,8 @@ export class Run implements ProgramOwner, Turns {
 
   /** Removes `cuts` partitions (by default all) from each link between the two sides. */
   heal(near: readonly Machine[], far: readonly Machine[], cuts = Number.POSITIVE_INFINITY): void {
-    this.journal?.tell(`⚡ ${named(near)} and ${named(far)} are reconnected`);
-    for (const { from, name, to } of waysBetween(near, far)) {
+    this.journal?.record(`⚡ ${named(near)} and ${named(far)} are reconnected`);
+    for (const { from, name, to } of routesBetween(near, far)) {
       const left = Math.max(0, (this.#cuts.get(name) ?? 0) - cuts);
       this.#cuts.set(name, left);
       if (left === 0) this.world.wire.heal(from, to);
@@ -202,15 +202,15 @@ export class Run implements ProgramOwner, Turns {
   }
 
   /** See (1). */
-  #goOn(): void {
+  #proceed(): void {
     realSetImmediate(() => {
       try {
         this.#step();
       } catch (error) {
         this.failed(error);
       }
-      if (this.#isOver) this.#tellEnd();
-      else this.#goOn();
+      if (this.#isOver) this.#reportEnd();
+      else this.#proceed();
     });
   }
 
@@ -221,7 +221,7 @@ export class Run implements ProgramOwner, Turns {
         this.#rest();
         return;
       }
-      this.#restsSinceMs = undefined;
+      this.#idleSinceMs = undefined;
       for (const waiting of this.#waiting) {
         const isTrue = waiting.isTrue();
         if (!isTrue && this.world.nowUs < waiting.endUs) continue;
@@ -243,8 +243,8 @@ export class Run implements ProgramOwner, Turns {
 
   /** No event is pending. Waits briefly in case the application awaits something external. */
   #rest(): void {
-    this.#restsSinceMs ??= monotonicMs();
-    if (monotonicMs() - this.#restsSinceMs < restMsMax) return;
+    this.#idleSinceMs ??= monotonicMs();
+    if (monotonicMs() - this.#idleSinceMs < idleMsMax) return;
     this.failed(new Error('the test is waiting for something that will never happen'));
   }
 
@@ -270,7 +270,7 @@ function named(side: readonly Machine[]): string {
   return side.map(({ name }) => name).join(', ');
 }
 
-function waysBetween(near: readonly Machine[], far: readonly Machine[]) {
+function routesBetween(near: readonly Machine[], far: readonly Machine[]) {
   return near.flatMap((one) => far.flatMap((other) => [way(one, other), way(other, one)]));
 }
 

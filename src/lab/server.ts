@@ -52,7 +52,7 @@ export interface ServerPlan {
 export class SimServer extends SimNode<Server> implements RunningServer, Holder {
   readonly #plan: ServerPlan;
   readonly #files: readonly (readonly [path: string, text: string])[];
-  readonly #savesAsTold: boolean;
+  readonly #hasOwnPersistence: boolean;
   readonly #recorder = new Recorder((session) => this.isClient(session));
   /** The ACL users at start-up. */
   #users: string | undefined;
@@ -62,11 +62,11 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     super(home);
     this.#plan = plan;
     const { directives, nodesText } = plan;
-    const { args, savesAsTold } = planOf({ directives });
+    const { args, hasOwnPersistence } = planOf({ directives });
     const lines = args.map((arg) => arg.slice(2)).filter((line) => !line.startsWith('bind '));
     const own = ['bind 0.0.0.0', `port ${home.port}`, 'protected-mode no'];
-    const config = [...own, ...(savesAsTold ? [] : [savesAll]), ...lines, ''].join('\n');
-    this.#savesAsTold = savesAsTold;
+    const config = [...own, ...(hasOwnPersistence ? [] : [savesAll]), ...lines, ''].join('\n');
+    this.#hasOwnPersistence = hasOwnPersistence;
     this.#files = [[configFile, config], ...(nodesText ? [[nodesFile, nodesText] as const] : [])];
     this.boot();
   }
@@ -90,18 +90,18 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     start({
       platform,
       args: [configFile],
-      complain: (text) => platform.log.write(text),
+      reportError: (text) => platform.log.write(text),
       started: (server) => {
         started(server);
         this.#users ??= server.engine.acl.users.text;
         this.#commandFaults = new CommandFaults(server, (session) => this.isClient(session));
-        server.engine.monitors.addWitness(this.#recorder.take);
+        server.engine.monitors.addObserver(this.#recorder.take);
       },
     });
   }
 
   protected override async leave(): Promise<void> {
-    if (!this.#savesAsTold) return;
+    if (!this.#hasOwnPersistence) return;
     let isOver = false;
     shutDown(this.server, () => {
       isOver = true;
@@ -142,12 +142,12 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
 
   async failNext(command: string, error = 'ERR failed by a test', times = 1): Promise<void> {
     this.#commandFaults?.failNext(command, error, times);
-    this.tell(`failNext ${command}`);
+    this.record(`failNext ${command}`);
   }
 
   async loseNextReply(command: string, times = 1): Promise<void> {
     this.#commandFaults?.loseNextReply(command, times);
-    this.tell(`loseNextReply ${command}`);
+    this.record(`loseNextReply ${command}`);
   }
 
   override note(event: string): void {
@@ -171,14 +171,14 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
   }
 
   async fillDisk(): Promise<void> {
-    this.tell('disk full');
+    this.record('disk full');
     const { disk } = this.machine;
     disk.quotaBytes = disk.usedBytes;
     await failToSave(this);
   }
 
   async freeDisk(): Promise<void> {
-    this.tell('disk freed');
+    this.record('disk freed');
     this.machine.disk.quotaBytes = Number.POSITIVE_INFINITY;
     if (this.isStarted) saveAgain(this.server);
   }

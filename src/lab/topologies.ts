@@ -3,8 +3,7 @@
  * members as in-process groups.
  */
 
-import { foundersOf, isReady } from '../api/cluster.ts';
-import { answerGuesses } from '../api/guesses.ts';
+import { initialNodesOf, isReady } from '../api/cluster.ts';
 import type {
   LoadOptions,
   LoadSource,
@@ -19,13 +18,14 @@ import type {
   StartSentinelOptions,
   WaitOptions,
 } from '../api/index.ts';
+import { addMethodHints } from '../api/method-hints.ts';
 import { waitOptions } from '../api/option-tables.ts';
 import { checkOptions } from '../api/options.ts';
 import { logOf, ofMembers } from '../api/replicas.ts';
 import { milliseconds } from '../api/test-clock.ts';
 import { checkNumber } from '../api/topology.ts';
 import { byteText } from '../base/byte-text.ts';
-import { foundingText } from '../cluster/founding.ts';
+import { initialNodesText } from '../cluster/initial-nodes.ts';
 import { quote } from '../engine/config/split-args.ts';
 import type { Machine } from '../sim/machine.ts';
 import { sentinelPort } from '../sim/sentinel/group.ts';
@@ -36,8 +36,8 @@ import {
   areSlotsServed,
   isInSync,
   isNamed,
+  isWritablePrimary,
   knowsAll,
-  leads,
   namedPrimary,
   ownerOf,
   primaryAmong,
@@ -83,7 +83,7 @@ abstract class Topology implements RunningGroup {
     this.#options = options;
     this.clock = new GroupClock(place.run, () => {
       for (const { isStarted, server } of this.nodes) {
-        if (isStarted) server.event(() => server.replication.daySet());
+        if (isStarted) server.event(() => server.replication.wallClockChanged());
       }
     });
     this.close = async () => {
@@ -176,7 +176,7 @@ abstract class Topology implements RunningGroup {
   async heal(one?: Side, other?: Side): Promise<void> {
     const { run } = this.place;
     if (one === undefined) {
-      run.journal?.tell('⚡ all partitions healed');
+      run.journal?.record('⚡ all partitions healed');
       run.healAll();
     } else run.heal(...this.#sides(one, other));
   }
@@ -287,7 +287,7 @@ export class SimReplicas extends Topology implements RunningReplicas {
 
   /** Whether clients can find a primary that accepts writes. */
   protected get hasPrimary(): boolean {
-    return leads(this.primary);
+    return isWritablePrimary(this.primary);
   }
 }
 
@@ -391,16 +391,16 @@ export class SimCluster extends Topology implements RunningCluster {
       port,
       busPort: port + busPortDistance,
     }));
-    const founders = foundersOf(places, replicas);
+    const initialNodes = initialNodesOf(places, replicas);
     const directives = {
       'cluster-enabled': true,
       'cluster-node-timeout': 2000,
       ...ofMembers(options),
     };
     const { startServer } = place;
-    this.nodes = founders.map((founder) => {
-      const home = homes[places.findIndex(({ id }) => id === founder.id)];
-      const nodesText = foundingText(founders, founder);
+    this.nodes = initialNodes.map((initialNode) => {
+      const home = homes[places.findIndex(({ id }) => id === initialNode.id)];
+      const nodesText = initialNodesText(initialNodes, initialNode);
       return new SimServer(home, { directives, nodesText, startServer });
     });
   }
@@ -454,4 +454,4 @@ function idOf(what: string, number: number): string {
     .padEnd(idLength, '0');
 }
 
-answerGuesses(Topology, 'ofGroups');
+addMethodHints(Topology, 'ofGroups');

@@ -88,7 +88,7 @@ export class Link {
   #pending: Pending[] = [];
   /** Requests that are waiting for the connection. */
   #unsent: Uint8Array[] = [];
-  /** The current batch of requests, or undefined outside `together`. */
+  /** The current batch of requests, or undefined outside `batchWrites`. */
   #gathered: Uint8Array[] | undefined;
   #gatheredBytes = 0;
   #isSubscriber = false;
@@ -190,7 +190,7 @@ export class Link {
   }
 
   /** Batches the requests sent during `work`, to save system calls. */
-  together(work: () => void): void {
+  batchWrites(work: () => void): void {
     this.#gathered = [];
     work();
     this.#sendGathered();

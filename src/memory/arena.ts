@@ -55,8 +55,8 @@ export type Compaction = Pick<
   | 'wastedBytes'
 >;
 
-/** The arena is scarce (`isScarce`) once this fraction of its chunks is in use. */
-const scarceFrom = 15 / 16;
+/** The arena is scarce (`isLowOnMemory`) once this fraction of its chunks is in use. */
+const lowMemoryThreshold = 15 / 16;
 const fullFrom = 31 / 32;
 /** Words per CPU cache line. */
 const lineWords = 16;
@@ -92,14 +92,14 @@ export class Arena implements View {
   /** The same limit for fine chunks. */
   fineChunksMax = 256;
   #fineChunks = 0;
-  /** Called whenever `isScarce` changes. */
-  becameScarce: (isScarce: boolean) => void = () => {};
+  /** Called whenever `isLowOnMemory` changes. */
+  onLowMemory: (isLowOnMemory: boolean) => void = () => {};
   /** Bytes released, including request buffers, that may not have been garbage collected yet. */
   droppedBytes = 0;
   /** Bytes released that the active snapshot still needs. */
   #keptBytes = 0;
   #chunks = 0;
-  #isScarce = false;
+  #isLowOnMemory = false;
   #barrier: WriteBarrier | null = null;
   #hasSnapshot = false;
   /** Receives prefetched values, so that the compiler cannot eliminate the loads. */
@@ -540,21 +540,21 @@ export class Arena implements View {
    * halfway. The remaining chunks are a reserve for changes in progress: one request with its
    * arguments can take 1 GiB, plus a chunk for each value above 32 MiB.
    */
-  get isScarce(): boolean {
-    return this.#isScarce;
+  get isLowOnMemory(): boolean {
+    return this.#isLowOnMemory;
   }
 
-  /** True if half of the reserve described at `isScarce` is also used up. */
+  /** True if half of the reserve described at `isLowOnMemory` is also used up. */
   get isFull(): boolean {
     return this.#chunks >= Math.floor(this.chunksMax * fullFrom);
   }
 
   #count(more: number): void {
     this.#chunks += more;
-    const isScarce = this.#chunks >= Math.floor(this.chunksMax * scarceFrom);
-    if (isScarce === this.#isScarce) return;
-    this.#isScarce = isScarce;
-    this.becameScarce(isScarce);
+    const isLowOnMemory = this.#chunks >= Math.floor(this.chunksMax * lowMemoryThreshold);
+    if (isLowOnMemory === this.#isLowOnMemory) return;
+    this.#isLowOnMemory = isLowOnMemory;
+    this.onLowMemory(isLowOnMemory);
   }
 
   /** Releases the chunk. `touched` is its resident size. */

@@ -10,7 +10,7 @@ import { newKernelChunk } from './kernel-memory.ts';
 import { chunkPages, pageBytes, tablePages } from './page-runs.ts';
 
 /** Pages touched between two clock checks; this takes 0.1 to 0.3 ms. */
-const pagesPerLook = 16;
+const pagesPerCheck = 16;
 /** The cost of skipping a free page, relative to copying a page. */
 const freePageWork = 1 / 64;
 /** The last slice of an incremental copy takes at most this many pages, in 0.1 to 0.7 ms. */
@@ -42,7 +42,7 @@ export class NewMemory {
    */
   prepare(table: Int32Array, count: number, isOver: () => boolean): boolean {
     for (let left = count; left > 0 && this.#next < chunkPages; this.#next++) {
-      if (left % pagesPerLook === 0 && left < count && isOver()) return false;
+      if (left % pagesPerCheck === 0 && left < count && isOver()) return false;
       const page = this.#next;
       if (page >= this.#runEnd) this.#runEnd = page + takenFrom(table, page);
       if (page >= this.#runEnd) continue;
@@ -64,8 +64,8 @@ export class NewMemory {
    */
   copySome(had: Uint8Array, table: Int32Array, isOver: () => boolean): boolean {
     for (let work = 0; this.#next < chunkPages; this.#next++) {
-      if (work >= pagesPerLook && isOver()) return false;
-      work %= pagesPerLook;
+      if (work >= pagesPerCheck && isOver()) return false;
+      work %= pagesPerCheck;
       const page = this.#next;
       if (page >= this.#runEnd) this.#runEnd = page + takenFrom(table, page);
       if (page < this.#runEnd) this.#copyPage(had, page);
@@ -77,7 +77,7 @@ export class NewMemory {
       this.#isChanged[page] = 0;
       this.#copyPage(had, page);
       const left = this.#changed.length;
-      if (left >= lastPagesMax && left % pagesPerLook === 0 && isOver()) return false;
+      if (left >= lastPagesMax && left % pagesPerCheck === 0 && isOver()) return false;
     }
     return true;
   }

@@ -39,7 +39,7 @@ export const snapshotJob: JobKind<SnapshotJobData> = {
         }
         return next === all;
       },
-      told() {},
+      receive() {},
     };
   },
 };

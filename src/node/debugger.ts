@@ -3,6 +3,6 @@
  * could then run code in the process. Installing a handler for the signal prevents this; `node
  * --inspect` still works.
  */
-export function keepDebuggerShut(): void {
+export function disableInspectorSignal(): void {
   process.on('SIGUSR1', () => {});
 }

@@ -8,8 +8,8 @@ import { type TestContext, test } from 'node:test';
 import { diskConformance } from '../platform/disk.conformance.ts';
 import { codeOf, on, success } from '../platform/trial.conformance.ts';
 import { nodeDisk } from './disk.ts';
-import { onWindows } from './folder.ts';
 import { nodeTrial } from './trial.conformance.ts';
+import { onWindows } from './working-directory.ts';
 
 diskConformance('node disk', () => nodeTrial({}));
 
@@ -35,9 +35,13 @@ for (const code of ['EINVAL', 'EBADF', 'EISDIR', 'EPERM']) {
     const trial = nodeTrial({});
     t.after(() => trial.close());
     const { disk } = trial.platform;
-    assert.equal(disk.syncDirectoryNow(trial.folder), undefined);
-    await success<undefined>(trial, (done) => disk.syncDirectory(trial.folder, done));
-    assert.equal(disk.replaceTextNow(`${trial.folder}/a`, 'text')?.code, code, 'a file is synced');
+    assert.equal(disk.syncDirectoryNow(trial.directory), undefined);
+    await success<undefined>(trial, (done) => disk.syncDirectory(trial.directory, done));
+    assert.equal(
+      disk.replaceTextNow(`${trial.directory}/a`, 'text')?.code,
+      code,
+      'a file is synced',
+    );
   });
 }
 
@@ -51,14 +55,14 @@ test(
   { skip: onWindows && 'names are Unicode there' },
   on(
     () => nodeTrial({}),
-    async ({ folder, platform }) => {
+    async ({ directory, platform }) => {
       const { disk } = platform;
       for (const name of ['\xc3\xa9t\xc3\xa9.rdb', 'caf\xe9']) {
-        assert.equal(disk.replaceTextNow(`${folder}/${name}`, name), undefined);
+        assert.equal(disk.replaceTextNow(`${directory}/${name}`, name), undefined);
       }
-      assert.deepEqual(disk.readDirectoryNow(folder), ['caf\xe9', '\xc3\xa9t\xc3\xa9.rdb']);
-      assert.equal(fs.readFileSync(`${folder}/été.rdb`, 'latin1'), '\xc3\xa9t\xc3\xa9.rdb');
-      assert.equal(disk.loadTextNow(`${folder}/caf\xe9`), 'caf\xe9');
+      assert.deepEqual(disk.readDirectoryNow(directory), ['caf\xe9', '\xc3\xa9t\xc3\xa9.rdb']);
+      assert.equal(fs.readFileSync(`${directory}/été.rdb`, 'latin1'), '\xc3\xa9t\xc3\xa9.rdb');
+      assert.equal(disk.loadTextNow(`${directory}/caf\xe9`), 'caf\xe9');
     },
   ),
 );

@@ -8,8 +8,8 @@ import type { Disk, File, FileStat, OpenHow } from '../platform/disk.ts';
 import { type Done, Failure } from '../platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { NodeFile } from './file.ts';
-import { type Folder, onWindows, processFolder } from './folder.ts';
 import { type HeldFiles, noHeldFiles, type Retries } from './held-files.ts';
+import { onWindows, processDirectory, type WorkingDirectory } from './working-directory.ts';
 
 const { O_APPEND, O_CREAT, O_RDONLY, O_TRUNC, O_WRONLY } = fs.constants;
 const flagsOf: Readonly<Record<OpenHow, number>> = {
@@ -25,8 +25,11 @@ const emptiesFirst = 'deno' in process.versions;
 /** The mode of new files, before the umask. */
 const fileMode = 0o666;
 
-export function nodeDisk(folder: Folder = processFolder, held: HeldFiles = noHeldFiles): Disk {
-  const at = folder.at;
+export function nodeDisk(
+  directory: WorkingDirectory = processDirectory,
+  held: HeldFiles = noHeldFiles,
+): Disk {
+  const at = directory.at;
   const { opening, replacing } = held;
   return {
     open(path, how, done) {
@@ -111,7 +114,7 @@ function statOf(stats: fs.Stats): FileStat {
 const unsyncable: ReadonlySet<string> = new Set(['EBADF', 'EINVAL', 'EISDIR', 'EPERM']);
 
 /** Converts a directory sync error to a failure, or to undefined if it can be ignored. */
-export function folderFailure(error: unknown): Failure | undefined {
+export function directoryFailure(error: unknown): Failure | undefined {
   const failed = failureOf(error);
   return unsyncable.has(failed.code) ? undefined : failed;
 }
@@ -119,11 +122,11 @@ export function folderFailure(error: unknown): Failure | undefined {
 function syncDirectory(path: Buffer, done: Done<undefined>): void {
   fs.open(path, 'r', (openError, number) => {
     if (openError) {
-      done(folderFailure(openError));
+      done(directoryFailure(openError));
       return;
     }
     fs.fsync(number, (error) =>
-      fs.close(number, () => done(error ? folderFailure(error) : undefined)),
+      fs.close(number, () => done(error ? directoryFailure(error) : undefined)),
     );
   });
 }
@@ -133,7 +136,7 @@ function syncDirectoryNow(path: Buffer): Failure | undefined {
     withOpen(path, 'r', (number) => fs.fsyncSync(number));
     return undefined;
   } catch (error) {
-    return folderFailure(error);
+    return directoryFailure(error);
   }
 }
 
@@ -147,27 +150,27 @@ function withOpen(path: Buffer, flags: string, run: (number: number) => void): v
 }
 
 function replaceTextNow(
-  { at, replacing }: { readonly at: Folder['at']; readonly replacing: Retries },
+  { at, replacing }: { readonly at: WorkingDirectory['at']; readonly replacing: Retries },
   path: string,
   text: string,
 ): Failure | undefined {
-  const folder = dirname(path);
+  const directory = dirname(path);
   const target = at(path);
-  const beside = at(join(folder, `${basename(path)}.${process.pid}.tmp`));
+  const temporary = at(join(directory, `${basename(path)}.${process.pid}.tmp`));
   const written = attemptVoid(() => {
-    withOpen(beside, 'w', (number) => {
+    withOpen(temporary, 'w', (number) => {
       fs.writeFileSync(number, text, 'latin1');
       keepMode(target, number);
       fs.fsyncSync(number);
     });
   });
-  const replace = (): Failure | undefined => attemptVoid(() => fs.renameSync(beside, target));
+  const replace = (): Failure | undefined => attemptVoid(() => fs.renameSync(temporary, target));
   const failed = written ?? replacing.retryNow(replace);
   if (failed !== undefined) {
-    attemptVoid(() => fs.unlinkSync(beside));
+    attemptVoid(() => fs.unlinkSync(temporary));
     return failed;
   }
-  return syncDirectoryNow(at(folder));
+  return syncDirectoryNow(at(directory));
 }
 
 /** Gives the new file the permissions of the file that it replaces. */

@@ -9,7 +9,7 @@ import { type Done, Failure } from '../platform/failure.ts';
 const pauseMs = 10;
 const timeoutMs = 10_000;
 /** Synchronous retries block the server, but a failed save would make it refuse writes. */
-const patienceNowMs = 3000;
+const syncTimeoutMs = 3000;
 
 export interface HeldFiles {
   readonly opening: Retries;
@@ -31,7 +31,7 @@ const once: Retries = {
 export const noHeldFiles: HeldFiles = { opening: once, replacing: once };
 
 /** `nowMs` is the timeout for synchronous calls. */
-export function heldFiles(clock: Clock, nowMs = patienceNowMs): HeldFiles {
+export function heldFiles(clock: Clock, nowMs = syncTimeoutMs): HeldFiles {
   return {
     opening: retries(clock, nowMs, ['EBUSY']),
     // On Windows, EACCES and EPERM can be either temporary or permanent.
@@ -39,7 +39,7 @@ export function heldFiles(clock: Clock, nowMs = patienceNowMs): HeldFiles {
   };
 }
 
-function retries(clock: Clock, patienceNowMs: number, codes: readonly string[]): Retries {
+function retries(clock: Clock, syncTimeoutMs: number, codes: readonly string[]): Retries {
   const isHeld = (result: unknown): boolean =>
     result instanceof Failure && codes.includes(result.code);
   const atMs = (): number => clock.monotonicUs() / 1000;
@@ -54,7 +54,7 @@ function retries(clock: Clock, patienceNowMs: number, codes: readonly string[]):
       begin();
     },
     retryNow(call) {
-      const endMs = atMs() + patienceNowMs;
+      const endMs = atMs() + syncTimeoutMs;
       for (;;) {
         const result = call();
         if (!isHeld(result) || atMs() >= endMs) return result;

@@ -11,7 +11,7 @@ test('information about the process and the machine is available', () => {
   assert.match(host.osName, /^\S+ \S+ \S+$/);
   assert.ok(host.systemMemoryBytes > 1 << 20);
   assert.equal(host.environment('no such variable'), undefined);
-  assert.equal(host.currentFolder(), process.cwd());
+  assert.equal(host.currentDirectory(), process.cwd());
 });
 
 test('memory is resident, and the heap lies within its limit', () => {
@@ -58,7 +58,7 @@ test('CPU time is counted in seconds and grows with work', () => {
 });
 
 test('a missing directory cannot become the working directory', () => {
-  assert.equal(codeOf(nodeHost().changeFolder('/no/such/folder')), 'ENOENT');
+  assert.equal(codeOf(nodeHost().changeDirectory('/no/such/folder')), 'ENOENT');
 });
 
 test('a program that cannot be started ends with a failure', async () => {

@@ -26,11 +26,16 @@ import type {
 } from '../platform/host.ts';
 import { collation } from './collation.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
-import { currentFolder, type Folder, onWindows, processFolder } from './folder.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
-import { isOneFile } from './one-file.ts';
 import { quota } from './quota.ts';
+import { isStandaloneExecutable } from './standalone-executable.ts';
 import { monotonicMs, setImmediate, setTimeout } from './timers.ts';
+import {
+  currentDirectory,
+  onWindows,
+  processDirectory,
+  type WorkingDirectory,
+} from './working-directory.ts';
 
 const settingPaths: Record<KernelSetting, string> = {
   overcommit_memory: '/proc/sys/vm/overcommit_memory',
@@ -49,7 +54,7 @@ const recentMs = 100;
 /** How long resource limits are cached. They can change at run time, but rarely do. */
 const limitsMs = 10_000;
 
-export function nodeHost(folder: Folder = processFolder): Host {
+export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
   setAddressSpaceLimit(addressSpaceBytesMax);
   return {
     ...identity(),
@@ -65,8 +70,8 @@ export function nodeHost(folder: Folder = processFolder): Host {
     oomScoreAdj,
     setOomScoreAdj: (value) =>
       attemptVoid(() => writeFileSync('/proc/self/oom_score_adj', String(value))),
-    currentFolder: () => folder.path,
-    changeFolder: (path) => folder.change(path),
+    currentDirectory: () => directory.path,
+    changeDirectory: (path) => directory.change(path),
     setUmask: (mask) => process.umask(mask),
     setTitle: (title) => {
       process.title = unicodeText(title);
@@ -81,7 +86,7 @@ export function nodeHost(folder: Folder = processFolder): Host {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, us / 1000);
     },
     runProgram,
-    daemonize: daemonizer(currentFolder()),
+    daemonize: daemonizer(currentDirectory()),
     suspend: () => process.kill(process.pid, 'SIGSTOP'),
     exit: (code) => process.exit(code),
   };
@@ -138,7 +143,7 @@ function environment(name: string): string | undefined {
 
 /** Windows ignores shebang lines, so a script is run through Node explicitly. */
 function runnable(words: readonly string[]): readonly string[] {
-  const isScript = onWindows && !isOneFile() && /\.[cm]?js$/i.test(words[0]);
+  const isScript = onWindows && !isStandaloneExecutable() && /\.[cm]?js$/i.test(words[0]);
   return isScript ? [byteText(process.execPath), ...words] : words;
 }
 
@@ -157,16 +162,16 @@ function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void):
   return { pid: child.pid ?? 0, kill: () => child.kill('SIGKILL') };
 }
 
-function daemonizer(folder: string): Host['daemonize'] {
+function daemonizer(directory: string): Host['daemonize'] {
   return (input, done) => {
     const [, name, ...args] = process.argv;
     // The standalone executable selects its program by argv[0].
-    const [words, asName] = isOneFile()
+    const [words, asName] = isStandaloneExecutable()
       ? [args, { argv0: name }]
       : [[...process.execArgv, name, ...args], {}];
     const child = spawn(process.execPath, words, {
       ...asName,
-      cwd: folder,
+      cwd: directory,
       detached: true,
       env: { ...process.env, [daemonVariable]: '1' },
       stdio: ['pipe', 'ignore', 'ignore'],

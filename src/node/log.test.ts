@@ -13,15 +13,15 @@ test(
   'lines are appended to a file, which may be rotated meanwhile',
   on(
     () => nodeTrial({}),
-    async ({ folder }) => {
+    async ({ directory }) => {
       const log = nodeLog();
-      assert.equal(log.toFile(`${folder}/log`), undefined);
+      assert.equal(log.toFile(`${directory}/log`), undefined);
       log.write('one');
       log.write('caf\xe9');
-      renameSync(`${folder}/log`, `${folder}/log.1`);
+      renameSync(`${directory}/log`, `${directory}/log.1`);
       log.write('three');
-      assert.equal(readFileSync(`${folder}/log.1`, 'latin1'), 'one\ncaf\xe9\n');
-      assert.equal(readFileSync(`${folder}/log`, 'latin1'), 'three\n');
+      assert.equal(readFileSync(`${directory}/log.1`, 'latin1'), 'one\ncaf\xe9\n');
+      assert.equal(readFileSync(`${directory}/log`, 'latin1'), 'three\n');
     },
   ),
 );
@@ -30,12 +30,12 @@ test(
   'a file that cannot be opened is a failure, and the old destination stays',
   on(
     () => nodeTrial({}),
-    async ({ folder }) => {
+    async ({ directory }) => {
       const log = nodeLog();
-      log.toFile(`${folder}/log`);
-      assert.equal(codeOf(log.toFile(`${folder}/none/log`)), 'ENOENT');
+      log.toFile(`${directory}/log`);
+      assert.equal(codeOf(log.toFile(`${directory}/none/log`)), 'ENOENT');
       log.write('still here');
-      assert.equal(readFileSync(`${folder}/log`, 'latin1'), 'still here\n');
+      assert.equal(readFileSync(`${directory}/log`, 'latin1'), 'still here\n');
     },
   ),
 );

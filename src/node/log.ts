@@ -5,24 +5,24 @@
 import { appendFileSync, writeSync } from 'node:fs';
 import type { Log } from '../platform/log.ts';
 import { attemptVoid } from './failures.ts';
-import { type Folder, processFolder } from './folder.ts';
+import { processDirectory, type WorkingDirectory } from './working-directory.ts';
 
 /** The number of attempts to write to a full pipe before the rest of the line is dropped. */
 const triesMax = 100;
 
-export function nodeLog(folder: Folder = processFolder): Log {
+export function nodeLog(directory: WorkingDirectory = processDirectory): Log {
   let path = '';
   return {
     toFile(next) {
       const failed =
-        next === '' ? undefined : attemptVoid(() => appendFileSync(folder.at(next), ''));
+        next === '' ? undefined : attemptVoid(() => appendFileSync(directory.at(next), ''));
       if (failed === undefined) path = next;
       return failed;
     },
     write(line) {
       const bytes = Buffer.from(`${line}\n`, 'latin1');
       if (path === '') writeOut(bytes);
-      else attemptVoid(() => appendFileSync(folder.at(path), bytes));
+      else attemptVoid(() => appendFileSync(directory.at(path), bytes));
     },
   };
 }

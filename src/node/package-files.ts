@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { failure } from '../platform/failure.ts';
 import type { PackageFiles } from '../platform/package-files.ts';
-import { assetOf } from './one-file.ts';
+import { assetOf } from './standalone-executable.ts';
 import { setImmediate } from './timers.ts';
 
 /** The directory of `main.cjs`. Undefined when the unbundled sources run. */
-declare const starlingFolder: string | undefined;
+declare const starlingDirectory: string | undefined;
 /** Returns the gzipped files in base64, keyed by path. */
 declare const starlingFiles: (() => Readonly<Record<string, string>>) | undefined;
 
@@ -22,9 +22,9 @@ export const nodePackageFiles: PackageFiles = {
       setImmediate(() => done(asset));
       return;
     }
-    const folder = typeof starlingFolder === 'string' ? starlingFolder : '';
-    readFile(join(folder, path), (error, bytes) => {
-      const found = error === null && folder !== '' ? bytes : bundled(path);
+    const directory = typeof starlingDirectory === 'string' ? starlingDirectory : '';
+    readFile(join(directory, path), (error, bytes) => {
+      const found = error === null && directory !== '' ? bytes : bundled(path);
       done(found === undefined ? failure('ENOENT') : new Uint8Array(found));
     });
   },

@@ -4,7 +4,6 @@ import type { Platform } from '../platform/platform.ts';
 import { nodeEncryption } from './age.ts';
 import { nodeClock } from './clock.ts';
 import { nodeDisk } from './disk.ts';
-import { type Folder, onWindows, processFolder } from './folder.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { nodeHost } from './host.ts';
 import { nodeHttp } from './http/server.ts';
@@ -19,15 +18,19 @@ import { nodeShell } from './shell.ts';
 import { nodeThreads } from './threads.ts';
 import { Turn } from './turn.ts';
 import { nodeWeb } from './web.ts';
+import { onWindows, processDirectory, type WorkingDirectory } from './working-directory.ts';
 
 /** Shared by all servers of the process; each read and send completes before the next starts. */
 let internals: SocketInternals | undefined;
 
 /**
- * `folder` is the base of relative paths. With `keepsProcess`, timers, sockets and threads keep the
- * process alive.
+ * `directory` is the base of relative paths. With `keepsProcess`, timers, sockets and threads keep
+ * the process alive.
  */
-export function nodePlatform(folder: Folder = processFolder, keepsProcess = true): Platform {
+export function nodePlatform(
+  directory: WorkingDirectory = processDirectory,
+  keepsProcess = true,
+): Platform {
   if (internals === undefined) {
     // Start libuv's thread pool early. If the system permits no threads, the process aborts, and
     // that should happen before there is data to lose.
@@ -43,13 +46,13 @@ export function nodePlatform(folder: Folder = processFolder, keepsProcess = true
   };
   return {
     clock,
-    network: nodeNetwork(internals, { folder, keepsProcess, turn, secured }),
+    network: nodeNetwork(internals, { directory, keepsProcess, turn, secured }),
     http: nodeHttp({ keepsProcess, tls: () => tls }),
-    disk: nodeDisk(folder, onWindows ? heldFiles(clock) : noHeldFiles),
+    disk: nodeDisk(directory, onWindows ? heldFiles(clock) : noHeldFiles),
     random: nodeRandom(),
     threads: nodeThreads(keepsProcess),
-    log: nodeLog(folder),
-    host: nodeHost(folder),
+    log: nodeLog(directory),
+    host: nodeHost(directory),
     web: nodeWeb,
     shell: nodeShell,
     encryption: nodeEncryption,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Failure } from '../platform/failure.ts';
-import { onWindows } from './folder.ts';
 import { nodeShell } from './shell.ts';
+import { onWindows } from './working-directory.ts';
 
 const output = (command: string): Promise<string | Failure> =>
   new Promise((resolve) => nodeShell.output(command, resolve));

@@ -79,7 +79,7 @@ function follow(
   worker.on('error', (error) => finish(new Failure('EJOB', error.message)));
   worker.on('exit', () => finish(whyEnded));
   return {
-    tell: (message) => outbox.postMessage(message),
+    send: (message) => outbox.postMessage(message),
     cancel: () => {
       whyEnded = failure('ECANCELED');
       worker.terminate();

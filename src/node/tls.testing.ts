@@ -18,8 +18,8 @@ export function identity(name: string): TlsIdentity {
 export const tlsSettings: TlsSettings = {
   own: identity('server'),
   client: identity('client'),
-  authoritiesFile: certificate('authority.crt'),
-  authoritiesFolder: '',
+  caFile: certificate('authority.crt'),
+  caDirectory: '',
   clientCertificates: 'yes',
   protocols: '',
   ciphers: '',

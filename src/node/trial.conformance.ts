@@ -7,21 +7,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Platform } from '../platform/platform.ts';
 import type { Trial } from '../platform/trial.conformance.ts';
-import { onWindows } from './folder.ts';
 import { nodePlatform } from './platform.ts';
+import { onWindows } from './working-directory.ts';
 
 const timeoutMs = 10_000;
 /** The number of event loop turns before the wait starts to sleep. */
 const eagerTurns = 200;
 
 export function nodeTrial(instead: Partial<Platform>): Trial {
-  const folder = mkdtempSync(join(tmpdir(), 'starling-trial-'));
+  const directory = mkdtempSync(join(tmpdir(), 'starling-trial-'));
   return {
     platform: { ...nodePlatform(), ...instead },
-    folder,
+    directory,
     isWindows: onWindows,
     until: waitUntil,
-    close: () => rmSync(folder, { recursive: true }),
+    close: () => rmSync(directory, { recursive: true }),
   };
 }
 

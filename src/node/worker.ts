@@ -9,16 +9,16 @@ import {
   receiveMessageOnPort,
   workerData,
 } from 'node:worker_threads';
-import { type JobKind, type JobWorld, stepUnits, type ThreadData } from '../platform/threads.ts';
+import { type JobHost, type JobKind, stepUnits, type ThreadData } from '../platform/threads.ts';
 import { nodeClock } from './clock.ts';
+import { cpuYielder, lowerThreadPriority } from './cpu-yielder.ts';
 import { nodeDisk } from './disk.ts';
-import { onWindows, processFolder } from './folder.ts';
-import { giveWay, stepBack } from './give-way.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { importJob } from './job-code.ts';
 import type { FromWorker, WorkerStart } from './threads.ts';
+import { onWindows, processDirectory } from './working-directory.ts';
 
-function say(what: FromWorker): void {
+function post(what: FromWorker): void {
   parentPort?.postMessage(what);
 }
 
@@ -27,15 +27,15 @@ const clock = new Int32Array(new SharedArrayBuffer(4));
 /** A long wait for a locked file is acceptable, because it blocks only this thread. */
 const heldMs = 10_000;
 
-const world: JobWorld = {
-  report: (message) => say({ says: 'report', message }),
-  disk: nodeDisk(processFolder, onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles),
+const host: JobHost = {
+  report: (message) => post({ says: 'report', message }),
+  disk: nodeDisk(processDirectory, onWindows ? heldFiles(nodeClock(), heldMs) : noHeldFiles),
   pause: (us) => void Atomics.wait(clock, 0, 0, us / 1000),
 };
 
 async function work(start: WorkerStart): Promise<void> {
   // Lower the priority first, because loading and compiling the job takes about 100 ms.
-  if (start.stepsBack === true) stepBack();
+  if (start.stepsBack === true) lowerThreadPriority();
   // Only jobs that save or load values need the registered types.
   if (start.module.startsWith('persistence/')) await import('../types/registry.ts');
   const found = (await importJob(start.module))[start.name];
@@ -44,24 +44,24 @@ async function work(start: WorkerStart): Promise<void> {
     return;
   }
   const kind = found as JobKind<ThreadData>;
-  const job = kind.begin(start.data, world);
-  const way = kind.isUrgent === true ? undefined : giveWay(kind.isAwaited === true);
+  const job = kind.begin(start.data, host);
+  const way = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
   do {
-    tellAll(start.inbox, (message) => job.told(message));
+    deliverAll(start.inbox, (message) => job.receive(message));
     const sleepUs = way?.sleepUs(performance.now()) ?? 0;
-    if (sleepUs > 0) world.pause(sleepUs);
+    if (sleepUs > 0) host.pause(sleepUs);
   } while (!job.step(stepUnits));
-  say({ says: 'done' });
+  post({ says: 'done' });
 }
 
-function tellAll(inbox: MessagePort, tell: (message: ThreadData) => void): void {
+function deliverAll(inbox: MessagePort, deliver: (message: ThreadData) => void): void {
   for (;;) {
     const found = receiveMessageOnPort(inbox);
     if (found === undefined) return;
-    tell(found.message as ThreadData);
+    deliver(found.message as ThreadData);
   }
 }
 
 work(workerData as WorkerStart).catch((error: unknown) =>
-  say({ says: 'failed', why: error instanceof Error ? error.message : String(error) }),
+  post({ says: 'failed', why: error instanceof Error ? error.message : String(error) }),
 );

@@ -36,7 +36,7 @@ export class KeyPace {
   }
 
   /** Sleeps briefly if a delay is outstanding. Returns false if there is none. */
-  naps(): boolean {
+  sleepIfDue(): boolean {
     if (!this.isSlow) this.#owedUs = 0;
     if (this.#owedUs <= 0) return false;
     const us = Math.min(this.#owedUs, sleepUs);

@@ -25,7 +25,7 @@ export type SnapshotFormat = RdbWriterOptions | BaseCommandsOptions;
 
 export interface RdbFilePlan {
   /** Absolute. */
-  readonly folder: string;
+  readonly directory: string;
   /** The temporary and final file names within the directory. */
   readonly temporary: string;
   readonly target: string;
@@ -76,7 +76,8 @@ export class RdbFile {
     const file = disk.openNow(temporaryPath(plan), 'write');
     if (file instanceof Failure) {
       this.error =
-        `Failed opening the temp RDB file ${plan.temporary} (in server root dir ${plan.folder}) ` +
+        `Failed opening the temp RDB file ${plan.temporary} ` +
+        `(in server root dir ${plan.directory}) ` +
         `for saving: ${file.message}`;
       return;
     }
@@ -123,19 +124,19 @@ export class RdbFile {
   }
 }
 
-export function temporaryPath({ folder, temporary }: RdbFilePlan): string {
-  return pathIn(folder, temporary);
+export function temporaryPath({ directory, temporary }: RdbFilePlan): string {
+  return pathIn(directory, temporary);
 }
 
 /** Renames the finished file to its final name. Returns a log message on failure. */
 export function renameToFinal(disk: JobDisk, plan: RdbFilePlan): string | undefined {
-  const { folder, target, temporary } = plan;
-  const failed = disk.renameNow(temporaryPath(plan), pathIn(folder, target));
+  const { directory, target, temporary } = plan;
+  const failed = disk.renameNow(temporaryPath(plan), pathIn(directory, target));
   if (failed === undefined) return undefined;
   disk.unlinkNow(temporaryPath(plan));
   return (
     `Error moving temp DB file ${temporary} on the final destination ${target} ` +
-    `(in server root dir ${folder}): ${failed.message}`
+    `(in server root dir ${directory}): ${failed.message}`
   );
 }
 
@@ -144,6 +145,6 @@ export function directorySyncWarning({ message }: Failure): string {
   return `Failed to fsync directory while saving DB: ${message}`;
 }
 
-export function pathIn(folder: string, name: string): string {
-  return folder.endsWith('/') ? folder + name : `${folder}/${name}`;
+export function pathIn(directory: string, name: string): string {
+  return directory.endsWith('/') ? directory + name : `${directory}/${name}`;
 }

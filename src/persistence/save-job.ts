@@ -35,21 +35,21 @@ export const saveJob: JobKind<SaveJobData> = {
   begin({ auxiliary, keyDelay, memory, plan, progress }, { disk, pause, report }): Job {
     const bulk = frozenBulk(auxiliary);
     const file = new RdbFile(new SnapshotView(memory), disk, { ...plan, bulk });
-    const told = new Int32Array(progress);
+    const counters = new Int32Array(progress);
     const pace = new KeyPace(keyDelay, pause);
     let isWritten = false;
     return {
       step(units) {
-        if (pace.naps()) return false;
+        if (pace.sleepIfDue()) return false;
         if (isWritten) return true;
         const keys = file.keys;
         isWritten = file.step(pace.unitsOf(units));
-        Atomics.store(told, 0, file.keys);
+        Atomics.store(counters, 0, file.keys);
         pace.wrote(file.keys - keys);
         if (isWritten && file.error !== undefined) report(file.error);
         return isWritten && !pace.isSlow;
       },
-      told() {},
+      receive() {},
     };
   },
 };

@@ -61,14 +61,14 @@ export class SnapshotJobs {
   latestBeginUs = 0;
   begun = 0;
   readonly #keyDelay = new SharedArrayBuffer(4);
-  readonly #world: SnapshotHost;
+  readonly #host: SnapshotHost;
   readonly #copies: PageCopies;
   #running: Running | undefined;
   readonly #whenIdle: (() => void)[] = [];
 
-  constructor(world: SnapshotHost) {
-    this.#world = world;
-    this.#copies = new PageCopies(world.keyspace.arena);
+  constructor(host: SnapshotHost) {
+    this.#host = host;
+    this.#copies = new PageCopies(host.keyspace.arena);
   }
 
   /** What the running job is for. */
@@ -110,7 +110,7 @@ export class SnapshotJobs {
     },
   ): Failure | undefined {
     assert(this.#running === undefined, 'snapshot: only one job runs at a time');
-    const { event, keyspace, threads } = this.#world;
+    const { event, keyspace, threads } = this.#host;
     const progress = new SharedArrayBuffer(4);
     const running: Running = {
       purpose,
@@ -152,8 +152,8 @@ export class SnapshotJobs {
   }
 
   /** Sends a message to the running job. */
-  tell(message: ThreadData): void {
-    this.#running?.job?.tell(message);
+  sendToJob(message: ThreadData): void {
+    this.#running?.job?.send(message);
   }
 
   /** Ends the snapshot, if any, at once. `done` is called when the job has stopped. */
@@ -172,7 +172,7 @@ export class SnapshotJobs {
   }
 
   #begin(): SnapshotMemory {
-    const { keyspace, monotonicUs } = this.#world;
+    const { keyspace, monotonicUs } = this.#host;
     const startUs = monotonicUs();
     keyspace.isKept = true;
     const memory = this.#copies.begin();
@@ -183,8 +183,8 @@ export class SnapshotJobs {
 
   #end(): void {
     this.#copies.end();
-    this.#world.keyspace.auxiliary.thaw();
-    this.#world.keyspace.isKept = false;
+    this.#host.keyspace.auxiliary.thaw();
+    this.#host.keyspace.isKept = false;
   }
 }
 

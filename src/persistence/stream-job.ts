@@ -14,7 +14,7 @@ import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
 import type { DatabaseRoots } from '../keyspace/key-walk.ts';
 import type { SnapshotMemory } from '../memory/pages.ts';
 import { SnapshotView } from '../memory/snapshot-view.ts';
-import type { Job, JobKind, JobWorld, ThreadData } from '../platform/threads.ts';
+import type { Job, JobHost, JobKind, ThreadData } from '../platform/threads.ts';
 import { BaseCommands, type BaseCommandsOptions } from './aof/base-commands.ts';
 import { KeyPace } from './key-pace.ts';
 import type { ByteSink } from './rdb/byte-sink.ts';
@@ -57,7 +57,7 @@ export interface StreamJobData {
 }
 
 class Pieces implements ByteSink {
-  readonly #world: JobWorld;
+  readonly #host: JobHost;
   readonly #memory: Uint8Array;
   /** Writable slots. The first one is being filled. */
   readonly #free: number[];
@@ -65,8 +65,8 @@ class Pieces implements ByteSink {
   readonly #ahead: number[] = [];
   #length = 0;
 
-  constructor(world: JobWorld, memory: SharedArrayBuffer) {
-    this.#world = world;
+  constructor(host: JobHost, memory: SharedArrayBuffer) {
+    this.#host = host;
     this.#memory = new Uint8Array(memory);
     this.#free = Array.from({ length: memory.byteLength / pieceBytes }, (_, slot) => slot);
   }
@@ -91,7 +91,7 @@ class Pieces implements ByteSink {
     const [slot] = this.#free;
     const mayKeep = this.#free.length > 1;
     const from = slot * pieceBytes;
-    this.#world.report(mayKeep ? [slot, length] : this.#memory.slice(from, from + length));
+    this.#host.report(mayKeep ? [slot, length] : this.#memory.slice(from, from + length));
     this.#ahead.push(mayKeep ? slot : -1);
     if (mayKeep) this.#free.shift();
     this.#length = 0;
@@ -106,34 +106,34 @@ export const streamJob: JobKind<StreamJobData> = {
   module: 'persistence/stream-job',
   name: 'streamJob',
   isAwaited: true,
-  begin(data, world): Job {
+  begin(data, host): Job {
     const { auxiliary, databases, format, keyDelay, memory, pieces: slotMemory, progress } = data;
-    const pieces = new Pieces(world, slotMemory);
+    const pieces = new Pieces(host, slotMemory);
     const view = new SnapshotView(memory);
     const writer =
       'version' in format
         ? new RdbWriter(view, pieces, format)
         : new BaseCommands(view, pieces, format);
-    const told = new Int32Array(progress);
-    const pace = new KeyPace(keyDelay, (us) => world.pause(us));
+    const counters = new Int32Array(progress);
+    const pace = new KeyPace(keyDelay, (us) => host.pause(us));
     let isWritten = false;
     writer.begin(databases, frozenBulk(auxiliary));
     return {
       step(units) {
         if (pieces.isFarAhead) {
-          world.pause(waitUs);
+          host.pause(waitUs);
           return false;
         }
-        if (pace.naps()) return false;
+        if (pace.sleepIfDue()) return false;
         if (isWritten) return true;
         const { keys } = writer;
         isWritten = writer.step(pace.unitsOf(units));
-        Atomics.store(told, 0, writer.keys);
+        Atomics.store(counters, 0, writer.keys);
         if (isWritten || pace.isSlow) pieces.flush();
         pace.wrote(writer.keys - keys);
         return isWritten && !pace.isSlow;
       },
-      told(taken) {
+      receive(taken) {
         if (typeof taken === 'number') pieces.taken(taken);
       },
     };

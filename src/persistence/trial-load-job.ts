@@ -68,7 +68,7 @@ export const trialLoadJob: JobKind<TrialLoadData> = {
         }
         return false;
       },
-      told() {},
+      receive() {},
     };
   },
 };

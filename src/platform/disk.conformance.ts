@@ -68,7 +68,7 @@ const pathCalls: Record<string, [PathCall, (disk: Disk, path: string) => unknown
 export function diskConformance(name: string, make: MakeTrial): void {
   filesByCallback(name, make);
   filesNow(name, make);
-  folders(name, make);
+  directories(name, make);
   failing(name, make);
 }
 
@@ -77,7 +77,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
     `${name}: written data is read back, whole and in parts`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       await write(trial, path, 'write', 'hello, world');
       const all = await success<Uint8Array>(trial, (done) => disk.readAll(path, done));
       assert.deepEqual(Array.from(all), Array.from(bytesOf('hello, world')));
@@ -95,7 +95,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
     `${name}: writing truncates a file, appending keeps it, and both create it`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       await write(trial, path, 'append', 'one');
       await write(trial, path, 'append', ' two');
       assert.equal(textNow(disk, path), 'one two');
@@ -107,7 +107,7 @@ function filesByCallback(name: string, make: MakeTrial): void {
   test(
     `${name}: calls on one file complete in order (2)`,
     on(make, async (trial) => {
-      const file = await open(trial, `${trial.folder}/file`, 'append');
+      const file = await open(trial, `${trial.directory}/file`, 'append');
       const ends: string[] = [];
       const ended = (what: string) => (result: Failure | undefined) => {
         succeeded(result);
@@ -121,14 +121,14 @@ function filesByCallback(name: string, make: MakeTrial): void {
       assert.equal(ends.length, 0);
       await trial.until(() => ends.includes('close'));
       assert.deepEqual(ends, ['a', 'bb', 'ccc', 'datasync', 'truncate', 'sync', 'close']);
-      assert.equal(textNow(trial.platform.disk, `${trial.folder}/file`), 'abbc');
+      assert.equal(textNow(trial.platform.disk, `${trial.directory}/file`), 'abbc');
     }),
   );
 
   test(
     `${name}: a part of a buffer can be written, also from shared memory`,
     on(make, async (trial) => {
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       const file = await open(trial, path, 'write');
       const shared = new Uint8Array(new SharedArrayBuffer(8));
       shared.set(bytesOf('abcdefgh'));
@@ -143,9 +143,9 @@ function filesByCallback(name: string, make: MakeTrial): void {
 function filesNow(name: string, make: MakeTrial): void {
   test(
     `${name}: every call on a file has a synchronous form`,
-    on(make, async ({ platform: { disk }, folder }) => {
+    on(make, async ({ platform: { disk }, directory }) => {
       for (const how of ['append', 'write'] as const) {
-        const path = `${folder}/${how}`;
+        const path = `${directory}/${how}`;
         const file = succeeded(disk.openNow(path, 'append'));
         assert.equal(file.writeNow(bytesOf('0123456789'), 0, 10), 10);
         assert.equal(file.syncNow(), undefined);
@@ -165,32 +165,32 @@ function filesNow(name: string, make: MakeTrial): void {
 
   test(
     `${name}: text is loaded and replaced with one byte per character`,
-    on(make, async ({ platform: { disk }, folder }) => {
-      const path = `${folder}/redis.conf`;
+    on(make, async ({ platform: { disk }, directory }) => {
+      const path = `${directory}/redis.conf`;
       assert.equal(disk.replaceTextNow(path, 'port 1\n\xff\x00'), undefined);
       assert.equal(disk.loadTextNow(path), 'port 1\n\xff\x00');
       assert.equal(disk.replaceTextNow(path, ''), undefined);
       assert.equal(disk.loadTextNow(path), '');
-      assert.deepEqual(disk.readDirectoryNow(folder), ['redis.conf'], 'nothing is left over');
-      assert.equal(codeOf(disk.replaceTextNow(`${folder}/none/x`, 'x')), 'ENOENT');
+      assert.deepEqual(disk.readDirectoryNow(directory), ['redis.conf'], 'nothing is left over');
+      assert.equal(codeOf(disk.replaceTextNow(`${directory}/none/x`, 'x')), 'ENOENT');
     }),
   );
 }
 
-function folders(name: string, make: MakeTrial): void {
+function directories(name: string, make: MakeTrial): void {
   test(
     `${name}: files can be renamed over others, and removed`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
-      const [from, to] = [`${trial.folder}/from`, `${trial.folder}/to`];
+      const [from, to] = [`${trial.directory}/from`, `${trial.directory}/to`];
       await write(trial, from, 'write', 'new');
       await write(trial, to, 'write', 'old');
       await success<undefined>(trial, (done) => disk.rename(from, to, done));
       assert.equal(textNow(disk, to), 'new');
       assert.equal(disk.renameNow(to, from), undefined);
-      assert.deepEqual(disk.readDirectoryNow(trial.folder), ['from']);
+      assert.deepEqual(disk.readDirectoryNow(trial.directory), ['from']);
       await success<undefined>(trial, (done) => disk.unlink(from, done));
-      assert.deepEqual(disk.readDirectoryNow(trial.folder), []);
+      assert.deepEqual(disk.readDirectoryNow(trial.directory), []);
     }),
   );
 
@@ -198,7 +198,7 @@ function folders(name: string, make: MakeTrial): void {
     `${name}: an open file stays usable after it is unlinked`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
-      const [path, other] = [`${trial.folder}/file`, `${trial.folder}/other`];
+      const [path, other] = [`${trial.directory}/file`, `${trial.directory}/other`];
       const file = await open(trial, path, 'append');
       assert.equal(file.writeNow(bytesOf('a'), 0, 1), 1);
       assert.equal(disk.renameNow(path, other), undefined);
@@ -215,15 +215,17 @@ function folders(name: string, make: MakeTrial): void {
     `${name}: directories are created, listed and synced`,
     on(make, async (trial) => {
       const { disk } = trial.platform;
-      const folder = `${trial.folder}/appendonlydir`;
-      await success<undefined>(trial, (done) => disk.mkdir(folder, done));
-      for (const file of ['b', 'a', 'C']) await write(trial, `${folder}/${file}`, 'write', file);
-      const names = await success<readonly string[]>(trial, (d) => disk.readDirectory(folder, d));
+      const directory = `${trial.directory}/appendonlydir`;
+      await success<undefined>(trial, (done) => disk.mkdir(directory, done));
+      for (const file of ['b', 'a', 'C']) await write(trial, `${directory}/${file}`, 'write', file);
+      const names = await success<readonly string[]>(trial, (d) =>
+        disk.readDirectory(directory, d),
+      );
       assert.deepEqual(names, ['C', 'a', 'b']);
-      await success<undefined>(trial, (done) => disk.syncDirectory(folder, done));
-      assert.equal(disk.syncDirectoryNow(folder), undefined);
-      assert.equal(disk.mkdirNow(`${folder}/below`), undefined);
-      assert.deepEqual(disk.readDirectoryNow(folder), ['C', 'a', 'b', 'below']);
+      await success<undefined>(trial, (done) => disk.syncDirectory(directory, done));
+      assert.equal(disk.syncDirectoryNow(directory), undefined);
+      assert.equal(disk.mkdirNow(`${directory}/below`), undefined);
+      assert.deepEqual(disk.readDirectoryNow(directory), ['C', 'a', 'b', 'below']);
     }),
   );
 
@@ -231,14 +233,14 @@ function folders(name: string, make: MakeTrial): void {
     `${name}: stat reports the kind, size and time`,
     on(make, async (trial) => {
       const { disk, clock } = trial.platform;
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       await write(trial, path, 'write', '12345');
       const stat = await success<FileStat>(trial, (done) => disk.stat(path, done));
       assert.deepEqual([stat.kind, stat.sizeBytes], ['file', 5]);
       assert.ok(Math.abs(stat.modifiedMs - clock.nowMs()) < 60_000);
       assert.ok(Number.isInteger(stat.modifiedMs));
       assert.equal(stat.mode & 0o400, 0o400);
-      assert.equal(succeeded(disk.statNow(trial.folder)).kind, 'directory');
+      assert.equal(succeeded(disk.statNow(trial.directory)).kind, 'directory');
     }),
   );
 }
@@ -249,7 +251,7 @@ function failing(name: string, make: MakeTrial): void {
       `${name}: ${call} of a missing path fails, in both forms`,
       on(make, async (trial) => {
         const { disk } = trial.platform;
-        const path = `${trial.folder}/nothing`;
+        const path = `${trial.directory}/nothing`;
         assert.equal(await failureCode(trial, (done) => start(disk, path, done)), 'ENOENT');
         assert.equal(codeOf(now(disk, path)), 'ENOENT');
       }),
@@ -261,20 +263,20 @@ function failing(name: string, make: MakeTrial): void {
     on(make, async (trial) => {
       const { isWindows = false, platform } = trial;
       const { disk } = platform;
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       await write(trial, path, 'write', 'x');
       assert.equal(codeOf(disk.mkdirNow(path)), 'EEXIST');
       assert.equal(codeOf(disk.readDirectoryNow(path)), 'ENOTDIR');
       assert.equal(codeOf(disk.statNow(`${path}/below`)), isWindows ? 'ENOENT' : 'ENOTDIR');
-      assert.equal(codeOf(disk.readAllNow(trial.folder)), 'EISDIR');
-      if (!isWindows) assert.equal(codeOf(disk.openNow(trial.folder, 'append')), 'EISDIR');
+      assert.equal(codeOf(disk.readAllNow(trial.directory)), 'EISDIR');
+      if (!isWindows) assert.equal(codeOf(disk.openNow(trial.directory, 'append')), 'EISDIR');
     }),
   );
 
   test(
     `${name}: a failure carries the system's text`,
-    on(make, async ({ platform: { disk }, folder }) => {
-      const failed = disk.loadTextNow(`${folder}/nothing`) as Failure;
+    on(make, async ({ platform: { disk }, directory }) => {
+      const failed = disk.loadTextNow(`${directory}/nothing`) as Failure;
       assert.equal(failed.message, 'No such file or directory');
     }),
   );

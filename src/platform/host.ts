@@ -60,8 +60,8 @@ export interface Host {
   oomScoreAdj(): number | undefined;
   setOomScoreAdj(value: number): Failure | undefined;
 
-  currentFolder(): string;
-  changeFolder(path: string): Failure | undefined;
+  currentDirectory(): string;
+  changeDirectory(path: string): Failure | undefined;
   setUmask(mask: number): number;
 
   /** The name that `ps` shows. */

@@ -14,7 +14,7 @@ class Witness implements ConnectionHandler {
   /** If set, receives the data instead of `bytes`. */
   onReceived: ((bytes: Uint8Array, end: number) => void) | undefined;
   drains = 0;
-  /** Ranges that `together` could not send completely. */
+  /** Ranges that `batchWrites` could not send completely. */
   readonly cuts: Uint8Array[] = [];
   reasons: string[] = [];
 
@@ -134,7 +134,7 @@ function expectPattern(witness: Witness): { count: number } {
 export function networkConformance(name: string, make: MakeTrial): void {
   exchanging(name, make);
   writing(name, make);
-  writingTogether(name, make);
+  batchedWrites(name, make);
   closing(name, make);
   failing(name, make);
 }
@@ -216,7 +216,7 @@ function exchanging(name: string, make: MakeTrial): void {
   test(
     `${name}: a unix socket carries bytes, and its addresses are its path`,
     on(make, async (trial) => {
-      const path = `${trial.folder}/socket`;
+      const path = `${trial.directory}/socket`;
       const sides: Side[] = [];
       const { network } = trial.platform;
       const listening = await success<Listening>(trial, (done) =>
@@ -319,7 +319,7 @@ class PatternWriter {
     else this.isRefused = true;
   }
 
-  /** Overwrites the buffers that were sent. Call it after `together`. */
+  /** Overwrites the buffers that were sent. Call it after `batchWrites`. */
   spoil(): void {
     const { cuts } = this.#side.witness;
     if (cuts.length > 0) this.isRefused = true;
@@ -330,7 +330,7 @@ class PatternWriter {
   }
 }
 
-function writingTogether(name: string, make: MakeTrial): void {
+function batchedWrites(name: string, make: MakeTrial): void {
   test(
     `${name}: batched writes arrive in order on each of many connections`,
     on(make, async (trial) => {
@@ -344,7 +344,7 @@ function writingTogether(name: string, make: MakeTrial): void {
       const seen = clients.map(({ witness }) => expectPattern(witness));
       const writers = servers.map((side) => new PatternWriter(side));
       for (const lengths of [[1], [71, 71], [5, 9000, 6], [4096, 4097], [2]]) {
-        trial.platform.network.together(() => {
+        trial.platform.network.batchWrites(() => {
           for (const length of lengths) for (const writer of writers) writer.write(length);
         });
         for (const writer of writers) writer.spoil();
@@ -365,7 +365,7 @@ function writingTogether(name: string, make: MakeTrial): void {
       const writer = new PatternWriter(server);
       let sent = 0;
       const writeSome = (): void => {
-        trial.platform.network.together(() => writer.write(4000));
+        trial.platform.network.batchWrites(() => writer.write(4000));
         writer.spoil();
         sent += 4000;
       };
@@ -382,7 +382,7 @@ function writingTogether(name: string, make: MakeTrial): void {
   test(
     `${name}: data written in the same batch as an end arrives before it`,
     onPair(make, async ({ client, server }, trial) => {
-      trial.platform.network.together(() => {
+      trial.platform.network.batchWrites(() => {
         send(server.connection, 'good');
         send(server.connection, 'bye');
         server.connection.end();
@@ -396,7 +396,7 @@ function writingTogether(name: string, make: MakeTrial): void {
     `${name}: destroying one connection in a batch affects no other`,
     on(make, async (trial) => {
       const both = [await pair(trial), await pair(trial)];
-      trial.platform.network.together(() => {
+      trial.platform.network.batchWrites(() => {
         for (const { server } of both) send(server.connection, 'x');
         both[0].server.connection.destroy();
       });
@@ -543,7 +543,7 @@ function failing(name: string, make: MakeTrial): void {
     `${name}: connecting to a port without a listener fails`,
     on(make, async (trial) => {
       const { network } = trial.platform;
-      const nowhere = `${trial.folder}/nobody`;
+      const nowhere = `${trial.directory}/nobody`;
       const code = await failureCode<Connection>(trial, (done) => {
         network.connect({ path: nowhere }, new Witness(), done);
       });

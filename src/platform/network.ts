@@ -15,9 +15,9 @@
  *     discards pending data. When the peer closes, `finished` and `closed` follow, so no connection
  *     stays half-open.
  * (6) An error closes the connection and is passed to `closed`. It is never thrown.
- * (7) Within `together`, a write may return true before the system call is made. Its range must
- *     stay unchanged until `together` returns. If the system then accepts only part of it, `cut` is
- *     called, with the same meaning as a false result.
+ * (7) Within `batchWrites`, a write may return true before the system call is made. Its range must
+ *     stay unchanged until `batchWrites` returns. If the system then accepts only part of it, `cut`
+ *     is called, with the same meaning as a false result.
  * (8) TLS is transparent. `accepted` and `done` are called after the handshake. A client whose
  *     handshake fails is reported only to `refused`. TLS requires a prior call of `secure`; later
  *     calls apply to new connections.
@@ -46,7 +46,7 @@ export interface Network {
   secure(settings: TlsSettings): string | undefined;
 
   /** Runs `work`. Its writes may be sent as one batch at the end, which is cheaper; see (7). */
-  together(work: () => void): void;
+  batchWrites(work: () => void): void;
 
   /**
    * Selects the fastest backend that works here, up to `wanted`. Call it at most once, before
@@ -92,8 +92,8 @@ export interface TlsSettings {
   readonly own: TlsIdentity;
   readonly client: TlsIdentity;
   /** The trusted CA certificates, in one file or in a directory with OpenSSL hash names. */
-  readonly authoritiesFile: string;
-  readonly authoritiesFolder: string;
+  readonly caFile: string;
+  readonly caDirectory: string;
   readonly clientCertificates: 'no' | 'yes' | 'optional';
   /** Such as `TLSv1.2 TLSv1.3`. */
   readonly protocols: string;
@@ -217,7 +217,7 @@ export interface ConnectionHandler {
   received(bytes: Uint8Array, end: number): void;
   drained(): void;
   /**
-   * See (7): the connection still needs this range. A handler that writes within `together` must
+   * See (7): the connection still needs this range. A handler that writes within `batchWrites` must
    * implement it.
    */
   cut?(range: Uint8Array): void;

@@ -50,14 +50,14 @@ export function threadsConformance(name: string, make: MakeTrial): void {
     on(make, async (trial) => {
       const { job, reports, results } = start(trial, {});
       const bytes = Uint8Array.of(1, 2, 3);
-      job.tell(bytes);
+      job.send(bytes);
       bytes.fill(9);
       const isEcho = (message: ThreadData): boolean =>
         typeof message === 'object' && 'echo' in (message as object);
       await trial.until(() => reports.some(isEcho));
       // Messages are copied, not shared (3).
       assert.deepEqual(reports.find(isEcho), { echo: Uint8Array.of(1, 2, 3) });
-      job.tell('stop');
+      job.send('stop');
       await trial.until(() => results.length > 0);
       assert.deepEqual(results, [undefined]);
     }),
@@ -72,7 +72,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
       assert.equal(results.length, 0);
       await trial.until(() => results.length > 0);
       job.cancel();
-      job.tell('too late');
+      job.send('too late');
       assert.deepEqual(results.map(codeOf), ['ECANCELED']);
     }),
   );
@@ -103,7 +103,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
     `${name}: a job can write files and sleep`,
     on(make, async (trial) => {
       const { clock, disk, threads } = trial.platform;
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       const bytes = Uint8Array.of(1, 2, 3, 4);
       const reports: ThreadData[] = [];
       const results: (Failure | undefined)[] = [];
@@ -123,7 +123,7 @@ export function threadsConformance(name: string, make: MakeTrial): void {
     `${name}: a cancelled job makes no further changes on disk (5)`,
     on(make, async (trial) => {
       const { disk, threads } = trial.platform;
-      const path = `${trial.folder}/file`;
+      const path = `${trial.directory}/file`;
       const bytes = new Uint8Array(1000);
       let reports = 0;
       const owner = { reported: () => void reports++ };

@@ -48,11 +48,11 @@ export interface JobKind<Data extends ThreadData> {
   readonly isAwaited?: boolean;
   /** Others are waiting for the job, so it runs at the same CPU priority as commands. */
   readonly isUrgent?: boolean;
-  begin(data: Data, world: JobWorld): Job;
+  begin(data: Data, host: JobHost): Job;
 }
 
 /** The platform services available to a job. */
-export interface JobWorld {
+export interface JobHost {
   /** Sends a message to the owner. */
   report(message: ThreadData): void;
   /** A relative path starts at the host's current directory at the time of the call. */
@@ -79,7 +79,7 @@ export interface Job {
    */
   step(units: number): boolean;
   /** Receives a message from the owner, between two steps. */
-  told(message: ThreadData): void;
+  receive(message: ThreadData): void;
 }
 
 export interface JobOwner {
@@ -88,7 +88,7 @@ export interface JobOwner {
 }
 
 export interface RunningJob {
-  tell(message: ThreadData): void;
+  send(message: ThreadData): void;
   /** Ends the job before its next step; `done` follows. Does nothing once the job is done. */
   cancel(): void;
 }

@@ -31,7 +31,7 @@ export const trialJob: JobKind<TrialJobData> = {
         }
         return Atomics.load(counter, 0) >= until;
       },
-      told(message) {
+      receive(message) {
         if (message === 'stop') until = 0;
         else report({ echo: message });
       },
@@ -51,8 +51,8 @@ export const trialFileJob: JobKind<TrialFileData> = {
   module: 'platform/trial-job.conformance',
   name: 'trialFileJob',
   begin({ bytes, path, pauseUs }, { disk, pause, report }): Job {
-    const beside = `${path}.tmp`;
-    const file = disk.openNow(beside, 'write');
+    const temporary = `${path}.tmp`;
+    const file = disk.openNow(temporary, 'write');
     if (file instanceof Failure) throw new Error(file.code);
     let written = 0;
     return {
@@ -62,11 +62,11 @@ export const trialFileJob: JobKind<TrialFileData> = {
           pause(pauseUs);
           return false;
         }
-        const failed = file.syncNow() ?? file.closeNow() ?? disk.renameNow(beside, path);
+        const failed = file.syncNow() ?? file.closeNow() ?? disk.renameNow(temporary, path);
         report(failed === undefined ? 'renamed' : failed.code);
         return true;
       },
-      told() {},
+      receive() {},
     };
   },
 };

@@ -9,7 +9,7 @@ import type { Platform } from './platform.ts';
 export interface Trial {
   readonly platform: Platform;
   /** An empty directory on the platform's disk. */
-  readonly folder: string;
+  readonly directory: string;
   /** Windows reports `ENOENT` for a path below a file, and can open a directory like a file. */
   readonly isWindows?: boolean;
   /** Resolves once the condition holds; rejects when nothing more can make it true. */

@@ -52,17 +52,20 @@ function launch(
       if (hasStarted) log?.(byteText(line));
     },
   });
-  return live<Server>(plan, { world: new World(true) }, (_guest, { complain, platform }, started) =>
-    start({
-      complain,
-      platform: connect ? { ...platform, network: { ...platform.network, connect } } : platform,
-      args: [`--port ${port}`, ...plan.args],
-      started: (server) => {
-        hasStarted = true;
-        prepare(server);
-        started(server);
-      },
-    }),
+  return live<Server>(
+    plan,
+    { world: new World(true) },
+    (_guest, { reportError, platform }, started) =>
+      start({
+        reportError,
+        platform: connect ? { ...platform, network: { ...platform.network, connect } } : platform,
+        args: [`--port ${port}`, ...plan.args],
+        started: (server) => {
+          hasStarted = true;
+          prepare(server);
+          started(server);
+        },
+      }),
   );
 }
 

@@ -20,11 +20,11 @@ listen on consecutive ports. All data is discarded on exit.
 
 /** Resolves to the exit code, or to undefined while the cluster runs. */
 export async function main(words: readonly string[]): Promise<number | undefined> {
-  if (words.some((word) => word === '--help' || word === '-h')) return said(usage);
-  if (words.includes('--version')) return said(`starling-cluster ${starlingVersion}\n`);
+  if (words.some((word) => word === '--help' || word === '-h')) return printed(usage);
+  if (words.includes('--version')) return printed(`starling-cluster ${starlingVersion}\n`);
   try {
     const cluster = await startCluster(startOptions(words));
-    said(summaryOf(cluster));
+    printed(summaryOf(cluster));
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.once(signal, () => void cluster.close());
     }
@@ -35,7 +35,7 @@ export async function main(words: readonly string[]): Promise<number | undefined
   }
 }
 
-function said(text: string): number {
+function printed(text: string): number {
   process.stdout.write(text);
   return 0;
 }
@@ -46,7 +46,7 @@ function startOptions(words: readonly string[]): StartClusterOptions {
     flags: ['verbose'],
   });
   const log = flags.has('verbose')
-    ? { log: (line: string, port: number) => said(`${port} ${line}\n`) }
+    ? { log: (line: string, port: number) => printed(`${port} ${line}\n`) }
     : {};
   return { port: defaultPort, ...numbers, directives, ...log };
 }

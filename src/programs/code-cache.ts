@@ -17,7 +17,7 @@ type ModuleFunction = (
   require: Require,
   module: { readonly exports: unknown },
   filename: string,
-  folder: string,
+  directory: string,
 ) => void;
 
 export function cachePathOf(scriptPath: string): string {
@@ -38,10 +38,10 @@ function nameMap(scriptPath: string): void {
 }
 
 /** Returns the script's exports, or undefined if it has no cache or cannot use one. */
-export function cachedExports(folder: string, name: string, require: Require): unknown {
+export function cachedExports(directory: string, name: string, require: Require): unknown {
   // In a sandbox such as Jest's, the cached script would run outside the sandbox.
   if (!(readFileSync instanceof Function)) return undefined;
-  const scriptPath = join(folder, name);
+  const scriptPath = join(directory, name);
   let cache: Buffer;
   try {
     cache = readFileSync(cachePathOf(scriptPath));

@@ -12,7 +12,7 @@ import { runCommand } from './lab-run.ts';
 import { type Lab, startLab, type TopologyName, topologies } from './lab-topology.ts';
 
 const defaultPort = 7000;
-const lookEveryMs = 100;
+const checkIntervalMs = 100;
 const journalLines = 12;
 
 const usage = `starling-lab ${starlingVersion}
@@ -48,8 +48,8 @@ All data is discarded on exit.
 export async function main([kind = '', ...words]: readonly string[]): Promise<number> {
   // What follows -- belongs to the command of `run`.
   const own = [kind, ...(words.includes('--') ? words.slice(0, words.indexOf('--')) : words)];
-  if (own.some((word) => word === '--help' || word === '-h')) return said(usage);
-  if (own.includes('--version')) return said(`starling-lab ${starlingVersion}\n`);
+  if (own.some((word) => word === '--help' || word === '-h')) return printed(usage);
+  if (own.includes('--version')) return printed(`starling-lab ${starlingVersion}\n`);
   try {
     if (kind === 'run') return await runCommand(words);
     if (!Object.hasOwn(topologies, kind)) {
@@ -83,7 +83,7 @@ async function runInteractive(name: TopologyName, words: readonly string[]): Pro
   }
 }
 
-function said(text: string): number {
+function printed(text: string): number {
   process.stdout.write(text);
   return 0;
 }
@@ -102,7 +102,7 @@ async function show(lab: Lab, signalled: Promise<void>, heading: string): Promis
     stdout.write(isLive ? `\x1b[H\x1b[J${text}` : text);
   };
   draw();
-  const timer = setInterval(draw, lookEveryMs);
+  const timer = setInterval(draw, checkIntervalMs);
   await new Promise<void>((end) => {
     void signalled.then(end);
     if (!isLive) return;
@@ -121,7 +121,7 @@ async function show(lab: Lab, signalled: Promise<void>, heading: string): Promis
 }
 
 /** Returns a node that a client can send writes to. */
-function entranceOf(group: Lab['group']): RunningNode | undefined {
+function entryNodeOf(group: Lab['group']): RunningNode | undefined {
   if ('primary' in group) return group.primary;
   return group.nodes.find(({ isRunning }) => isRunning);
 }
@@ -131,15 +131,15 @@ function screenOf({ group, nodes }: Lab, keys: LabKeys): string {
   const rows = lines.map(
     (line, i) => `${i === keys.chosen ? '>' : ' '} ${keys.nameOf(i)}  ${line}`,
   );
-  const story = group.journal().split('\n').slice(-journalLines);
-  const { port } = entranceOf(group) ?? nodes[0];
+  const timeline = group.journal().split('\n').slice(-journalLines);
+  const { port } = entryNodeOf(group) ?? nodes[0];
   return [
     ...rows,
     '',
     keys.help,
     keys.message,
     '',
-    ...story,
+    ...timeline,
     '',
     `redis-cli${'primaryOf' in group ? ' -c' : ''} -p ${port} SET greeting hello`,
     '',

@@ -17,7 +17,7 @@ import { jestEnvironment, setUpVitest } from '../api/presets.ts';
 import { serveThread } from '../api/thread.ts';
 import { byteText } from '../base/byte-text.ts';
 import { inlineMore } from '../node/compiler.ts';
-import { keepDebuggerShut } from '../node/debugger.ts';
+import { disableInspectorSignal } from '../node/debugger.ts';
 import { trimCHeap } from '../node/direct/system.ts';
 import { programArguments } from '../node/host.ts';
 import { nodePlatform } from '../node/platform.ts';
@@ -49,32 +49,32 @@ export {
 
 /** Runs a server on the real platform. */
 export function runServer(): void {
-  keepDebuggerShut();
+  disableInspectorSignal();
   inlineMore();
   trimCHeap();
   const platform = nodePlatform();
   start({
     platform,
     args: platform.host.args,
-    complain: (text) => process.stderr.write(text, 'latin1'),
+    reportError: (text) => process.stderr.write(text, 'latin1'),
   });
 }
 
 /** Runs a Sentinel on the real platform. */
 export function runSentinel(): void {
-  keepDebuggerShut();
+  disableInspectorSignal();
   const platform = nodePlatform();
   const options: LaunchOptions = {
     platform,
     args: platform.host.args,
-    complain: (text) => process.stderr.write(text, 'latin1'),
+    reportError: (text) => process.stderr.write(text, 'latin1'),
   };
   const left = isAnswered(options) ? undefined : serviceLaunch(options);
   if (left !== undefined) launchSentinel(left);
 }
 
 export async function runBackup(): Promise<void> {
-  keepDebuggerShut();
+  disableInspectorSignal();
   process.exitCode = await deferredBackup.main(
     nodePlatform(),
     programArguments(),
@@ -84,18 +84,18 @@ export async function runBackup(): Promise<void> {
 
 /** Runs `starling-check-aof` or `starling-check-rdb`. */
 export function runCheck(kind: 'aof' | 'rdb'): void {
-  keepDebuggerShut();
+  disableInspectorSignal();
   const check = kind === 'aof' ? deferredCheckAof.main : deferredCheckRdb.main;
   process.exitCode = check(byteText(process.argv[1]), programArguments());
 }
 
 export async function runCluster(): Promise<void> {
-  keepDebuggerShut();
+  disableInspectorSignal();
   const code = await main(process.argv.slice(2));
   if (code !== undefined) process.exitCode = code;
 }
 
 export async function runLab(): Promise<void> {
-  keepDebuggerShut();
+  disableInspectorSignal();
   process.exitCode = await labMain(process.argv.slice(2));
 }

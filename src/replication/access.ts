@@ -1,7 +1,7 @@
 /** Which commands a server refuses because of its replication role and the state of its link. */
 import type { Config } from '../engine/config/config.ts';
 import type { RoleGuard } from '../engine/engine.ts';
-import type { LinkState } from './link-course.ts';
+import type { LinkState } from './link-state-machine.ts';
 
 const readOnly = "READONLY You can't write against a read only replica.";
 const noPrimary =

@@ -73,16 +73,16 @@ export class ChangedKeys implements KeyObserver {
     if (record !== undefined) record.isAll = true;
   }
 
-  /** Returns true if the records cover all changes after `place`. */
-  reachesBack(place: StreamPosition): boolean {
-    return this.#firstOf(place) >= 0;
+  /** Returns true if the records cover all changes after `position`. */
+  reachesBack(position: StreamPosition): boolean {
+    return this.#firstOf(position) >= 0;
   }
 
-  /** Returns true if the key may have changed after `place`, which the records must cover. */
-  mayHaveChanged(place: StreamPosition, database: number, key: Uint8Array): boolean {
+  /** Returns true if the key may have changed after `position`, which the records must cover. */
+  mayHaveChanged(position: StreamPosition, database: number, key: Uint8Array): boolean {
     const bit = bitOf(database, key, 0, key.length);
     return this.#records
-      .slice(Math.max(0, this.#firstOf(place)))
+      .slice(Math.max(0, this.#firstOf(position)))
       .some(({ bits, isAll }) => isAll || (bits[bit >>> 3] & (1 << (bit & 7))) !== 0);
   }
 
@@ -92,8 +92,8 @@ export class ChangedKeys implements KeyObserver {
 
   /** Like `begin`, for a position in the form `<id>:<offset>`. */
   parted(text: string): void {
-    const place = parsePosition(text);
-    if (place !== undefined) this.begin(place);
+    const position = parsePosition(text);
+    if (position !== undefined) this.begin(position);
   }
 
   /** Each record, serialized as a Latin-1 string. */
@@ -107,8 +107,8 @@ export class ChangedKeys implements KeyObserver {
 
   /** Adds a record in the format of `texts`. Invalid input is ignored. */
   read(text: string): void {
-    const [, place, form, content] = /^([0-9a-f:]+) (all|bits|list) (.*)$/s.exec(text) ?? [];
-    const since = parsePosition(place ?? '');
+    const [, position, form, content] = /^([0-9a-f:]+) (all|bits|list) (.*)$/s.exec(text) ?? [];
+    const since = parsePosition(position ?? '');
     if (since === undefined) return;
     this.begin(since);
     const record = this.#records[this.#records.length - 1];

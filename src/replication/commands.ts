@@ -42,9 +42,9 @@ export interface DiskRequirement {
 export interface ReplicationMachine {
   role(): RoleReply;
   /** Becomes a replica of `host:port`. Returns false if it already is one. */
-  follow(session: Session, host: string, port: number): boolean;
+  replicateFrom(session: Session, host: string, port: number): boolean;
   /** Becomes a primary. */
-  lead(session: Session): void;
+  promote(session: Session): void;
   /** Starts a failover to a replica, or returns an error reply. */
   failOver(plan: FailoverPlan): string | undefined;
   /** Returns false if no failover is in progress. */
@@ -151,13 +151,13 @@ function replicaOf({ args, reply, session }: Context, machine: ReplicationMachin
     machine.abortFailover();
   }
   if (args.is(1, 'no') && args.is(2, 'one')) {
-    machine.lead(session);
+    machine.promote(session);
     reply.ok();
     return;
   }
   if (session.isReplica) fail('ERR Command is not valid when client is a replica.');
   const port = args.integerIn(2, 0, portMax, 'ERR Invalid master port');
-  if (machine.follow(session, args.text(1), port)) reply.ok();
+  if (machine.replicateFrom(session, args.text(1), port)) reply.ok();
   else reply.simple('OK Already connected to specified master');
 }
 

@@ -87,7 +87,7 @@ export class DivergenceState {
   }
 
   /** Handles the argument of a PING from the primary or the AOF. */
-  hear(text: string): void {
+  readAnnotation(text: string): void {
     if (text.startsWith(replayMark)) this.replayed.read(text.slice(replayMark.length));
     else if (text.startsWith(changedMark)) this.changed.read(text.slice(changedMark.length));
     else if (text.startsWith(ancestorMark)) this.ancestors.read(text.slice(ancestorMark.length));
@@ -96,10 +96,10 @@ export class DivergenceState {
   }
 
   /** Records a possible divergence point. Returns the PING arguments that announce it. */
-  part(place: StreamPosition): string[] {
-    this.changed.begin(place);
+  part(position: StreamPosition): string[] {
+    this.changed.begin(position);
     this.#watch();
-    return [`${divergedMark}${place.id}:${place.offset}`, ...this.ancestorPings];
+    return [`${divergedMark}${position.id}:${position.offset}`, ...this.ancestorPings];
   }
 
   get ancestorPings(): string[] {

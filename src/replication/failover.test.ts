@@ -21,33 +21,33 @@ function begun(plan: Partial<FailoverPlan>): Failover {
 
 test('the first replica to catch up takes over', () => {
   const failover = begun({});
-  assert.equal(failover.look([one], 100, 1_000_000_000), undefined);
+  assert.equal(failover.advance([one], 100, 1_000_000_000), undefined);
   assert.equal(failover.shownState, 'waiting-for-sync');
-  const step = failover.look([one, two], 100, 1_000_000_001);
+  const step = failover.advance([one, two], 100, 1_000_000_001);
   assert.deepEqual(step, {
     do: 'follow',
     target: { host: 'b', port: 2 },
     log: 'Failover target b:2 is synced, failing over.',
   });
   assert.equal(failover.shownState, 'failover-in-progress');
-  assert.equal(failover.look([one, two], 100, 1_000_000_002), undefined);
+  assert.equal(failover.advance([one, two], 100, 1_000_000_002), undefined);
 });
 
 test('only the named replica takes over', () => {
   const failover = begun({ target });
   const eager = { ...one, ackOffset: 100 };
-  assert.equal(failover.look([eager, { ...two, ackOffset: 99 }], 100, 1001), undefined);
-  assert.equal(failover.look([eager, two], 100, 1002)?.do, 'follow');
+  assert.equal(failover.advance([eager, { ...two, ackOffset: 99 }], 100, 1001), undefined);
+  assert.equal(failover.advance([eager, two], 100, 1002)?.do, 'follow');
 });
 
 test('on timeout the failover is aborted, or forced on the target', () => {
   const late = begun({ target, timeoutMs: 500 });
-  assert.equal(late.look([one], 100, 1499), undefined);
+  assert.equal(late.advance([one], 100, 1499), undefined);
   const reason = 'Replica never caught up before timeout';
-  assert.deepEqual(late.look([one], 100, 1500), { do: 'abort', reason });
+  assert.deepEqual(late.advance([one], 100, 1500), { do: 'abort', reason });
   const forced = begun({ target, timeoutMs: 500, isForced: true });
-  assert.equal(forced.look([], 100, 1499), undefined);
-  assert.deepEqual(forced.look([], 100, 1500), {
+  assert.equal(forced.advance([], 100, 1499), undefined);
+  assert.deepEqual(forced.advance([], 100, 1500), {
     do: 'follow',
     target,
     log: 'FAILOVER to B:2 time out exceeded, failing over.',

@@ -87,7 +87,7 @@ export class Failover {
   }
 
   /** Returns the next step, if any. A replica that has reached `wantedOffset` has all data. */
-  look(
+  advance(
     successors: readonly Successor[],
     wantedOffset: number,
     nowMs: number,

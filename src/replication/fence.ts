@@ -3,21 +3,21 @@ import type { StreamPosition } from './lost-writes.ts';
 
 export class Fence {
   /** The replica's position when it was fenced, or undefined if it is not fenced. */
-  #place: StreamPosition | undefined;
+  #position: StreamPosition | undefined;
   #untilUs = 0;
 
   get isUp(): boolean {
-    return this.#place !== undefined;
+    return this.#position !== undefined;
   }
 
   /** Raises or extends the fence. Extending it keeps the original position. */
   raise({ id, offset }: StreamPosition, untilUs: number): void {
-    this.#place ??= { id, offset };
+    this.#position ??= { id, offset };
     this.#untilUs = untilUs;
   }
 
   lift(): void {
-    this.#place = undefined;
+    this.#position = undefined;
   }
 
   isOver(nowUs: number): boolean {
@@ -26,7 +26,7 @@ export class Fence {
 
   /** Returns the offset beyond which nothing was acknowledged, or undefined if not fenced. */
   offsetIn({ id, offset }: StreamPosition): number | undefined {
-    if (this.#place === undefined) return undefined;
-    return this.#place.id === id ? this.#place.offset : offset;
+    if (this.#position === undefined) return undefined;
+    return this.#position.id === id ? this.#position.offset : offset;
   }
 }

@@ -17,7 +17,7 @@ const plan: HandshakePlan = {
   isPipelined: false,
 };
 
-function said(handshake: Handshake, ...lines: string[]): HandshakeStep {
+function output(handshake: Handshake, ...lines: string[]): HandshakeStep {
   let step = handshake.begin();
   for (const line of lines) step = handshake.line(line);
   return step;
@@ -52,7 +52,7 @@ test('with a history it authenticates, announces its address and requests the ne
   const known = { id, offset: 99 };
   const full = { ...plan, user: 'me', password: 'pw', address: 'h', known, asksLineage: true };
   const handshake = new Handshake(full);
-  const { sends } = said(handshake, '-NOAUTH Authentication required.');
+  const { sends } = output(handshake, '-NOAUTH Authentication required.');
   assert.deepEqual(sends[0], ['AUTH', 'me', 'pw']);
   assert.deepEqual(sends[2], ['REPLCONF', 'ip-address', 'h']);
   assert.deepEqual(sends[5], ['INFO', 'replication']);
@@ -62,31 +62,31 @@ test('with a history it authenticates, announces its address and requests the ne
 });
 
 test('+CONTINUE can carry a new replication ID', () => {
-  const { outcome } = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', `+CONTINUE ${id}`);
+  const { outcome } = output(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', `+CONTINUE ${id}`);
   assert.deepEqual(outcome, { is: 'continue', id });
 });
 
 test('a wrong password, an unexpected PING reply or an unready primary ends the attempt', () => {
-  assert.deepEqual(said(new Handshake(plan), '-LOADING x').outcome, { is: 'failed' });
+  assert.deepEqual(output(new Handshake(plan), '-LOADING x').outcome, { is: 'failed' });
   const secret = { ...plan, password: 'pw' };
-  const step = said(new Handshake(secret), '+PONG', '-WRONGPASS no');
+  const step = output(new Handshake(secret), '+PONG', '-WRONGPASS no');
   assert.deepEqual(step.outcome, { is: 'failed' });
   assert.match(step.logs[0][1], /^Unable to AUTH to MASTER: -WRONGPASS no$/);
   for (const error of ["-NOMASTERLINK Can't SYNC", '-LOADING x', '-MASTERDOWN x']) {
-    const late = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', error);
+    const late = output(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', error);
     assert.deepEqual([late.outcome, late.sends], [{ is: 'failed' }, []]);
   }
 });
 
 test('the replica falls back to SYNC if the primary lacks PSYNC', () => {
-  const step = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', '-ERR unknown command');
+  const step = output(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', '-ERR unknown command');
   assert.deepEqual(step.sends, [['SYNC']]);
   assert.deepEqual(step.outcome, { is: 'full', id: '', offset: -1 });
 });
 
 test('a full resync with an invalid ID or offset cannot be resumed later', () => {
   for (const text of ['+FULLRESYNC', '+FULLRESYNC x 1', `+FULLRESYNC ${id} -1`]) {
-    const { outcome } = said(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', text);
+    const { outcome } = output(new Handshake(plan), '+PONG', '+OK', '+OK', '+OK', text);
     assert.deepEqual(outcome, { is: 'full', id: '', offset: -1 });
   }
 });
@@ -94,14 +94,14 @@ test('a full resync with an invalid ID or offset cannot be resumed later', () =>
 test('a primary that hands over announces it, and is accepted or refused', () => {
   const known = { id, offset: 99 };
   const handsOver = { ...plan, known, handsOver: true };
-  const asked = said(new Handshake(handsOver), '+PONG', '+OK', '+OK', '+OK');
+  const asked = output(new Handshake(handsOver), '+PONG', '+OK', '+OK', '+OK');
   assert.deepEqual(asked.sends, [['PSYNC', id, '100', 'FAILOVER']]);
   for (const [answer, is] of [
     [`+CONTINUE ${id}`, 'continue'],
     ['-ERR PSYNC FAILOVER replid must match my replid.', 'refused'],
     ["-NOMASTERLINK Can't SYNC", 'refused'],
   ]) {
-    const step = said(new Handshake(handsOver), '+PONG', '+OK', '+OK', '+OK', answer);
+    const step = output(new Handshake(handsOver), '+PONG', '+OK', '+OK', '+OK', answer);
     assert.equal(step.outcome?.is, is);
     assert.deepEqual(step.sends, []);
   }
@@ -129,7 +129,7 @@ test('PSYNC is sent again if the primary refuses it in a pipeline', () => {
   const known = { id, offset: 99 };
   const handshake = new Handshake({ ...plan, known, isPipelined: true });
   const early = '-ERR SYNC and PSYNC are invalid with pending output';
-  const step = said(handshake, '+PONG', '+OK', '+OK', '+OK', early);
+  const step = output(handshake, '+PONG', '+OK', '+OK', '+OK', early);
   assert.deepEqual(step, { sends: [['PSYNC', id, '100']], logs: [] });
   assert.equal(handshake.refusedPipelining, true);
   assert.equal(handshake.line(`+FULLRESYNC ${id} 120`).outcome?.is, 'full');

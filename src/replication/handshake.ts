@@ -47,7 +47,7 @@ export type HandshakeOutcome =
   | { readonly is: 'continue'; readonly id: string }
   /** `offset` is -1 if unknown, which rules out a later partial resync. */
   | { readonly is: 'full'; readonly id: string; readonly offset: number }
-  /** The peer refused to take over. `leads` is true if it is already a primary. */
+  /** The peer refused to take over. `isPrimary` is true if it is already a primary. */
   | { readonly is: 'refused'; readonly leads: boolean }
   | { readonly is: 'failed' };
 
@@ -59,8 +59,8 @@ export interface HandshakeStep {
   readonly outcome?: HandshakeOutcome;
 }
 
-type Told = 'port' | 'address' | 'capabilities' | 'version' | 'ownId' | 'primaryId';
-type Waiting = 'ping' | 'auth' | Told | 'lineage' | 'psync';
+type ReplconfStep = 'port' | 'address' | 'capabilities' | 'version' | 'ownId' | 'primaryId';
+type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'psync';
 
 /**
  * The newest Valkey whose RDB files and stream we can read. Valkey sends the format of the version
@@ -68,7 +68,7 @@ type Waiting = 'ping' | 'auth' | Told | 'lineage' | 'psync';
  */
 export const valkeyVersionRead = '9.1.0';
 /** Each REPLCONF option, as named in the log. */
-const replconfLogNames: Readonly<Record<Told, string>> = {
+const replconfLogNames: Readonly<Record<ReplconfStep, string>> = {
   port: 'listening-port',
   address: 'ip-address',
   capabilities: 'capa',
@@ -130,7 +130,7 @@ export class Handshake {
       case 'psync':
         return text === '' ? nothing : this.#answered(text);
       default:
-        return this.#told(text, this.#waiting);
+        return this.#handleReplconfReply(text, this.#waiting);
     }
   }
 
@@ -171,7 +171,7 @@ export class Handshake {
   }
 
   /** Handles a REPLCONF reply. An unsupported option is not an error. */
-  #told(text: string, what: Told): HandshakeStep {
+  #handleReplconfReply(text: string, what: ReplconfStep): HandshakeStep {
     const logs: (readonly [LogLevel, string])[] = [];
     if (text.startsWith('-WRONGNODE')) return failed(`Not synchronizing with this node: ${text}`);
     if (text.startsWith('-')) {
@@ -223,18 +223,18 @@ export class Handshake {
       };
     }
     const { handsOver } = this.#plan;
-    const leads = text.includes("can't be sent to a master");
+    const isPrimary = text.includes("can't be sent to a master");
     if (laterErrors.some((error) => text.startsWith(error))) {
       return {
         sends: [],
         logs: [
           ['notice', `Master is currently unable to PSYNC but should be in the future: ${text}`],
         ],
-        outcome: handsOver ? { is: 'refused', leads } : { is: 'failed' },
+        outcome: handsOver ? { is: 'refused', leads: isPrimary } : { is: 'failed' },
       };
     }
     return handsOver
-      ? { sends: [], logs: [notSupported(text)], outcome: { is: 'refused', leads } }
+      ? { sends: [], logs: [notSupported(text)], outcome: { is: 'refused', leads: isPrimary } }
       : oldProtocol(text);
   }
 }

@@ -53,8 +53,8 @@ test('the journal records by how many bytes a request missed the backlog', () =>
 });
 
 test('the reason for a full sync includes the relevant numbers', () => {
-  const told = explain({ ...resync, reason: 'behindBacklog', missingBytes: 12 });
-  assert.match(told, /offset 5 .* by 12 bytes/);
+  const reported = explain({ ...resync, reason: 'behindBacklog', missingBytes: 12 });
+  assert.match(reported, /offset 5 .* by 12 bytes/);
 });
 
 test('a replica that has never synced counts as a first sync, whatever ID it sends', () => {

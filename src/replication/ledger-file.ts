@@ -28,7 +28,7 @@ export interface LostUnit {
   readonly database: number;
   readonly requests: readonly KeptRequest[];
   /** The unit's end position in its original stream, or undefined if unknown. */
-  readonly place: StreamPosition | undefined;
+  readonly position: StreamPosition | undefined;
   /**
    * If this unit is a replay that was itself lost: the writes it repeats, as `ReplayedWrites`
    * lines.
@@ -38,16 +38,16 @@ export interface LostUnit {
 
 export interface LedgerContent {
   /** Where the histories diverged, or undefined if the file does not record it. */
-  readonly partedAt: StreamPosition | undefined;
+  readonly divergedAt: StreamPosition | undefined;
   readonly units: readonly LostUnit[];
 }
 
 /** Returns the contents of the ledger file. */
-export function ledgerText({ partedAt, partedId, places, text }: LostWrites): string {
+export function ledgerText({ divergedAt, divergedId, positions, text }: LostWrites): string {
   const runs: string[] = [];
   let id = '';
   let at = 0;
-  for (const { id: next, offset } of places) {
+  for (const { id: next, offset } of positions) {
     if (next !== id) {
       runs.push(`${next}:${offset.toString(radix)}`);
       id = next;
@@ -56,7 +56,10 @@ export function ledgerText({ partedAt, partedId, places, text }: LostWrites): st
     }
     at = offset;
   }
-  const names = encodeRequest(['PING', [`${namesMark}${partedId}:${partedAt}`, ...runs].join(' ')]);
+  const names = encodeRequest([
+    'PING',
+    [`${namesMark}${divergedId}:${divergedAt}`, ...runs].join(' '),
+  ]);
   return latin1(names, 0, names.length) + text;
 }
 
@@ -66,7 +69,7 @@ export function ledgerRequests(text: string): KeptRequest[] {
 }
 
 export function readLedger(text: string): LedgerContent {
-  const units: Omit<LostUnit, 'place'>[] = [];
+  const units: Omit<LostUnit, 'position'>[] = [];
   let names = '';
   let database = 0;
   let open: { requests: KeptRequest[]; repeats: string[] } | undefined;
@@ -90,11 +93,11 @@ export function readLedger(text: string): LedgerContent {
       if (open === undefined) units.push({ database, requests, repeats });
     }
   }
-  const { partedAt, places } = readNames(names);
-  const isNamed = places.length === units.length;
+  const { divergedAt, positions } = readNames(names);
+  const isNamed = positions.length === units.length;
   return {
-    partedAt,
-    units: units.map((unit, i) => ({ ...unit, place: isNamed ? places[i] : undefined })),
+    divergedAt,
+    units: units.map((unit, i) => ({ ...unit, position: isNamed ? positions[i] : undefined })),
   };
 }
 
@@ -105,22 +108,22 @@ function isNames(request: KeptRequest): boolean {
 }
 
 function readNames(text: string): {
-  partedAt: StreamPosition | undefined;
-  places: StreamPosition[];
+  divergedAt: StreamPosition | undefined;
+  positions: StreamPosition[];
 } {
-  const [parted, ...runs] = text.slice(namesMark.length).split(' ');
-  const partedAt = parsePosition(parted);
-  const places: StreamPosition[] = [];
+  const [diverged, ...runs] = text.slice(namesMark.length).split(' ');
+  const divergedAt = parsePosition(diverged);
+  const positions: StreamPosition[] = [];
   for (const run of runs) {
     const [id, distances = ''] = run.split(':');
     let offset = 0;
     for (const distance of distances.split(',')) {
       offset += Number.parseInt(distance, radix);
-      if (!Number.isSafeInteger(offset)) return { partedAt, places: [] };
-      places.push({ id, offset });
+      if (!Number.isSafeInteger(offset)) return { divergedAt, positions: [] };
+      positions.push({ id, offset });
     }
   }
-  return { partedAt, places };
+  return { divergedAt, positions };
 }
 
 function wordOf({ bounds, bytes }: KeptRequest, index: number): string {

@@ -32,8 +32,8 @@ test('the reply to INFO is read to its end, and no further', () => {
   const body =
     `# Replication\r\nrole:master\r\nmaster_replid:${b}\r\nmaster_replid2:${a}\r\n` +
     'master_repl_offset:900\r\nsecond_repl_offset:701\r\n';
-  const told = read(`$${body.length}\r\n${body}\r\n+CONTINUE\r\n`);
-  assert.deepEqual(told, { lines: 8, lineage: lineage(b, 900, a, 701) });
+  const reported = read(`$${body.length}\r\n${body}\r\n+CONTINUE\r\n`);
+  assert.deepEqual(reported, { lines: 8, lineage: lineage(b, 900, a, 701) });
 });
 
 test('a primary that does not report its lineage is not waited for', () => {

@@ -23,7 +23,7 @@ class Feeding {
     this.log.annotatesOffset = true;
     this.feed.add(this.log);
     this.feed.add(this.stream);
-    this.feed.place = this;
+    this.feed.position = this;
   }
 
   get offset(): number {
@@ -48,7 +48,7 @@ class Feeding {
   }
 }
 
-function partedAt(offset: number): Lineage {
+function divergedAt(offset: number): Lineage {
   return { id: second, offset: 90_000, secondId: first, secondOffset: offset + 1 };
 }
 
@@ -58,15 +58,17 @@ function words(text: string | undefined): string | undefined {
 
 test('the result has the commands after any divergence offset, in their databases', () => {
   const feeding = new Feeding();
-  const places = [feeding.unit(0, ['SET', 'a', '1'])];
+  const positions = [feeding.unit(0, ['SET', 'a', '1'])];
   feeding.ping();
-  places.push(feeding.unit(2, ['SET', 'b', '2'], ['SET', 'c', '3']));
-  places.push(feeding.unit(2, ['SET', 'd', '4']));
+  positions.push(feeding.unit(2, ['SET', 'b', '2'], ['SET', 'c', '3']));
+  positions.push(feeding.unit(2, ['SET', 'd', '4']));
   feeding.ping();
-  places.push(feeding.unit(0, ['SET', 'e', '5']));
-  const told = places.map((offset) => lostInLog(registry, feeding.tail(), partedAt(offset)));
+  positions.push(feeding.unit(0, ['SET', 'e', '5']));
+  const reported = positions.map((offset) =>
+    lostInLog(registry, feeding.tail(), divergedAt(offset)),
+  );
   assert.deepEqual(
-    told.map((lost) => words(lost?.text)),
+    reported.map((lost) => words(lost?.text)),
     [
       'SELECT 2 MULTI SET b 2 SET c 3 EXEC SET d 4 SELECT 0 SET e 5 ',
       'SELECT 2 SET d 4 SELECT 0 SET e 5 ',
@@ -75,18 +77,18 @@ test('the result has the commands after any divergence offset, in their database
     ],
   );
   assert.deepEqual(
-    told.map((lost) => [lost?.partedAt, lost?.firstOffset, lost?.commands]),
-    places.map((offset, index) => [offset, offset, [4, 2, 1, 0][index]]),
+    reported.map((lost) => [lost?.divergedAt, lost?.firstOffset, lost?.commands]),
+    positions.map((offset, index) => [offset, offset, [4, 2, 1, 0][index]]),
   );
 });
 
 test('the result gives its first known offset, and excludes other histories', () => {
   const feeding = new Feeding();
   feeding.unit(0, ['SET', 'a', '1']);
-  const lost = lostInLog(registry, feeding.tail(), partedAt(3000));
-  assert.deepEqual([lost?.partedAt, lost?.commands], [3000, 1]);
+  const lost = lostInLog(registry, feeding.tail(), divergedAt(3000));
+  assert.deepEqual([lost?.divergedAt, lost?.commands], [3000, 1]);
   assert.equal(lost?.firstOffset, 5000);
-  const strange = { ...partedAt(3000), secondId: 'c'.repeat(40) };
+  const strange = { ...divergedAt(3000), secondId: 'c'.repeat(40) };
   assert.equal(lostInLog(registry, feeding.tail(), strange), undefined);
 });
 
@@ -95,13 +97,13 @@ test('the tail of a long file is read from a full offset annotation', () => {
   const big = 'v'.repeat(600_000);
   feeding.unit(3, ['SET', 'big', `\n#REPL:1:0:${first}\r\n${big}`]);
   feeding.unit(3, ['SET', 'big', big]);
-  const parted = feeding.unit(3, ['SET', 'c', '3']);
+  const diverged = feeding.unit(3, ['SET', 'c', '3']);
   feeding.unit(3, ['SET', 'd', '4']);
   const text = latin1(feeding.log.bytes, 0, feeding.log.length);
   for (const from of [10, text.indexOf('vvv') + 5]) {
-    const lost = lostInLog(registry, feeding.tail(from), partedAt(parted));
+    const lost = lostInLog(registry, feeding.tail(from), divergedAt(diverged));
     assert.equal(words(lost?.text), 'SELECT 3 SET d 4 ');
   }
   const broken = { bytes: latin1Bytes('garbage'), isWhole: false };
-  assert.equal(lostInLog(registry, broken, partedAt(parted)), undefined);
+  assert.equal(lostInLog(registry, broken, divergedAt(diverged)), undefined);
 });

@@ -31,7 +31,7 @@ const beginningsMax = 64;
 /** A command or a transaction, with its end position in the stream. */
 interface Unit {
   readonly requests: readonly PositionedRequest[];
-  place: StreamPosition;
+  position: StreamPosition;
 }
 
 /** The end of an AOF. `isWhole` is true if it is the entire file. */
@@ -50,27 +50,29 @@ export function lostInLog(
   theirs: Lineage,
 ): LostWrites | undefined {
   const { database, units } = readTail(tail);
-  const shared = units.map(({ place: { id, offset } }) =>
+  const shared = units.map(({ position: { id, offset } }) =>
     sharedOffset({ id, offset, secondId: noId, secondOffset: -1 }, theirs),
   );
   const firstKnown = shared.findIndex((offset) => offset !== undefined);
   if (firstKnown < 0) return undefined;
-  const lastShared = shared.findLastIndex((offset, index) => offset === units[index].place.offset);
+  const lastShared = shared.findLastIndex(
+    (offset, index) => offset === units[index].position.offset,
+  );
   const firstLost = Math.max(firstKnown, lastShared + 1);
   const collector = new Collector(registry, database);
-  units.forEach(({ place, requests }, index) => {
-    for (const request of requests) collector.pass(request, index >= firstLost, place);
+  units.forEach(({ position, requests }, index) => {
+    for (const request of requests) collector.pass(request, index >= firstLost, position);
   });
-  const partedAt = shared[Math.max(firstKnown, lastShared)] ?? 0;
-  const { place, requests } = units[firstKnown];
+  const divergedAt = shared[Math.max(firstKnown, lastShared)] ?? 0;
+  const { position, requests } = units[firstKnown];
   return {
     text: collector.pieces.join(''),
     commands: collector.commands,
-    places: collector.places,
-    partedAt,
-    partedId: units[Math.max(firstKnown, lastShared)].place.id,
-    firstOffset: lastShared < 0 ? place.offset - lengthOf(requests) : partedAt,
-    endOffset: units[units.length - 1].place.offset,
+    positions: collector.positions,
+    divergedAt,
+    divergedId: units[Math.max(firstKnown, lastShared)].position.id,
+    firstOffset: lastShared < 0 ? position.offset - lengthOf(requests) : divergedAt,
+    endOffset: units[units.length - 1].position.offset,
   };
 }
 
@@ -99,7 +101,7 @@ function readTail({ bytes, isWhole }: LogTail): { database: number; units: Unit[
 
 function unitsOf(requests: readonly PositionedRequest[]): Unit[] {
   const units: Unit[] = [];
-  let place: StreamPosition = { id: '', offset: 0 };
+  let position: StreamPosition = { id: '', offset: 0 };
   let open: PositionedRequest[] = [];
   let isInTransaction = false;
   for (const request of requests) {
@@ -107,9 +109,9 @@ function unitsOf(requests: readonly PositionedRequest[]): Unit[] {
     if (count === 0) {
       const found = offsetAnnotationPattern.exec(latin1(bytes, start, end));
       if (found === null) continue;
-      place = { id: found[3] ?? place.id, offset: Number(found[1]) };
+      position = { id: found[3] ?? position.id, offset: Number(found[1]) };
       const latest = units.at(-1);
-      if (latest !== undefined) latest.place = place;
+      if (latest !== undefined) latest.position = position;
       continue;
     }
     open.push(request);
@@ -117,8 +119,8 @@ function unitsOf(requests: readonly PositionedRequest[]): Unit[] {
     if (name === 'multi') isInTransaction = true;
     if (name === 'exec') isInTransaction = false;
     if (isInTransaction || name === 'select') continue;
-    place = { id: place.id, offset: place.offset + lengthOf(open) };
-    units.push({ requests: open, place });
+    position = { id: position.id, offset: position.offset + lengthOf(open) };
+    units.push({ requests: open, position });
     open = [];
   }
   return units;

@@ -19,7 +19,7 @@ import type { Registry } from '../engine/registry/registry.ts';
 import { RequestParser } from '../resp/request-parser.ts';
 import { type Backlog, bytesFrom } from './backlog.ts';
 
-interface Landmark {
+interface Checkpoint {
   readonly offset: number;
   /** Negative if the next command is a SELECT. */
   readonly database: number;
@@ -33,7 +33,7 @@ const bytesBetween = 16 * 1024;
 const bytesMax = 64 * 1024 * 1024;
 
 export class Landmarks {
-  readonly #marks: Landmark[] = [];
+  readonly #marks: Checkpoint[] = [];
 
   /** Records that a unit begins at `offset`. */
   pass(offset: number, database: number): void {
@@ -57,7 +57,7 @@ export class Landmarks {
   }
 
   /** Returns the last landmark at or before `offset`, or else the first one after it. */
-  near(offset: number): Landmark | undefined {
+  near(offset: number): Checkpoint | undefined {
     return this.#marks.findLast((mark) => mark.offset <= offset) ?? this.#marks[0];
   }
 }
@@ -66,12 +66,12 @@ export interface LostWrites {
   /** The requests in RESP, with SELECT where needed. */
   readonly text: string;
   /** The end position of each unit (a command or a transaction). */
-  readonly places: readonly StreamPosition[];
+  readonly positions: readonly StreamPosition[];
   /** The number of write commands. */
   readonly commands: number;
   /** The offset of the divergence. `firstOffset` is the first one that could be examined. */
-  readonly partedAt: number;
-  readonly partedId: string;
+  readonly divergedAt: number;
+  readonly divergedId: string;
   readonly firstOffset: number;
   readonly endOffset: number;
 }
@@ -91,7 +91,7 @@ export type Choice = (command: Command, request: KeptRequest, end: number) => bo
 /** Collects write commands, inserting SELECT where needed. */
 export class Collector {
   readonly pieces: string[] = [];
-  readonly places: StreamPosition[] = [];
+  readonly positions: StreamPosition[] = [];
   commands = 0;
   readonly #registry: Registry;
   readonly #chooses: Choice;
@@ -107,8 +107,8 @@ export class Collector {
     this.#database = database;
   }
 
-  /** Takes the next request of the stream, which ends at `place`. */
-  pass(request: PositionedRequest, isLost: boolean, place: StreamPosition): void {
+  /** Takes the next request of the stream, which ends at `position`. */
+  pass(request: PositionedRequest, isLost: boolean, position: StreamPosition): void {
     const { bounds, bytes, end, start } = request;
     const name = nameOf(request);
     if (name === 'select') this.#database = Number(latin1(bytes, bounds[2], bounds[3]));
@@ -119,7 +119,7 @@ export class Collector {
     }
     const isEnd = name === 'exec' && this.#isInTransaction;
     const command = commandOf(this.#registry, request);
-    const writes = command?.isWrite === true && this.#chooses(command, request, place.offset);
+    const writes = command?.isWrite === true && this.#chooses(command, request, position.offset);
     if (writes || isReplayMark(request)) this.#begin();
     else if (!isEnd) {
       if (name === 'exec') this.#multi = '';
@@ -128,7 +128,7 @@ export class Collector {
     this.pieces.push(latin1(bytes, start, end));
     if (writes) this.commands++;
     if (isEnd) this.#isInTransaction = false;
-    if (!this.#isInTransaction) this.places.push(place);
+    if (!this.#isInTransaction) this.positions.push(position);
   }
 
   /** Emits any pending SELECT and MULTI. */
@@ -162,12 +162,12 @@ export function lostWrites(
   { chooses, from, idAt }: LostPart,
 ): LostWrites {
   const endOffset = backlog.end;
-  const parted = { partedAt: from, partedId: idAt(from) };
+  const diverged = { divergedAt: from, divergedId: idAt(from) };
   landmarks.trim(Math.max(backlog.start, endOffset - bytesMax));
   const mark = landmarks.near(from);
   if (mark === undefined) {
-    const nothing = { text: '', commands: 0, places: [] };
-    return { ...nothing, ...parted, firstOffset: endOffset, endOffset };
+    const nothing = { text: '', commands: 0, positions: [] };
+    return { ...nothing, ...diverged, firstOffset: endOffset, endOffset };
   }
   const collector = new Collector(registry, mark.database, chooses);
   for (const request of readRequests(bytesFrom(backlog, mark.offset))) {
@@ -177,8 +177,8 @@ export function lostWrites(
   return {
     text: collector.pieces.join(''),
     commands: collector.commands,
-    places: collector.places,
-    ...parted,
+    positions: collector.positions,
+    ...diverged,
     firstOffset: Math.max(from, mark.offset),
     endOffset,
   };

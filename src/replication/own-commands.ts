@@ -15,7 +15,7 @@ import { checkRights, planOf, preview, replay } from './replay.ts';
 export interface LedgerFile {
   readonly name: string;
   readonly atMs: number;
-  readonly partedAt: number;
+  readonly divergedAt: number;
   readonly firstOffset: number;
   readonly endOffset: number;
   readonly commands: number;
@@ -153,8 +153,8 @@ function fieldsOfFile(file: LedgerFile): Fields {
     ['file', file.name],
     ['timestamp-ms', file.atMs],
     ['commands', file.commands],
-    ['missing-bytes', file.firstOffset - file.partedAt],
-    ['parted-at', file.partedAt],
+    ['missing-bytes', file.firstOffset - file.divergedAt],
+    ['parted-at', file.divergedAt],
     ['end-offset', file.endOffset],
   ];
 }

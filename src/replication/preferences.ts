@@ -8,7 +8,7 @@ import { type RdbVersion, rdbVersions } from '../persistence/rdb/types.ts';
 import { storedTypes } from '../values/type-registry.ts';
 
 /** `maybe` means that the replica did not announce its capabilities. */
-export type Ability = 'yes' | 'no' | 'maybe';
+export type Support = 'yes' | 'no' | 'maybe';
 
 export class Preferences {
   /** Its listening port, or 0 if not announced. */
@@ -41,7 +41,7 @@ export class Preferences {
   /** Makes backups, so its primary need not. */
   makesBackups = false;
 
-  canLoad(capability: string): Ability {
+  canLoad(capability: string): Support {
     if (this.capabilities.has(capability)) return 'yes';
     return this.listsCapabilities ? 'no' : 'maybe';
   }

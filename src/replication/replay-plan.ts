@@ -69,13 +69,13 @@ export interface ReplayHost {
 export class ReplayPlan {
   readonly units: readonly PlannedUnit[];
   readonly keys = new Map<string, LostKey>();
-  readonly #world: ReplayHost;
-  readonly #partedAt: StreamPosition | undefined;
+  readonly #host: ReplayHost;
+  readonly #divergedAt: StreamPosition | undefined;
   readonly #positions = new KeyPositions();
 
-  constructor({ partedAt, units }: LedgerContent, world: ReplayHost) {
-    this.#world = world;
-    this.#partedAt = partedAt;
+  constructor({ divergedAt, units }: LedgerContent, host: ReplayHost) {
+    this.#host = host;
+    this.#divergedAt = divergedAt;
     this.units = units.map((unit) => this.#planned(unit));
     const wide = this.units.find((unit) => unit.isWide && !unit.isPresent);
     if (wide !== undefined) for (const unit of this.units) join(wide.group, unit.group);
@@ -100,13 +100,13 @@ export class ReplayPlan {
     let isWide = false;
     let writes = 0;
     for (const request of unit.requests) {
-      const command = this.#world.commandOf(request);
+      const command = this.#host.commandOf(request);
       if (command?.isWrite !== true) continue;
       writes++;
       const found = this.#keysOf(unit, command, request);
       if (found.length === 0) worsen(group, 'changed');
       isWide ||= found.length === 0 && command.group !== 'scripting';
-      const isElsewhere = this.#world.isElsewhere(command, request);
+      const isElsewhere = this.#host.isElsewhere(command, request);
       for (const key of found) {
         if (isElsewhere) {
           key.verdict = 'moved';
@@ -122,15 +122,15 @@ export class ReplayPlan {
   }
 
   /** Implements invariant (2). */
-  #isPresent({ place, repeats }: LostUnit): boolean {
-    const { ancestors, replayed } = this.#world;
-    if (place !== undefined) {
-      if (ancestors.has(place) || replayed.has(place.id, place.offset)) return true;
+  #isPresent({ position, repeats }: LostUnit): boolean {
+    const { ancestors, replayed } = this.#host;
+    if (position !== undefined) {
+      if (ancestors.has(position) || replayed.has(position.id, position.offset)) return true;
     }
     return repeats.some((line) => replayed.hasAnyOf(line));
   }
 
-  #keysOf({ database, place }: LostUnit, command: Command, request: KeptRequest): LostKey[] {
+  #keysOf({ database, position }: LostUnit, command: Command, request: KeptRequest): LostKey[] {
     const positions = this.#positions;
     findKeys(command, request, positions);
     const { bounds, bytes } = request;
@@ -140,7 +140,7 @@ export class ReplayPlan {
       const known = this.keys.get(text);
       if (known !== undefined) return known;
       const name = bytes.slice(start, end);
-      const verdict = this.#judge(database, name, place?.id ?? '');
+      const verdict = this.#verdictFor(database, name, position?.id ?? '');
       const group: Group = { verdict, partOf: undefined };
       const key: LostKey = { database, name, verdict, commands: 0, group };
       this.keys.set(text, key);
@@ -149,14 +149,14 @@ export class ReplayPlan {
   }
 
   /** Implements invariant (1). */
-  #judge(database: number, name: Uint8Array, id: string): Verdict {
-    const { changed } = this.#world;
-    const partedAt = this.#partedAt;
-    const isKnown = partedAt !== undefined && changed.reachesBack(partedAt);
+  #verdictFor(database: number, name: Uint8Array, id: string): Verdict {
+    const { changed } = this.#host;
+    const divergedAt = this.#divergedAt;
+    const isKnown = divergedAt !== undefined && changed.reachesBack(divergedAt);
     const isSafe = isKnown
-      ? !changed.mayHaveChanged(partedAt, database, name)
-      : !this.#world.hasKey(database, name);
-    if (isSafe || this.#world.isOurs(database, name, id)) return 'safe';
+      ? !changed.mayHaveChanged(divergedAt, database, name)
+      : !this.#host.hasKey(database, name);
+    if (isSafe || this.#host.isOurs(database, name, id)) return 'safe';
     return isKnown ? 'changed' : 'unknown';
   }
 }
@@ -168,17 +168,17 @@ export function replayOf({ units }: ReplayPlan, chosen: readonly PlannedUnit[]):
   const ranges = new Map<string, Range[]>();
   let last: PlannedUnit | undefined;
   for (const unit of units) {
-    const { place, repeats } = unit;
+    const { position, repeats } = unit;
     if (isChosen.has(unit)) for (const line of repeats) done.read(line);
-    if (isChosen.has(unit) && place !== undefined) {
-      const own = ranges.get(place.id) ?? [];
-      ranges.set(place.id, own);
+    if (isChosen.has(unit) && position !== undefined) {
+      const own = ranges.get(position.id) ?? [];
+      ranges.set(position.id, own);
       const open = own.at(-1);
-      const isNext = last?.place?.id === place.id;
-      const from = isNext ? (last?.place?.offset ?? 0) : place.offset - 1;
+      const isNext = last?.position?.id === position.id;
+      const from = isNext ? (last?.position?.offset ?? 0) : position.offset - 1;
       if (isNext && open !== undefined && open.to === from) {
-        own[own.length - 1] = { from: open.from, to: place.offset };
-      } else own.push({ from, to: place.offset });
+        own[own.length - 1] = { from: open.from, to: position.offset };
+      } else own.push({ from, to: position.offset });
     }
     last = unit;
   }

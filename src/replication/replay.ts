@@ -112,13 +112,13 @@ export function replay(
     }
   });
   const digester = new Digester(engine.keyspace);
-  for (const { keys, place } of chosen) {
+  for (const { keys, position } of chosen) {
     for (const key of keys) {
-      if (place === undefined || plan.verdictOf(key) !== 'safe') continue;
+      if (position === undefined || plan.verdictOf(key) !== 'safe') continue;
       const { database, name } = key;
       const db = engine.keyspace.databases[database];
       const ref = engine.keyspace.peek(db, name, 0, name.length);
-      divergence.made(database, name, { id: place.id, digest: digester.value(ref) });
+      divergence.made(database, name, { id: position.id, digest: digester.value(ref) });
     }
   }
   return count;

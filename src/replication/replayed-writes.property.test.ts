@@ -60,8 +60,8 @@ test('a key changed since a divergence is found, across saves and merges', () =>
   const partings = [1, 2, 3, 4, 5].map((number) => ({ id: first, offset: 100 * number }));
   for (const keysEach of [10, 40_000]) {
     let changed = new ChangedKeys();
-    for (const [i, place] of partings.entries()) {
-      changed.begin(place);
+    for (const [i, position] of partings.entries()) {
+      changed.begin(position);
       for (let key = 0; key < keysEach; key++) {
         const name = latin1Bytes(`key:${i}:${key}`);
         changed.changed(i, name, 0, name.length);
@@ -73,10 +73,10 @@ test('a key changed since a divergence is found, across saves and merges', () =>
     assert.equal(changed.reachesBack({ id: first, offset: 99 }), false);
     assert.equal(changed.reachesBack({ id: second, offset: 500 }), false);
     let wrong = 0;
-    for (const [i, place] of partings.entries()) {
+    for (const [i, position] of partings.entries()) {
       for (let key = 0; key < keysEach; key++) {
         const name = latin1Bytes(`key:${i}:${key}`);
-        assert.ok(changed.mayHaveChanged(place, i, name));
+        assert.ok(changed.mayHaveChanged(position, i, name));
         if (i === 3 && changed.mayHaveChanged(partings[4], i, name)) wrong++;
       }
     }

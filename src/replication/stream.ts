@@ -32,7 +32,7 @@ export interface StreamOwner {
   /** Receives complete, applied units in bytes[start, end). */
   applied(bytes: Uint8Array, start: number, end: number): void;
   /** Receives a log message about invalid input. */
-  complain(line: string): void;
+  reportError(line: string): void;
 }
 
 /** A command of the stream that this server cannot run. */
@@ -197,7 +197,7 @@ export class PrimaryStream {
       return;
     }
     const { arena } = engine.keyspace;
-    if (arena.isScarce && (command.flags & commandFlags.denyOom) !== 0) {
+    if (arena.isLowOnMemory && (command.flags & commandFlags.denyOom) !== 0) {
       this.#refuse({ text: replyErrors.arenaFull, command, isTorn: false });
       return;
     }
@@ -240,7 +240,7 @@ export class PrimaryStream {
   #fail(bytes: Uint8Array, at: number, end: number): void {
     this.isBroken = true;
     const start = latin1(bytes, at, Math.min(end, at + loggedBytesMax));
-    this.#owner.complain(
+    this.#owner.reportError(
       'WARNING: Receiving inline protocol from master, master stream corruption? ' +
         `Closing the master connection and discarding the cached master. (${start.length} bytes)`,
     );
@@ -252,7 +252,7 @@ export class PrimaryStream {
       const needed = this.pendingBytes + more;
       if (needed > unitBytesMax) {
         this.isBroken = true;
-        this.#owner.complain(
+        this.#owner.reportError(
           `A command or transaction from the master exceeds ${unitBytesMax} bytes`,
         );
         return;

@@ -21,7 +21,7 @@ interface Case {
   readonly expected: readonly string[];
 }
 
-const folder = fileURLToPath(new URL('../../../src/resp/cases/', import.meta.url));
+const directory = fileURLToPath(new URL('../../../src/resp/cases/', import.meta.url));
 const block = /^```(request|reply) ?(.*)\n([\s\S]*?)\n```\n```parse\n([\s\S]*?)\n```$/gm;
 const simpleEscapes: Record<string, string> = { r: '\r', n: '\n', t: '\t', s: ' ', '0': '\0' };
 
@@ -36,7 +36,7 @@ function unescaped(text: string): string {
 }
 
 function casesOf(file: string): Case[] {
-  const text = readFileSync(folder + file, 'utf8');
+  const text = readFileSync(directory + file, 'utf8');
   return [...text.matchAll(block)].map((match) => ({
     name: `${file}:${text.slice(0, match.index).split('\n').length}`,
     isRequest: match[1] === 'request',
@@ -162,7 +162,7 @@ function* splits(input: Uint8Array): Generator<Uint8Array[]> {
   }
 }
 
-for (const file of readdirSync(folder).filter((name) => name.endsWith('.md'))) {
+for (const file of readdirSync(directory).filter((name) => name.endsWith('.md'))) {
   const cases = casesOf(file);
   if (cases.length === 0) continue;
   test(`the cases of ${file} parse as written, at every split point`, () => {

@@ -89,7 +89,7 @@ export class ReplyBuffers {
   readonly #views = new WeakMap<Uint8Array, DataView>();
   /** Returned buffers that the network may still be reading; see (1). */
   readonly #resting: ReplyBuffer[] = [];
-  #isResting = false;
+  #isIdle = false;
   /** The minimum number of idle small buffers since the last decay, which is the surplus. */
   #spare = 0;
   /** Caches the last source, which saves 10 ns. */
@@ -140,7 +140,7 @@ export class ReplyBuffers {
    * those of other sizes are left to the garbage collector.
    */
   give(buffer: ReplyBuffer): void {
-    if (this.#isResting) {
+    if (this.#isIdle) {
       this.#resting.push(buffer);
       return;
     }
@@ -179,12 +179,12 @@ export class ReplyBuffers {
 
   /** Defers the reuse of buffers returned from now on, because they may still be read. */
   rest(): void {
-    this.#isResting = true;
+    this.#isIdle = true;
   }
 
   /** Makes the deferred buffers available again, except those passed to `lose`. */
   wake(): void {
-    this.#isResting = false;
+    this.#isIdle = false;
     // Setting the length of an array takes 100 ns.
     for (let buffer = this.#resting.pop(); buffer !== undefined; buffer = this.#resting.pop()) {
       this.give(buffer);

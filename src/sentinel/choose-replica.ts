@@ -86,12 +86,12 @@ function isEligible(state: State, primary: Primary, replica: Replica): boolean {
     isCandidate(state, replica) &&
     infoMs !== 0 &&
     nowMs - infoMs <= infoMsMax &&
-    linkDownMs <= goneMs(state, primary) + primary.downAfterMs * linkDownPeriods
+    linkDownMs <= primaryDownMs(state, primary) + primary.downAfterMs * linkDownPeriods
   );
 }
 
 /** Returns how long the replicas are known to have been without a primary. */
-function goneMs({ nowMs, periods }: State, primary: Primary): number {
+function primaryDownMs({ nowMs, periods }: State, primary: Primary): number {
   if (!primary.isDown) return 0;
   const downMs = nowMs - primary.downSinceMs;
   // A demoted primary stopped serving its replicas some time before its INFO showed it.

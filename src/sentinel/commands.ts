@@ -212,7 +212,7 @@ function publish({ args, reply }: Context, { sentinel }: SentinelMachine): void 
   if (args.text(1) !== helloChannel) {
     fail('ERR Only HELLO messages are accepted by Sentinel instances.');
   }
-  sentinel.told(args.text(2));
+  sentinel.helloPublished(args.text(2));
   reply.integer(1);
 }
 
@@ -258,7 +258,7 @@ function monitorNamed(
   plan: PrimaryPlan,
 ): void {
   session.carrier.setHeld(true);
-  machine.look(plan.host, (isFound) => {
+  machine.lookUp(plan.host, (isFound) => {
     const { state } = machine.sentinel;
     const added = isFound ? addPrimary(state, plan) : unknownHost.slice('ERR '.length);
     const isDone = typeof added !== 'string' && machine.save();

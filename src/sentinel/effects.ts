@@ -40,14 +40,14 @@ export type Effect =
     }
   /** Logs an event and, unless its level is debug, publishes it to subscribers. */
   | {
-      readonly do: 'tell';
+      readonly do: 'event';
       readonly level: Level;
       readonly type: string;
       readonly text: string;
     }
   | { readonly do: 'log'; readonly level: Level; readonly text: string }
   /** Logs the wall-clock time at which the next failover may start. */
-  | { readonly do: 'tellDelay'; readonly ms: number }
+  | { readonly do: 'logDelay'; readonly ms: number }
   | { readonly do: 'run'; readonly id: number; readonly args: readonly string[] }
   | { readonly do: 'kill'; readonly id: number }
   | { readonly do: 'exit'; readonly code: number };

@@ -27,10 +27,10 @@ export function vote(state: State, primary: Primary, epoch: number, runId: strin
   primary.leader = runId;
   primary.leaderEpoch = epoch;
   state.isChanged = true;
-  state.tell('warning', '+vote-for-leader', primary, `${runId} ${epoch}`);
+  state.emitEvent('warning', '+vote-for-leader', primary, `${runId} ${epoch}`);
   // Delay our own attempt, to give the candidate time to finish.
   if (runId !== state.myId) {
-    primary.failoverStartMs = state.nowMs + state.surroundings.below(desyncMsMax);
+    primary.failoverStartMs = state.nowMs + state.environment.below(desyncMsMax);
   }
 }
 
@@ -69,7 +69,7 @@ function votesNeeded({ peers, quorum }: Primary): number {
 }
 
 /** Stands for election in the current epoch. Votes are requested once our own is saved. */
-export function stand(state: State, primary: Primary): void {
+export function startElection(state: State, primary: Primary): void {
   primary.failoverEpoch = state.currentEpoch;
   vote(state, primary, state.currentEpoch, state.myId);
   state.candidacies.add(primary);

@@ -16,8 +16,15 @@
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
-import { askPeers, askReplicas, desyncMsMax, isElected, isSplit, stand } from './election.ts';
-import { hasFenceLapsed, isSemiSync, keepFence, waitsBehindFence } from './fence.ts';
+import {
+  askPeers,
+  askReplicas,
+  desyncMsMax,
+  isElected,
+  isSplit,
+  startElection,
+} from './election.ts';
+import { hasFenceExpired, isSemiSync, keepFence, waitsBehindFence } from './fence.ts';
 import {
   beginHandover,
   type HandoverStep,
@@ -66,7 +73,7 @@ export function startIfNeeded(state: State, primary: Primary): void {
   }
   if (primary.delayLoggedMs === failoverStartMs) return;
   primary.delayLoggedMs = failoverStartMs;
-  state.act({ do: 'tellDelay', ms: nextMs - state.nowMs });
+  state.act({ do: 'logDelay', ms: nextMs - state.nowMs });
 }
 
 /** Allows an early retry if the last attempt found no replica and one has since returned. */
@@ -109,11 +116,11 @@ export function startFailover(state: State, primary: Primary, isForced: boolean)
   enter(state, primary, 'wait_start');
   state.currentEpoch++;
   state.isChanged = true;
-  state.tell('warning', '+new-epoch', primary, String(state.currentEpoch));
+  state.emitEvent('warning', '+new-epoch', primary, String(state.currentEpoch));
   state.event('warning', '+try-failover', primary);
-  primary.failoverStartMs = state.nowMs + state.surroundings.below(desyncMsMax);
+  primary.failoverStartMs = state.nowMs + state.environment.below(desyncMsMax);
   if (isForced) primary.failoverEpoch = state.currentEpoch;
-  else stand(state, primary);
+  else startElection(state, primary);
   askReplicas(state, primary);
   beginHandover(state, primary);
 }
@@ -162,8 +169,8 @@ export function advanceFailover(state: State, primary: Primary): void {
  */
 function abortIfSuperseded(state: State, primary: Primary): boolean {
   const { configEpoch, failover, failoverEpoch } = primary;
-  const isOverruled = beforePromotion.has(failover) && configEpoch > failoverEpoch;
-  if (!isOverruled && !isPrimaryAgain(primary)) return false;
+  const isSuperseded = beforePromotion.has(failover) && configEpoch > failoverEpoch;
+  if (!isSuperseded && !isPrimaryAgain(primary)) return false;
   state.event('warning', '-failover-abort-overruled', primary);
   abortFailover(state, primary);
   primary.failoverStartMs = 0;
@@ -184,7 +191,7 @@ function isPrimaryAgain({
 
 /** Aborts if the fence has lapsed, as replicas may have acknowledged writes since the selection. */
 function abortIfFenceExpired(state: State, primary: Primary): boolean {
-  if (!hasFenceLapsed(state, primary)) return false;
+  if (!hasFenceExpired(state, primary)) return false;
   state.event('warning', '-failover-abort-fence-lapsed', primary);
   abortFailover(state, primary);
   primary.failoverStartMs = 0;
@@ -201,10 +208,10 @@ function waitForStart(state: State, primary: Primary): void {
       const reason = ' (the votes are split)';
       state.event('warning', '-failover-abort-not-elected', primary, '', reason);
       abortFailover(state, primary);
-      const nextMs = state.nowMs + state.surroundings.below(desyncMsMax);
+      const nextMs = state.nowMs + state.environment.below(desyncMsMax);
       primary.failoverStartMs = nextMs - attemptPeriods * primary.failoverTimeoutMs;
     } else if (isEpochOutdated(state, primary)) {
-      stand(state, primary);
+      startElection(state, primary);
     }
     return;
   }
@@ -297,7 +304,7 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
   switch (step.do) {
     case 'wait':
       return;
-    case 'seekAgain':
+    case 'reselect':
       enter(state, primary, 'select_slave');
       return;
     case 'ask':
@@ -311,7 +318,7 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       enter(state, primary, 'wait_promotion');
       if (step.hangs) promotionSeen(state, primary, step.leader);
       return;
-    case 'goWithout':
+    case 'skipHandover':
       if (step.reason !== '') {
         state.event('warning', '+failover-without-handover', primary, ` ${step.reason}`);
       }
@@ -320,7 +327,7 @@ function perform(state: State, primary: Primary, step: HandoverStep): void {
       askReplicas(state, primary);
       enter(state, primary, 'select_slave');
       return;
-    case 'callOff':
+    case 'abort':
       state.event('warning', `-failover-abort-${step.reason}`, primary);
       if (primary.handover === 'promised') state.ask(primary, 'none', 'FAILOVER', 'ABORT');
       abortFailover(state, primary);
@@ -393,24 +400,24 @@ function reconfigure(state: State, primary: Primary): void {
   // A replica that stayed with the old primary would acknowledge its writes.
   const parallelSyncs = isSemiSync(primary) ? primary.replicas.size : primary.parallelSyncs;
   const replicas = [...primary.replicas.values()].filter((replica) => replica !== promoted);
-  const isUnderWay = ({ reconfiguration }: Replica): boolean =>
+  const isInProgress = ({ reconfiguration }: Replica): boolean =>
     reconfiguration === 'sent' || reconfiguration === 'inprog';
-  for (const replica of replicas) giveUpIfSilent(state, replica);
-  let underWay = replicas.filter(isUnderWay).length;
+  for (const replica of replicas) skipIfUnresponsive(state, replica);
+  let inProgress = replicas.filter(isInProgress).length;
   for (const replica of replicas) {
-    if (underWay >= parallelSyncs || promoted.isDown) break;
+    if (inProgress >= parallelSyncs || promoted.isDown) break;
     if (replica.reconfiguration !== 'none' || isDisconnected(replica)) continue;
     if (!sendReplicaOf(state, replica, promoted.address)) continue;
     replica.reconfiguration = 'sent';
     replica.reconfiguredMs = state.nowMs;
     state.event('notice', '+slave-reconf-sent', replica);
-    underWay++;
+    inProgress++;
   }
   endIfDone(state, primary, promoted, replicas);
 }
 
 /** Stops waiting for an unresponsive replica. Its configuration is corrected later. */
-function giveUpIfSilent(state: State, replica: Replica): void {
+function skipIfUnresponsive(state: State, replica: Replica): void {
   const waitedMs = state.nowMs - replica.reconfiguredMs;
   if (replica.reconfiguration !== 'sent') return;
   if (waitedMs <= state.periods.reconfigurationTimeoutMs) return;
@@ -446,8 +453,8 @@ function endIfDone(
 function switchPrimary(state: State, primary: Primary): void {
   const to = (primary.promoted ?? primary).address;
   const from = primary.address;
-  const places = [from, to].map((each) => `${state.shown(each)} ${each.port}`).join(' ');
-  state.tell('warning', '+switch-master', primary, `${primary.name} ${places}`);
+  const addresses = [from, to].map((each) => `${state.shown(each)} ${each.port}`).join(' ');
+  state.emitEvent('warning', '+switch-master', primary, `${primary.name} ${addresses}`);
   movePrimary(state, primary, to);
 }
 

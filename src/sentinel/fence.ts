@@ -13,7 +13,7 @@
  *     first.
  */
 import { askInfoNow } from './health.ts';
-import type { Standing } from './info-text.ts';
+import type { ReplicationPosition } from './info-text.ts';
 import type { State } from './state.ts';
 import { isDisconnected, type Primary, type Replica } from './watched.ts';
 
@@ -51,7 +51,7 @@ export function keepFence(state: State, primary: Primary): void {
 }
 
 /** See (2). */
-export function hasFenceLapsed({ nowMs }: State, { fence }: Primary): boolean {
+export function hasFenceExpired({ nowMs }: State, { fence }: Primary): boolean {
   return fence !== undefined && nowMs - fence.keptMs > gapMsMax;
 }
 
@@ -74,9 +74,9 @@ function hasReported({ infoMs, refusesFence, role, standing }: Replica, sinceMs:
  */
 export function furthest(primary: Primary, replicas: readonly Replica[]): readonly Replica[] {
   const all = [primary, ...primary.replicas.values()].flatMap(({ standing }) => standing ?? []);
-  const places = replicas.map((replica) => ({ replica, ...placeOf(replica, all) }));
-  const former = new Set(places.flatMap(({ id }) => formerIdsOf(id, all)));
-  const latest = places.filter(({ id }) => !former.has(id));
+  const positions = replicas.map((replica) => ({ replica, ...positionOf(replica, all) }));
+  const former = new Set(positions.flatMap(({ id }) => formerIdsOf(id, all)));
+  const latest = positions.filter(({ id }) => !former.has(id));
   const most = Math.max(...latest.map(({ offset }) => offset));
   const best = latest.filter(({ offset }) => offset === most).map(({ replica }) => replica);
   // Another Sentinel may have just promoted one of them.
@@ -89,20 +89,23 @@ export function furthest(primary: Primary, replicas: readonly Replica[]): readon
  * Returns the replication position to compare. If the server has become a primary and has no
  * replicas, its writes since then were never acknowledged, so they do not count.
  */
-function placeOf(replica: Replica, all: readonly Standing[]): Standing['place'] {
+function positionOf(
+  replica: Replica,
+  all: readonly ReplicationPosition[],
+): ReplicationPosition['position'] {
   const { offset, role, standing } = replica;
   if (standing === undefined) return { id: '', offset };
-  const { parent, place } = standing;
-  const isFollowed = all.some((other) => other !== standing && other.place.id === place.id);
-  return role === 'master' && !isFollowed ? (parent ?? place) : place;
+  const { parent, position } = standing;
+  const isFollowed = all.some((other) => other !== standing && other.position.id === position.id);
+  return role === 'master' && !isFollowed ? (parent ?? position) : position;
 }
 
 /** Returns the ancestors of a replication ID, according to all servers. */
-function formerIdsOf(id: string, all: readonly Standing[]): string[] {
+function formerIdsOf(id: string, all: readonly ReplicationPosition[]): string[] {
   const found = new Set([id]);
   for (const each of found) {
-    for (const { formerIds, place } of all) {
-      if (place.id === each) for (const former of formerIds) found.add(former);
+    for (const { formerIds, position } of all) {
+      if (position.id === each) for (const former of formerIds) found.add(former);
     }
   }
   return [...found].slice(1);

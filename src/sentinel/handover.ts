@@ -31,14 +31,14 @@ const refusedForNow =
 export type HandoverStep =
   | { readonly do: 'wait' }
   /** The primary has refused; try again. */
-  | { readonly do: 'seekAgain' }
+  | { readonly do: 'reselect' }
   /** Ask the primary to hand over to this replica. */
   | { readonly do: 'ask'; readonly successor: Replica }
   /** The primary already replicates from `leader`. `hangs` means `leader` has not confirmed it. */
   | { readonly do: 'join'; readonly leader: Replica; readonly hangs: boolean }
   /** Fall back to an ordinary failover. `reason` is empty if the primary is not Starling. */
-  | { readonly do: 'goWithout'; readonly reason: string }
-  | { readonly do: 'callOff'; readonly reason: string };
+  | { readonly do: 'skipHandover'; readonly reason: string }
+  | { readonly do: 'abort'; readonly reason: string };
 
 const wait: HandoverStep = { do: 'wait' };
 
@@ -71,30 +71,31 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   if (silence !== undefined) return silence;
   askAgain(state, primary);
   const { refusal } = primary;
-  if (refusal !== '' && !refusedForNow.test(refusal)) return { do: 'goWithout', reason: refusal };
+  if (refusal !== '' && !refusedForNow.test(refusal))
+    return { do: 'skipHandover', reason: refusal };
   if (!hasAnswered(primary)) return wait;
-  if (!primary.isStarling) return { do: 'goWithout', reason: '' };
+  if (!primary.isStarling) return { do: 'skipHandover', reason: '' };
   const sinceMs = state.nowMs - primary.attemptSinceMs;
   const isLate = sinceMs > timeoutMs(state, primary);
   const report = readInfo(primary.info ?? '');
-  if (report.isFailingOver) return isLate ? { do: 'callOff', reason: 'other-failover' } : wait;
+  if (report.isFailingOver) return isLate ? { do: 'abort', reason: 'other-failover' } : wait;
   if (report.role === 'slave') {
     const leader = swappedPrimary(state, primary);
     if (leader !== undefined) return { do: 'join', leader, hangs: false };
     const silent = silentLeader(state, primary);
     if (silent !== undefined) return { do: 'join', leader: silent, hangs: true };
-    return isLate ? { do: 'goWithout', reason: 'it is a replica itself' } : wait;
+    return isLate ? { do: 'skipHandover', reason: 'it is a replica itself' } : wait;
   }
   if (state.nowMs - primary.refusedMs < askMs) return wait;
   const successor = chooseReplica(state, primary, isSynced);
   if (successor?.isStarling === true) return { do: 'ask', successor };
   if (successor !== undefined) {
-    return { do: 'goWithout', reason: `${successor.name} cannot take over from it` };
+    return { do: 'skipHandover', reason: `${successor.name} cannot take over from it` };
   }
   if (!isLate) return wait;
   // No eligible replica is known to have all acknowledged writes.
-  if (isSemiSync(primary)) return { do: 'callOff', reason: 'no-good-slave' };
-  return { do: 'goWithout', reason: refusal || 'no replica is connected to it' };
+  if (isSemiSync(primary)) return { do: 'abort', reason: 'no-good-slave' };
+  return { do: 'skipHandover', reason: refusal || 'no replica is connected to it' };
 }
 
 /** Returns the next step after the primary has been asked. */
@@ -103,7 +104,7 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   const silence = silenceOf(state, primary);
   if (silence !== undefined) return silence;
   askAgain(state, primary);
-  if (primary.handover === 'wanted') return { do: 'seekAgain' };
+  if (primary.handover === 'wanted') return { do: 'reselect' };
   if (primary.handover !== 'promised' || promoted === undefined) return wait;
   const { failoverStateMs } = primary;
   const heardMs = Math.max(promoted.infoMs, failoverStateMs);
@@ -112,11 +113,11 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
     return { do: 'join', leader: promoted, hangs: true };
   }
   const isLate = state.nowMs - failoverStateMs > 2 * handoverMsMax(state, primary);
-  if (isSilent || isLate) return { do: 'callOff', reason: 'slave-timeout' };
+  if (isSilent || isLate) return { do: 'abort', reason: 'slave-timeout' };
   if (!isFresh(primary)) return wait;
   const { isFailingOver, role } = readInfo(primary.info ?? '');
-  const hasCalledOff = role === 'master' && !isFailingOver;
-  return hasCalledOff ? { do: 'callOff', reason: 'slave-timeout' } : wait;
+  const hasAborted = role === 'master' && !isFailingOver;
+  return hasAborted ? { do: 'abort', reason: 'slave-timeout' } : wait;
 }
 
 /** Records the reply to FAILOVER. The next step decides what follows. */
@@ -171,7 +172,7 @@ function silentLeader(state: State, primary: Primary): Replica | undefined {
 function silenceOf({ nowMs }: State, primary: Primary): HandoverStep | undefined {
   const heardMs = Math.max(primary.attemptSinceMs, primary.promisedMs, primary.infoMs);
   if (nowMs - heardMs <= silenceMsMax && !primary.isDown) return undefined;
-  return { do: 'goWithout', reason: `no answer within ${silenceMsMax} ms` };
+  return { do: 'skipHandover', reason: `no answer within ${silenceMsMax} ms` };
 }
 
 /** Returns true if the latest INFO was requested after the primary agreed. */

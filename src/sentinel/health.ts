@@ -51,12 +51,12 @@ function open(state: State, about: AnyWatched, channel: Channel): void {
   const renamed = (name: string): string =>
     about.primary.renames.get(asciiLower(name))?.[1] ?? name;
   const kind = channel === 'commands' ? 'cmd' : 'pubsub';
-  const greeting = [[renamed('CLIENT'), 'SETNAME', `sentinel-${state.myId.slice(0, 8)}-${kind}`]];
+  const setup = [[renamed('CLIENT'), 'SETNAME', `sentinel-${state.myId.slice(0, 8)}-${kind}`]];
   const { password, user } = credentials(state, about);
   if (password !== '') {
-    greeting.unshift([renamed('AUTH'), ...(user === '' ? [password] : [user, password])]);
+    setup.unshift([renamed('AUTH'), ...(user === '' ? [password] : [user, password])]);
   }
-  const opening = { do: 'open', contact, channel, to: about.address, greeting } as const;
+  const opening = { do: 'open', contact, channel, to: about.address, greeting: setup } as const;
   const isHeard = channel === 'messages';
   state.act(isHeard ? { ...opening, subscription: [renamed('SUBSCRIBE'), helloChannel] } : opening);
 }
@@ -134,10 +134,10 @@ export function takePong(state: State, about: AnyWatched, text: string): void {
 
 // SDOWN and ODOWN.
 
-export function judge(state: State, about: AnyWatched): void {
+export function checkHealth(state: State, about: AnyWatched): void {
   giveUpConnecting(state, about, 'commands');
   giveUpConnecting(state, about, 'messages');
-  giveUpSilent(state, about);
+  closeSilentConnections(state, about);
   const isDown = isSilent(state, about) || (about.kind === 'primary' && isNoPrimary(state, about));
   if (isDown === about.isDown) return;
   about.isDown = isDown;
@@ -159,7 +159,7 @@ function giveUpConnecting(
 }
 
 /** Closes connections that are open but silent, so that they are reopened. */
-function giveUpSilent(state: State, { contact, downAfterMs }: AnyWatched): void {
+function closeSilentConnections(state: State, { contact, downAfterMs }: AnyWatched): void {
   const { nowMs, periods } = state;
   const { commands, messages } = contact.openedMs;
   const isOld = (openedMs: number): boolean =>
@@ -170,7 +170,7 @@ function giveUpSilent(state: State, { contact, downAfterMs }: AnyWatched): void 
   if (isOld(commands) && waits && nowMs - repliedMs > waitMax) {
     closeChannel(state, contact, 'commands');
   }
-  if (isOld(messages) && nowMs - contact.heardMessageMs > periods.publishMs * 3) {
+  if (isOld(messages) && nowMs - contact.lastMessageMs > periods.publishMs * 3) {
     closeChannel(state, contact, 'messages');
   }
 }

@@ -89,8 +89,8 @@ export function takeHello(state: State, text: string): void {
   if (peer === undefined) return;
   peer.helloMs = state.nowMs;
   const isNewer = hello.configEpoch > primary.configEpoch;
-  if (isNewer || isBetter(state, primary, hello)) follow(state, primary, peer, hello);
-  else if (winsEpochTie(state, primary, hello)) insist(state, primary);
+  if (isNewer || isBetter(state, primary, hello)) adoptConfiguration(state, primary, peer, hello);
+  else if (winsEpochTie(state, primary, hello)) bumpEpoch(state, primary);
 }
 
 /**
@@ -121,7 +121,7 @@ function winsEpochTie(state: State, primary: Primary, hello: Hello): boolean {
   return isFirst || (theirs?.role === 'slave' && !theirs.isDown);
 }
 
-function insist(state: State, primary: Primary): void {
+function bumpEpoch(state: State, primary: Primary): void {
   state.epochIs(state.currentEpoch + 1, primary);
   primary.configEpoch = state.currentEpoch;
   state.isChanged = true;
@@ -162,9 +162,9 @@ function replaceAt(state: State, primary: Primary, host: string, port: number): 
   const other = [...primary.peers.values()].find(({ address }) => state.isAt(address, host, port));
   if (other === undefined) return [];
   state.event('notice', '+sentinel-invalid-addr', other);
-  const selves = samePeers(state, other.runId);
-  const watched = new Set(selves.flatMap((each) => [each.primary, ...unmetPrimaries(each)]));
-  for (const each of selves) removePeer(state, each.primary, other.runId);
+  const duplicates = samePeers(state, other.runId);
+  const watched = new Set(duplicates.flatMap((each) => [each.primary, ...unmetPrimaries(each)]));
+  for (const each of duplicates) removePeer(state, each.primary, other.runId);
   return [...watched];
 }
 
@@ -178,7 +178,7 @@ function moveEverywhere(state: State, peer: Peer): void {
 }
 
 /** Adopts the sender's newer configuration for the primary. */
-function follow(state: State, primary: Primary, peer: Peer, hello: Hello): void {
+function adoptConfiguration(state: State, primary: Primary, peer: Peer, hello: Hello): void {
   const { configEpoch, primaryHost: host, primaryPort: port } = hello;
   const to = state.addressOf(host, port);
   // An unresolved name may be a server that we know by its IP address. Wait for the next hello.
@@ -190,7 +190,7 @@ function follow(state: State, primary: Primary, peer: Peer, hello: Hello): void 
   if (state.isAt(from, host, port) && from === primary.address) return;
   state.event('warning', '+config-update-from', peer);
   const text = `${primary.name} ${state.shown(from)} ${from.port} ${host} ${port}`;
-  state.tell('warning', '+switch-master', primary, text);
+  state.emitEvent('warning', '+switch-master', primary, text);
   movePrimary(state, primary, to);
   runReconfigScript(state, primary, 'observer', from, to);
 }

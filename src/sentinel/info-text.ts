@@ -17,7 +17,7 @@ export interface Report {
   /** Number of lost commands that it cannot save to its ledger. It keeps its data until it can. */
   readonly unsavedWrites: number;
   /** Undefined unless writes are semi-synchronous. */
-  readonly standing: Standing | undefined;
+  readonly standing: ReplicationPosition | undefined;
   /** Replica fields; undefined if not reported. */
   readonly primaryHost: string | undefined;
   readonly primaryPort: number | undefined;
@@ -37,12 +37,12 @@ interface StreamPosition {
 }
 
 /** A server's replication position, which shows which acknowledged writes it has. */
-export interface Standing {
+export interface ReplicationPosition {
   readonly syncReplicas: number;
   /** It has stopped acknowledging writes. */
   readonly isFenced: boolean;
   /** Its current position, or its position when it was fenced. */
-  readonly place: StreamPosition;
+  readonly position: StreamPosition;
   /** Where its replication history branched from the previous one. */
   readonly parent: StreamPosition | undefined;
   readonly formerIds: readonly string[];
@@ -89,7 +89,7 @@ export function readInfo(text: string): Report {
   };
 }
 
-function standingOf(fields: ReadonlyMap<string, string>): Standing | undefined {
+function standingOf(fields: ReadonlyMap<string, string>): ReplicationPosition | undefined {
   const syncReplicas = integer(fields.get('sync_writes_replicas')) ?? 0;
   const fencedAt = integer(fields.get('sync_writes_fenced_offset'));
   if (syncReplicas <= 0 && fencedAt === undefined) return undefined;
@@ -103,7 +103,7 @@ function standingOf(fields: ReadonlyMap<string, string>): Standing | undefined {
   return {
     syncReplicas,
     isFenced: fencedAt !== undefined,
-    place: { id: fields.get('master_replid') ?? '', offset },
+    position: { id: fields.get('master_replid') ?? '', offset },
     parent,
     formerIds: parent === undefined ? formerIds : [...formerIds, parentId],
   };

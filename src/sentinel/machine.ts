@@ -9,7 +9,7 @@ export interface SentinelMachine {
   /** Writes the state to the configuration file. Returns false on failure. */
   save(): boolean;
   /** Resolves a host name. `done` runs later, in a separate event. */
-  look(host: string, done: (isFound: boolean) => void): void;
+  lookUp(host: string, done: (isFound: boolean) => void): void;
 }
 
 export const notSaved = 'Failed to save config file. Check server logs.';

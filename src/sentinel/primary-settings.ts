@@ -80,8 +80,8 @@ function script(
     name,
     words: 1,
     lines: (primary) => (primary[field] === '' ? [] : [[primary[field]]]),
-    set({ surroundings }, primary, [path]) {
-      if (path !== '' && !surroundings.isExecutable(path)) {
+    set({ environment }, primary, [path]) {
+      if (path !== '' && !environment.isExecutable(path)) {
         return { file: `${complaint}.`, command: `ERR ${complaint}` };
       }
       primary[field] = path;

@@ -12,6 +12,6 @@ export function runReconfigScript(
   to: Address,
 ): void {
   if (reconfigScript === '') return;
-  const places = [from, to].flatMap((each) => [state.shown(each), String(each.port)]);
-  state.scripts.add([reconfigScript, name, role, 'start', ...places]);
+  const addresses = [from, to].flatMap((each) => [state.shown(each), String(each.port)]);
+  state.scripts.add([reconfigScript, name, role, 'start', ...addresses]);
 }

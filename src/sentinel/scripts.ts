@@ -59,7 +59,7 @@ export class Scripts {
     for (const job of this.#jobs) {
       if (job.isRunning) {
         if (nowMs - job.atMs <= periods.scriptRuntimeMaxMs) continue;
-        this.#state.tell('warning', '-script-timeout', undefined, `${job.args[0]} ${job.pid}`);
+        this.#state.emitEvent('warning', '-script-timeout', undefined, `${job.args[0]} ${job.pid}`);
         this.#state.act({ do: 'kill', id: job.id });
       } else if (running < runningMax && job.atMs <= nowMs) {
         running++;
@@ -75,7 +75,7 @@ export class Scripts {
     const job = this.#jobs.find((each) => each.id === id);
     if (job === undefined) return;
     job.pid = pid;
-    this.#state.tell('debug', '+script-child', undefined, String(pid));
+    this.#state.emitEvent('debug', '+script-child', undefined, String(pid));
   }
 
   ended(id: number, end: ScriptEnd): void {
@@ -84,7 +84,7 @@ export class Scripts {
     const { nowMs, periods } = this.#state;
     const { code, signal } = end ?? { code: 0, signal: notStartedSignal };
     if (end !== undefined) {
-      this.#state.tell('debug', '-script-child', undefined, `${job.pid} ${code} ${signal}`);
+      this.#state.emitEvent('debug', '-script-child', undefined, `${job.pid} ${code} ${signal}`);
     }
     job.isRunning = false;
     job.pid = 0;
@@ -94,7 +94,7 @@ export class Scripts {
     }
     if (signal !== 0 || code !== 0) {
       const text = `${job.args[0]} ${signal} ${code}`;
-      this.#state.tell('warning', '-script-error', undefined, text);
+      this.#state.emitEvent('warning', '-script-error', undefined, text);
     }
     this.#jobs = this.#jobs.filter((each) => each !== job);
   }

@@ -18,8 +18,8 @@ import { advanceFailover, seekVotes, startIfNeeded } from './failover.ts';
 import { handoverLost, takeHandoverReply } from './handover.ts';
 import {
   askInfoNow,
+  checkHealth,
   checkObjectivelyDown,
-  judge,
   reconnect,
   sendPeriodicCommands,
   takePong,
@@ -42,8 +42,8 @@ export class Sentinel {
   /** Time of the last tick. */
   #last: Moment | undefined;
 
-  constructor(surroundings: SentinelEnvironment) {
-    this.state = new State(surroundings);
+  constructor(environment: SentinelEnvironment) {
+    this.state = new State(environment);
   }
 
   /** Returns the pending effects. The caller must first have tried to save the state. */
@@ -65,7 +65,7 @@ export class Sentinel {
     this.#last = moment;
     this.state.isTilted = true;
     this.state.tiltedMs = moment.nowMs;
-    this.state.tell('warning', '+tilt', undefined, '#tilt mode entered');
+    this.state.emitEvent('warning', '+tilt', undefined, '#tilt mode entered');
   }
 
   tick(moment: Moment): void {
@@ -86,14 +86,14 @@ export class Sentinel {
     const { isTilted, nowMs, periods, tiltedMs } = this.state;
     if (!isTilted || nowMs - tiltedMs < periods.tiltPeriodMs) return;
     this.state.isTilted = false;
-    this.state.tell('warning', '-tilt', undefined, '#tilt mode exited');
+    this.state.emitEvent('warning', '-tilt', undefined, '#tilt mode exited');
   }
 
   #watch(about: AnyWatched): void {
     reconnect(this.state, about);
     if (about.isForgotten) return;
     sendPeriodicCommands(this.state, about);
-    if (!this.state.isTilted) judge(this.state, about);
+    if (!this.state.isTilted) checkHealth(this.state, about);
   }
 
   #act(primary: Primary): void {
@@ -111,7 +111,7 @@ export class Sentinel {
   opened(contact: Contact, channel: Channel, localHost: string): void {
     contact.localHost = localHost;
     contact.isConnecting[channel] = false;
-    if (channel === 'messages') contact.heardMessageMs = this.state.nowMs;
+    if (channel === 'messages') contact.lastMessageMs = this.state.nowMs;
   }
 
   lost(contact: Contact, channel: Channel): void {
@@ -173,8 +173,8 @@ export class Sentinel {
   }
 
   /** Handles a push on the hello subscription. `items` are its elements. */
-  heard(contact: Contact, items: readonly Reply[]): void {
-    contact.heardMessageMs = this.state.nowMs;
+  messageReceived(contact: Contact, items: readonly Reply[]): void {
+    contact.lastMessageMs = this.state.nowMs;
     const [kind, channel, message] = items.map((item) =>
       item.is === 'bulk' ? latin1(item.bytes, 0, item.bytes.length) : undefined,
     );
@@ -185,7 +185,7 @@ export class Sentinel {
   // Requests from other Sentinels and clients.
 
   /** Handles a hello message that another Sentinel sent directly. */
-  told(message: string): void {
+  helloPublished(message: string): void {
     takeHello(this.state, message);
   }
 

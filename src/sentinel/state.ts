@@ -50,7 +50,7 @@ const eventTextMax = 1024;
 const electionEvents: ReadonlySet<string> = new Set(['+try-failover', '+elected-leader']);
 
 export class State {
-  readonly surroundings: SentinelEnvironment;
+  readonly environment: SentinelEnvironment;
   readonly periods = new Periods();
   readonly primaries = new Map<string, Primary>();
   readonly journal = new Journal();
@@ -80,8 +80,8 @@ export class State {
   readonly candidacies = new Set<Primary>();
   #effects: Effect[] = [];
 
-  constructor(surroundings: SentinelEnvironment) {
-    this.surroundings = surroundings;
+  constructor(environment: SentinelEnvironment) {
+    this.environment = environment;
   }
 
   /** Returns and clears the pending effects. */
@@ -108,7 +108,7 @@ export class State {
   addressOf(host: string, port: number): Address | undefined {
     if (isIp(host)) return { host, ip: host, port };
     if (!this.resolvesNames) return undefined;
-    return { host, ip: this.surroundings.resolve(host) ?? '', port };
+    return { host, ip: this.environment.resolve(host) ?? '', port };
   }
 
   /** Returns the host as announced to clients and other Sentinels. */
@@ -120,7 +120,7 @@ export class State {
   isAt(address: Address, host: string, port: number): boolean {
     if (port !== address.port) return false;
     if (asciiLower(host) === asciiLower(address.host)) return true;
-    const ip = isIp(host) ? host : this.resolvesNames ? this.surroundings.resolve(host) : undefined;
+    const ip = isIp(host) ? host : this.resolvesNames ? this.environment.resolve(host) : undefined;
     return ip !== undefined && ip === address.ip;
   }
 
@@ -129,12 +129,12 @@ export class State {
   /** Describes an instance in an event: `slave NAME IP PORT @ PRIMARY IP PORT`. */
   identityOf(about: AnyWatched): string {
     const words = { primary: 'master', replica: 'slave', sentinel: 'sentinel' };
-    const own = `${words[about.kind]} ${about.name} ${this.#place(about.address)}`;
+    const own = `${words[about.kind]} ${about.name} ${this.#addressText(about.address)}`;
     if (about.kind === 'primary') return own;
-    return `${own} @ ${about.primary.name} ${this.#place(about.primary.address)}`;
+    return `${own} @ ${about.primary.name} ${this.#addressText(about.primary.address)}`;
   }
 
-  #place(address: Address): string {
+  #addressText(address: Address): string {
     return `${this.shown(address)} ${address.port}`;
   }
 
@@ -143,13 +143,19 @@ export class State {
    * the journal, so that subscribers get Redis's format.
    */
   event(level: Level, type: string, about: AnyWatched, more = '', reason = ''): void {
-    this.tell(level, type, about, this.identityOf(about) + more, reason);
+    this.emitEvent(level, type, about, this.identityOf(about) + more, reason);
   }
 
   /** Emits an event with the given text. Warnings also run the primary's notification script. */
-  tell(level: Level, type: string, about: AnyWatched | undefined, text: string, reason = ''): void {
+  emitEvent(
+    level: Level,
+    type: string,
+    about: AnyWatched | undefined,
+    text: string,
+    reason = '',
+  ): void {
     const shown = text.slice(0, eventTextMax);
-    this.act({ do: 'tell', level, type, text: shown });
+    this.act({ do: 'event', level, type, text: shown });
     const isPlanned = about?.primary.isForced === true && electionEvents.has(type);
     if (level !== 'debug' && !isPlanned) {
       this.journal.add({
@@ -173,7 +179,7 @@ export class State {
     if (epoch <= this.currentEpoch) return;
     this.currentEpoch = epoch;
     this.isChanged = true;
-    this.tell('warning', '+new-epoch', about, String(epoch));
+    this.emitEvent('warning', '+new-epoch', about, String(epoch));
   }
 }
 

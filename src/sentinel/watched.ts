@@ -7,7 +7,7 @@
  *     `Contact`, so it is pinged over a single connection.
  */
 import type { Address } from './address.ts';
-import type { Standing } from './info-text.ts';
+import type { ReplicationPosition } from './info-text.ts';
 
 /** Commands use one connection, and the hello subscription uses another. */
 export type Channel = 'commands' | 'messages';
@@ -21,7 +21,7 @@ export class Contact {
   readonly isConnecting: Record<Channel, boolean> = { commands: false, messages: false };
   /** Number of unanswered requests. */
   pending = 0;
-  heardMessageMs = 0;
+  lastMessageMs = 0;
   /** Our own address on the connection. */
   localHost = '';
   /** Time of the last valid reply to PING. */
@@ -99,7 +99,7 @@ abstract class DataServer extends Watched {
   isScriptKilled = false;
   /** Undefined before its first INFO. */
   losses: Losses | undefined;
-  standing: Standing | undefined;
+  standing: ReplicationPosition | undefined;
 
   constructor(options: WatchedOptions, role: Role) {
     super(options);

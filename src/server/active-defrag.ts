@@ -78,7 +78,7 @@ export class ActiveDefrag {
         wastedBytes > this.#remainingBytes * (1 + changeShareMin);
       const isWanted = percent >= lower && (isWorthwhile || this.#isUnfinished);
       if (percent < lower) this.#isUnfinished = false;
-      if (!isWanted || !reclaimer.isIdle || arena.isScarce) return;
+      if (!isWanted || !reclaimer.isIdle || arena.isLowOnMemory) return;
       this.#usedAtStart = arena.usedBytes;
       this.#startedUs = engine.monotonicUs();
       defragmenter.start(lower / 100);
@@ -107,7 +107,7 @@ export class ActiveDefrag {
     const startUs = engine.monotonicUs();
     // Moving data needs free space in other chunks. The step limit ends the slice when the clock is
     // simulated and does not advance.
-    let isRunning = !arena.isScarce;
+    let isRunning = !arena.isLowOnMemory;
     let tookUs = 0;
     for (let steps = 0; isRunning && tookUs < sliceUs && steps < sliceUs; steps++) {
       isRunning = defragmenter.step(work);

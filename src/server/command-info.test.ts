@@ -9,8 +9,8 @@ import {
   commandDocs,
   commandInfo,
   docOfSubcommand,
-  type Told,
-  writeTold,
+  type ReplyTree,
+  writeTree,
 } from '../commands/server/command-info.ts';
 import {
   type Command,
@@ -60,13 +60,13 @@ function golden(name: string): Readonly<Record<string, Facts>> {
 }
 
 /** Converts to JSON: sets become arrays, maps objects, and statuses strings. */
-function plain(told: Told): unknown {
-  if (typeof told !== 'object') return told;
-  if (told instanceof Map) {
-    return Object.fromEntries([...told].map(([name, value]) => [name, plain(value)]));
+function plain(tree: ReplyTree): unknown {
+  if (typeof tree !== 'object') return tree;
+  if (tree instanceof Map) {
+    return Object.fromEntries([...tree].map(([name, value]) => [name, plain(value)]));
   }
-  if ('status' in told) return told.status;
-  return [...(told as Iterable<Told>)].map(plain);
+  if ('status' in tree) return tree.status;
+  return [...(tree as Iterable<ReplyTree>)].map(plain);
 }
 
 /** Notes use our own wording, so only their presence is compared. */
@@ -84,12 +84,12 @@ function infoFacts(command: Command): Facts {
 }
 
 /** Redis 7.2's description of its commands, plus the additions of newer versions. */
-function told(what: 'info' | 'docs'): Readonly<Record<string, Facts>> {
+function tree(what: 'info' | 'docs'): Readonly<Record<string, Facts>> {
   return { ...golden(`command-${what}-7.2.json`), ...golden(`command-${what}-newer.json`) };
 }
 
 test("every row matches Redis's COMMAND INFO", () => {
-  const facts = told('info');
+  const facts = tree('info');
   for (const command of commands) assert.deepEqual(infoFacts(command), facts[command.name]);
 });
 
@@ -117,7 +117,7 @@ function docFacts(command: Command): Facts {
 }
 
 test("Starling's own commands use none of Redis's names", () => {
-  const facts = told('info');
+  const facts = tree('info');
   assert.deepEqual(
     Object.keys(ownReplicationRows).filter((name) => name in facts),
     [],
@@ -125,7 +125,7 @@ test("Starling's own commands use none of Redis's names", () => {
 });
 
 test('the documentation has the arguments and the versions of Redis', () => {
-  const facts = told('docs');
+  const facts = tree('docs');
   for (const command of commands) assert.deepEqual(docFacts(command), facts[command.name]);
 });
 
@@ -148,10 +148,10 @@ test("subcommand entries come last in their container's entry", () => {
   );
 });
 
-function written(resp: 2 | 3, told: Told): string {
+function written(resp: 2 | 3, tree: ReplyTree): string {
   const reply = new ReplyWriter(new ReplyBuffers());
   reply.resp = resp;
-  writeTold(reply, told);
+  writeTree(reply, tree);
   const bytes = reply.take();
   return latin1(bytes, 0, bytes.length).replaceAll('\r\n', ' ');
 }

@@ -10,7 +10,7 @@ return redis.call('GET', KEYS[1])`;
 const sliceMs = 5;
 
 /** Statuses as the debugger sends them. */
-function told(...lines: readonly string[]): string {
+function debuggerReply(...lines: readonly string[]): string {
   return `*${lines.length}\r\n${lines.map((line) => `+${line}\r\n`).join('')}`;
 }
 
@@ -30,7 +30,7 @@ class Debugged {
   }
 
   /** Sends a debugger command and returns the reply. */
-  says(...words: string[]): string {
+  send(...words: string[]): string {
     if (words.length > 0) this.client.say(...words);
     this.server.advance(sliceMs);
     return this.client.heard();
@@ -39,14 +39,14 @@ class Debugged {
 
 test('a script stops at each line, and its client is closed after the reply', () => {
   const debugged = new Debugged('YES', script, '1', 'k');
-  assert.equal(debugged.says(), told(...stopped(1, script.split('\n')[0])));
-  assert.equal(debugged.says('p', 'KEYS'), told('<value> {"k"}'));
+  assert.equal(debugged.send(), debuggerReply(...stopped(1, script.split('\n')[0])));
+  assert.equal(debugged.send('p', 'KEYS'), debuggerReply('<value> {"k"}'));
   const [, second, third] = script.split('\n');
   const missing = ['<redis> GET k', '<reply> NULL'];
-  assert.equal(debugged.says('s'), told(...missing, ...stopped(2, second)));
+  assert.equal(debugged.send('s'), debuggerReply(...missing, ...stopped(2, second)));
   const appended = ['<redis> APPEND k new', '<reply> 3'];
-  assert.equal(debugged.says('n'), told(...appended, ...stopped(3, third)));
-  assert.equal(debugged.says('c'), `${told('<endsession>')}$3\r\nnew\r\n`);
+  assert.equal(debugged.send('n'), debuggerReply(...appended, ...stopped(3, third)));
+  assert.equal(debugged.send('c'), `${debuggerReply('<endsession>')}$3\r\nnew\r\n`);
   assert.ok(!debugged.client.isOpen);
 });
 
@@ -57,15 +57,18 @@ test('changes of a debugged script are invisible to other clients, except in SYN
   other.say('WATCH', 'k');
   other.say('MULTI');
   other.heard();
-  debugged.says('s');
-  debugged.says('s');
-  assert.equal(debugged.says('e', "redis.call('GET', KEYS[1])"), told('<retval> "oldnew"'));
-  assert.equal(debugged.says('e', "redis.call('TTL', KEYS[1])"), told('<retval> 100'));
+  debugged.send('s');
+  debugged.send('s');
+  assert.equal(
+    debugged.send('e', "redis.call('GET', KEYS[1])"),
+    debuggerReply('<retval> "oldnew"'),
+  );
+  assert.equal(debugged.send('e', "redis.call('TTL', KEYS[1])"), debuggerReply('<retval> 100'));
   other.say('GET', 'k');
   other.say('EXEC');
   assert.equal(other.heard(), '+QUEUED\r\n*1\r\n$3\r\nold\r\n');
   assert.equal(other.ask('SET', 'k', 'newer'), '+OK\r\n');
-  assert.match(debugged.says('c'), /oldnew\r\n$/);
+  assert.match(debugged.send('c'), /oldnew\r\n$/);
   assert.equal(other.ask('GET', 'k'), '$5\r\nnewer\r\n');
 });
 
@@ -75,9 +78,9 @@ test('keys that a script creates or deletes are rolled back when it stops', () =
   const other = debugged.server.connect();
   other.say('MSET', 'a', '1', 'b', '2');
   other.heard();
-  debugged.says('s');
-  debugged.says('s');
-  assert.equal(debugged.says('e', "redis.call('EXISTS', 'a')"), told('<retval> 0'));
+  debugged.send('s');
+  debugged.send('s');
+  assert.equal(debugged.send('e', "redis.call('EXISTS', 'a')"), debuggerReply('<retval> 0'));
   assert.equal(other.ask('MGET', 'a', 'b'), '*2\r\n$1\r\n1\r\n$1\r\n2\r\n');
   other.ask('SELECT', '1');
   assert.equal(other.ask('DBSIZE'), ':0\r\n');
@@ -88,26 +91,26 @@ test('keys that a script creates or deletes are rolled back when it stops', () =
 
 test('commands that cannot be rolled back are refused', () => {
   const debugged = new Debugged('YES', "return redis.pcall('FLUSHALL')");
-  debugged.says();
-  assert.match(debugged.says('c'), /-ERR This command cannot be rolled back after debugging/);
+  debugged.send();
+  assert.match(debugged.send('c'), /-ERR This command cannot be rolled back after debugging/);
 });
 
 test('debug output and changes beyond the limits are dropped, and the script continues', () => {
   const text = `for i = 1, 20 do redis.debug(KEYS[1]) end
     return redis.pcall('SET', KEYS[1], 1)`;
   const debugged = new Debugged('YES', text, '1', 'x'.repeat(2 ** 20 + 1));
-  debugged.says();
-  const heard = debugged.says('c');
-  assert.ok(heard.length < 18 * 2 ** 20, `${heard.length} bytes`);
+  debugged.send();
+  const received = debugged.send('c');
+  assert.ok(received.length < 18 * 2 ** 20, `${received.length} bytes`);
   const error = '-ERR The script has made too many changes to roll back';
-  assert.ok(heard.includes(`+<endsession>\r\n${error}`));
+  assert.ok(received.includes(`+<endsession>\r\n${error}`));
 });
 
 test('other clients wait during SYNC debugging, and the changes are kept', () => {
   const debugged = new Debugged('SYNC', `${script}, redis.breakpoint(),\n1`, '1', 'k');
   const other = debugged.server.connect();
-  debugged.says('s');
-  debugged.says('s');
+  debugged.send('s');
+  debugged.send('s');
   assert.equal(other.ask('GET', 'k'), '');
   assert.match(debugged.server.connect().ask('SCRIPT', 'KILL'), /^-UNKILLABLE /);
   // The client is gone, so the script runs to its end.
@@ -118,18 +121,18 @@ test('other clients wait during SYNC debugging, and the changes are kept', () =>
 
 test('a script that has changed nothing can be killed', () => {
   const debugged = new Debugged('SYNC', 'return 1');
-  debugged.says();
+  debugged.send();
   assert.equal(debugged.server.connect().ask('SCRIPT', 'KILL'), '+OK\r\n');
-  assert.match(debugged.says(), /-ERR Script killed by user with SCRIPT KILL\.\.\. script: /);
+  assert.match(debugged.send(), /-ERR Script killed by user with SCRIPT KILL\.\.\. script: /);
 });
 
 test('pipelined debugger commands run one by one, and a malformed one ends the script', () => {
   const debugged = new Debugged('YES', 'return 1');
-  debugged.says();
+  debugged.send();
   debugged.client.send(requestOf('p') + requestOf('m', '0') + requestOf('p').slice(0, 6));
   debugged.server.advance(sliceMs);
-  const nothing = told('No local variables in the current context.');
-  assert.equal(debugged.client.heard(), nothing + told('<value> replies are unlimited.'));
+  const nothing = debuggerReply('No local variables in the current context.');
+  assert.equal(debugged.client.heard(), nothing + debuggerReply('<value> replies are unlimited.'));
   debugged.client.send(requestOf('p').slice(6));
   debugged.server.advance(sliceMs);
   assert.equal(debugged.client.heard(), nothing);
@@ -156,7 +159,7 @@ test('a script that cannot be debugged is reported immediately', () => {
 
 test("the debugger runs commands under Valkey's names too", () => {
   const debugged = new Debugged('YES', script, '1', 'k');
-  debugged.says();
+  debugged.send();
   for (const name of ['redis', 'server', 'valkey'])
-    assert.match(debugged.says(name, 'ping'), /PONG/);
+    assert.match(debugged.send(name, 'ping'), /PONG/);
 });

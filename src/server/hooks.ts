@@ -26,7 +26,7 @@ export function installHooks(server: Server): void {
   warnOfIgnoredSettings(config, log);
   config.onApply(['locale-collate'], () => applyLocale(server));
   config.onApply(['maxclients'], () => tooManyClients(server));
-  config.onApply(['appendonly'], () => server.aof.follow());
+  config.onApply(['appendonly'], () => server.aof.applyConfig());
   config.onApply(['aof-disable-auto-gc'], () => {
     server.aof.log.deleteHistory();
     return undefined;

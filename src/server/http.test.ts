@@ -28,7 +28,7 @@ class BrowserSession {
   #cookie = '';
 
   ask(path: string, value?: unknown, headers: Readonly<Record<string, string>> = {}): Heard {
-    let heard: HttpResponse | undefined;
+    let received: HttpResponse | undefined;
     const all = {
       host: 'localhost:9121',
       cookie: this.#cookie,
@@ -47,14 +47,14 @@ class BrowserSession {
     this.test.inOneTurn(() => {
       this.console.handle(request, {
         send: (response) => {
-          heard = response;
+          received = response;
         },
         stream: () => assert.fail('the console does not stream'),
         onAbort: () => {},
       });
     });
-    assert(heard !== undefined, 'there is an answer at the end of the turn');
-    const { body: content, headers: more, status } = heard;
+    assert(received !== undefined, 'there is an answer at the end of the turn');
+    const { body: content, headers: more, status } = received;
     this.#cookie = more?.['Set-Cookie']?.split(';')[0] ?? this.#cookie;
     const bytes = typeof content === 'string' ? latin1Bytes(content) : content;
     return { status, body: JSON.parse(unicodeText(latin1(bytes, 0, bytes.length))) };

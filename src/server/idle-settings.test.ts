@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { SimServer } from '../sim/testing.ts';
 
-function told(server: SimServer): string[] {
+function reported(server: SimServer): string[] {
   const lines = server.machine.lines.filter((line) => line.includes('have no effect'));
   return lines.map((line) => line.slice(line.indexOf(': ') + 2));
 }
@@ -19,14 +19,14 @@ test('settings without effect are logged once, and never if they have their defa
     '5',
   ]);
   assert(server.isReady());
-  assert.deepEqual(told(server), ['ignore-warnings, watchdog-period']);
+  assert.deepEqual(reported(server), ['ignore-warnings, watchdog-period']);
   assert.deepEqual(server.ask('CONFIG', 'GET', 'ignore-warnings'), [
     'ignore-warnings',
     'ARM64-COW-BUG',
   ]);
   assert.equal(server.ask('CONFIG', 'SET', 'watchdog-period', '6'), 'OK');
   assert.equal(server.ask('CONFIG', 'SET', 'activerehashing', 'no'), 'OK');
-  assert.deepEqual(told(server), ['ignore-warnings, watchdog-period', 'activerehashing']);
+  assert.deepEqual(reported(server), ['ignore-warnings, watchdog-period', 'activerehashing']);
 });
 
 test('a Valkey 8 file starts a server, which logs the settings without effect', () => {
@@ -36,7 +36,7 @@ test('a Valkey 8 file starts a server, which logs the settings without effect', 
     ...['--dual-channel-replication-enabled', 'no', '--prefetch-batch-max-size', '16'],
   ]);
   assert(server.isReady());
-  assert.deepEqual(told(server), ['hide-user-data-from-log']);
+  assert.deepEqual(reported(server), ['hide-user-data-from-log']);
   assert.deepEqual(server.ask('CONFIG', 'GET', 'masterauth'), ['masterauth', 'x']);
   assert.match(String(server.ask('INFO', 'server')), /^availability_zone:one\r$/m);
   assert.equal(server.ask('CONFIG', 'SET', 'availability-zone', ''), 'OK');

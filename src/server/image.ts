@@ -85,9 +85,9 @@ export function addKeys(server: Server, keyspace: Keyspace): void {
   const found: number[] = [];
   for (const db of keyspace.databases) {
     if (db.size > 0) requests.run('SELECT', db.index);
-    for (let place = db.size > 0 ? 0 : -1; place >= 0; ) {
+    for (let cursor = db.size > 0 ? 0 : -1; cursor >= 0; ) {
       found.length = 0;
-      place = db.collect(place, found);
+      cursor = db.collect(cursor, found);
       for (const ref of found) {
         const start = arena.base(ref) + keyAt(arena, ref);
         const key = arena.bytes(ref).slice(start, start + keyLength(arena, ref));

@@ -38,7 +38,7 @@ export interface LaunchOptions {
    * Writes to standard error; used only before the log exists. `reason` is the same message, worded
    * for a caller that did not supply a configuration file.
    */
-  readonly complain: (text: string, reason?: string) => void;
+  readonly reportError: (text: string, reason?: string) => void;
   /** The Windows service name, if the process runs as a service. */
   readonly service?: string;
 }
@@ -61,10 +61,12 @@ export abstract class Launch<Node extends Runtime> {
     this.options = options;
     this.log = new LogLines(log, clock, host.pid);
     this.config = new Config({
-      directory: host.currentFolder(),
+      directory: host.currentDirectory(),
       changeDirectory: (path) => {
-        const failed = host.changeFolder(path);
-        return failed === undefined ? { path: host.currentFolder() } : { failure: failed.message };
+        const failed = host.changeDirectory(path);
+        return failed === undefined
+          ? { path: host.currentDirectory() }
+          : { failure: failed.message };
       },
       log: (level, text) => this.log.write(level, text),
       isSentinel,
@@ -109,7 +111,7 @@ export abstract class Launch<Node extends Runtime> {
   // The start-up sequence.
 
   run(): void {
-    const { complain, platform } = this.options;
+    const { reportError, platform } = this.options;
     const { host } = platform;
     const read = readConfiguration(this.options, this.config, this.#registry);
     this.#configFile = read.configFile;
@@ -118,7 +120,7 @@ export abstract class Launch<Node extends Runtime> {
     const wrong = isLoadFailure(lines) ? lines : this.check(lines);
     if (wrong !== undefined || isLoadFailure(lines)) {
       if (wrong !== undefined && 'log' in wrong) this.log.write('warning', wrong.log);
-      else complain(wrong?.stderr ?? '', wrong?.reason);
+      else reportError(wrong?.stderr ?? '', wrong?.reason);
       host.exit(1);
       return;
     }
@@ -154,7 +156,7 @@ export abstract class Launch<Node extends Runtime> {
 
   #serve(): void {
     const { platform } = this.options;
-    this.#greet();
+    this.#logBanner();
     this.log.role = this.config.isSentinel ? 'X' : 'M';
     // Must precede the creation of the node, which reads `maxclients`.
     if (!fitOpenFiles(this.config, this.log, platform.host)) {
@@ -183,10 +185,10 @@ export abstract class Launch<Node extends Runtime> {
   #pidFile(): string {
     const written = this.config.text('pidfile');
     const path = written === '' && this.#isBackground ? pidFileDefault : written;
-    return absolutePath(this.options.platform.host.currentFolder(), path);
+    return absolutePath(this.options.platform.host.currentDirectory(), path);
   }
 
-  #greet(): void {
+  #logBanner(): void {
     const { args, platform } = this.options;
     const { host } = platform;
     this.log.write('notice', 'oO0OoO0OoO0Oo Starling is starting oO0OoO0OoO0Oo');
@@ -269,8 +271,8 @@ export abstract class Launch<Node extends Runtime> {
 
   /** Logs the crash report and exits. */
   #crashed(report: string): void {
-    const { complain, platform } = this.options;
-    if (this.#node === undefined) complain(`${report}\n`);
+    const { reportError, platform } = this.options;
+    if (this.#node === undefined) reportError(`${report}\n`);
     else if (this.config.bool('crash-log-enabled')) {
       for (const line of this.report(this.#node, report)) this.log.raw(line);
     } else this.log.write('warning', report);

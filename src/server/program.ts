@@ -30,11 +30,11 @@ Examples:
 `;
 
 /** If the arguments are such an option, prints the result, exits and returns true. */
-export function isAnswered({ args, complain, platform }: LaunchOptions): boolean {
+export function isAnswered({ args, reportError, platform }: LaunchOptions): boolean {
   const answer = answerArguments(args, platform.host);
   if (answer === undefined) return false;
   if (answer.output !== '') platform.log.write(answer.output);
-  complain(answer.complaint);
+  reportError(answer.complaint);
   platform.host.exit(answer.code);
   return true;
 }

@@ -124,10 +124,10 @@ test('a batch of similar requests has the same replies, counts and data as singl
 /** Calls of each command, those that failed, errors, and changes of the data. */
 function counts(client: TestClient): readonly string[] {
   const sections = ['commandstats', 'errorstats', 'persistence', 'stats'];
-  const told = sections.map((section) => client.ask('INFO', section)).join('');
+  const reported = sections.map((section) => client.ask('INFO', section)).join('');
   const wanted =
     /cmdstat_\w+:calls=\d+|ed_calls=\d+|errorstat_.*|keyspace_\w+:\d+|rdb_changes_since_last_save:\d+/g;
-  return told.match(wanted) ?? [];
+  return reported.match(wanted) ?? [];
 }
 
 const allKeys = Array.from({ length: 30 }, (_, i) => `key:${String(i).padStart(2, '0')}`);
@@ -167,10 +167,10 @@ function run(sent: readonly string[]): readonly unknown[] {
   const waiting = [server.connect(), server.connect(), server.connect()];
   for (const one of waiting) one.send(requestOf('BLPOP', 'key:03', 'key:04', '0'));
   for (const request of sent) client.send(request);
-  const heard = [client, ...waiting].map((one) => one.heard());
-  const told = counts(client);
+  const received = [client, ...waiting].map((one) => one.heard());
+  const reported = counts(client);
   const content = allKeys.map((key) => client.ask('GET', key) + client.ask('SORT', key, 'ALPHA'));
-  return [...heard, told, content];
+  return [...received, reported, content];
 }
 
 test('a client at its output limit pops no elements that it cannot receive', () => {

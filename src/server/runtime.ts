@@ -196,7 +196,7 @@ export abstract class Runtime {
   #readTime(): void {
     const { engine, platform } = this;
     const us = engine.monotonicUs();
-    if (this.#turnEnds && this.#isTimed) engine.time.goesOn(us);
+    if (this.#turnEnds && this.#isTimed) engine.time.continueTurn(us);
     else engine.time.is(platform.clock.nowMs(), us);
     this.#isTimed = true;
     this.metrics.eventBegins(us, engine.stats.commandsRun);
@@ -261,7 +261,7 @@ export abstract class Runtime {
     do {
       this.settleChanges(this.#flushing.length);
       this.replyBuffers.rest();
-      this.platform.network.together(this.#flushTogether);
+      this.platform.network.batchWrites(this.#flushBatched);
       this.replyBuffers.wake();
       this.#flushAlone();
       this.resume();
@@ -270,7 +270,7 @@ export abstract class Runtime {
     if (this.clientMemory.isOn) this.clientMemory.settle();
   }
 
-  readonly #flushTogether = (): void => this.#flushing.drain(this.#flushPlain);
+  readonly #flushBatched = (): void => this.#flushing.drain(this.#flushPlain);
 
   readonly #flushPlain = (connection: ClientConnection): void => {
     if (connection.hasPlainOutput) connection.flush();

@@ -32,9 +32,9 @@ test('command and Lua errors are reported with their location', () => {
     ["\nreturn redis.call('NOSUCH')", '-ERR Unknown Redis command called from script '],
   ];
   for (const [script, text] of failures) {
-    const heard = evaluate(client, script, '1', 'k');
-    assert.match(heard, place);
-    assert.equal(heard.replace(place, ''), text);
+    const received = evaluate(client, script, '1', 'k');
+    assert.match(received, place);
+    assert.equal(received.replace(place, ''), text);
   }
 });
 
@@ -74,8 +74,8 @@ test('a map has the iteration order of an incrementally built table', () => {
   const client = new TestServer().connect();
   client.ask('HSET', 'h', 'f0', '0', 'f41', '1', 'f82', '2', 'f22', '3', 'f63', '4');
   const script = "redis.setresp(3) return cjson.encode(redis.call('HGETALL', 'h').map)";
-  const heard = evaluate(client, script);
-  assert.equal(heard, '$50\r\n{"f22":"3","f41":"1","f82":"2","f63":"4","f0":"0"}\r\n');
+  const received = evaluate(client, script);
+  assert.equal(received, '$50\r\n{"f22":"3","f41":"1","f82":"2","f63":"4","f0":"0"}\r\n');
 });
 
 test('cjson settings are reset with the script cache', () => {
@@ -103,14 +103,14 @@ test('the slow log names no client for the commands of a script', () => {
   client.ask('CONFIG', 'SET', 'slowlog-log-slower-than', '0');
   evaluate(client, "return redis.call('PING')");
   client.ask('CONFIG', 'SET', 'slowlog-log-slower-than', '-1');
-  const heard = client.ask('SLOWLOG', 'GET', '3');
-  assert.match(heard, /\r\n\*1\r\n\$4\r\nPING\r\n\$0\r\n\r\n\$0\r\n\r\n/);
+  const received = client.ask('SLOWLOG', 'GET', '3');
+  assert.match(received, /\r\n\*1\r\n\$4\r\nPING\r\n\$0\r\n\r\n\$0\r\n\r\n/);
 });
 
 test('redis.acl_check_cmd reports invalid arguments', () => {
   const client = new TestServer().connect();
-  const heard = evaluate(client, "return redis.acl_check_cmd('GET', {})");
-  assert.match(heard, /^-ERR Lua redis lib command arguments must be strings or integers /);
+  const received = evaluate(client, "return redis.acl_check_cmd('GET', {})");
+  assert.match(received, /^-ERR Lua redis lib command arguments must be strings or integers /);
 });
 
 test('scripts are found by their SHA-1 until the cache is emptied', () => {
@@ -261,8 +261,8 @@ test('blocking commands do not block in a script', () => {
     "'WAIT', 1, 0",
   ];
   client.ask('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
-  const heard = waits.map((call) => evaluate(client, `return redis.call(${call})`));
-  assert.deepEqual(heard, ['$-1\r\n', '$-1\r\n', ':0\r\n']);
+  const received = waits.map((call) => evaluate(client, `return redis.call(${call})`));
+  assert.deepEqual(received, ['$-1\r\n', '$-1\r\n', ':0\r\n']);
 });
 
 test('scripts can measure how long a part of them takes', () => {
@@ -329,7 +329,7 @@ test('INFO counts scripts and functions', () => {
   client.say('FUNCTION', 'LOAD', library);
   client.heard();
   client.say('INFO', 'memory');
-  const heard = client.heard();
+  const received = client.heard();
   for (const field of [
     'used_memory_scripts_eval:8',
     'number_of_cached_scripts:1',
@@ -337,7 +337,7 @@ test('INFO counts scripts and functions', () => {
     'number_of_libraries:1',
     `used_memory_functions:${library.length}`,
   ]) {
-    assert.ok(heard.includes(`\r\n${field}\r\n`), field);
+    assert.ok(received.includes(`\r\n${field}\r\n`), field);
   }
 });
 

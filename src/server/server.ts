@@ -3,14 +3,14 @@
  *
  * A turn's changes are written to the AOF and sent to the replicas before its replies are sent.
  * With `appendfsync always`, an fsync takes as long as many requests, so the turn is extended to
- * collect more of them (group commit, see `gathering.ts`).
+ * collect more of them (group commit, see `group-commit.ts`).
  */
 import type { Migration } from '../cluster/migrate.ts';
 import { ChangeFeed } from '../engine/feed.ts';
 import { expiryHzMin } from '../engine/keyspace-settings.ts';
 import type { Session } from '../engine/session.ts';
 import { MemoryWatch } from '../engine/stats/memory-stats.ts';
-import { Gathering } from '../persistence/gathering.ts';
+import { GroupCommit } from '../persistence/group-commit.ts';
 import { Loading } from '../persistence/loading.ts';
 import type { RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import type { ArrivingFile } from '../persistence/rdb-load.ts';
@@ -71,7 +71,7 @@ export class Server extends Runtime {
   nextDecayUs = 0;
   /** The command count at the previous release. */
   commandsBeforeDecay = 0;
-  readonly #gathering = new Gathering();
+  readonly #groupCommit = new GroupCommit();
   /** When an expiry cycle last did any work. */
   #lastExpiryMs = 0;
   /** True if an extra slow cycle is scheduled. */
@@ -185,13 +185,17 @@ export class Server extends Runtime {
     this.aof.log.writer.flush(false);
     const us = this.engine.monotonicUs() - startUs;
     this.metrics.logUs += us;
-    this.#gathering.ends(waiting, us);
+    this.#groupCommit.ends(waiting, us);
   }
 
   /** The next iteration of the event loop may bring more writes to share the fsync. */
   protected lingers(waiting: number): boolean {
     if (!this.aof.gathers) return false;
-    return this.#gathering.goesOn(this.metrics.events, waiting, this.engine.monotonicUs());
+    return this.#groupCommit.shouldContinue(
+      this.metrics.events,
+      waiting,
+      this.engine.monotonicUs(),
+    );
   }
 
   protected commandsEnded(): void {

@@ -34,10 +34,10 @@ export class Shutdown {
   #asked: ShutdownSignal | undefined;
   /** The operating system is about to kill the process, so do not wait for replicas. */
   #isUrgent = false;
-  #isUnderWay = false;
+  #isInProgress = false;
   #lost: string | undefined;
   /** Set while waiting for replicas to catch up. */
-  #patience: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
+  #waitForReplicas: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
   /** Set while waiting for a replica to take over. */
   #failover: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
   /** Called if the shutdown fails, once for each request. */
@@ -54,7 +54,7 @@ export class Shutdown {
 
   /** The maximum remaining time to wait for replicas, or undefined if not waiting. */
   get waitsMs(): number | undefined {
-    const patience = this.#patience ?? this.#failover;
+    const patience = this.#waitForReplicas ?? this.#failover;
     const { nowMs } = this.#server.engine.keyspace;
     return patience === undefined ? undefined : Math.max(0, patience.untilMs - nowMs);
   }
@@ -62,9 +62,9 @@ export class Shutdown {
   listenToSignals(): void {
     const { host } = this.#server.platform;
     for (const name of signals) host.onSignal(name, () => this.#signalled(name, name));
-    onOtherSignals(host, (heard) => {
-      this.#isUrgent ||= heard === 'SIGHUP';
-      this.#signalled('SIGTERM', heard);
+    onOtherSignals(host, (signal) => {
+      this.#isUrgent ||= signal === 'SIGHUP';
+      this.#signalled('SIGTERM', signal);
     });
   }
 
@@ -72,7 +72,7 @@ export class Shutdown {
     // In this order, one tick passes between the end of a failover and the exit.
     this.#checkReplicas();
     this.#checkFailover();
-    if (this.#asked === undefined || this.#isUnderWay) return;
+    if (this.#asked === undefined || this.#isInProgress) return;
     const flags = this.#server.config.flags(directives[this.#asked]);
     const options = {
       save: flags.includes('save'),
@@ -89,8 +89,8 @@ export class Shutdown {
   run(options: ShutdownOptions, failed: (error: string) => void): void {
     const { log } = this.#server;
     this.#waiting.push(failed);
-    if (this.#isUnderWay) return;
-    this.#isUnderWay = true;
+    if (this.#isInProgress) return;
+    this.#isInProgress = true;
     log.write('notice', 'User requested shutdown...');
     if (this.#failsOver(options)) return;
     if (!this.#isSafe(options)) this.#stay();
@@ -125,11 +125,11 @@ export class Shutdown {
       engine.unpause('shutdown');
       this.#stay();
     } else if (this.#hasSlots) {
-      this.#patience = { options, untilMs: nowMs + this.#replicaWaitMs(options) };
+      this.#waitForReplicas = { options, untilMs: nowMs + this.#replicaWaitMs(options) };
     } else {
       // The paused writers get their redirections before the process exits.
       engine.unpause('shutdown');
-      this.#patience = { options, untilMs: nowMs };
+      this.#waitForReplicas = { options, untilMs: nowMs };
     }
   }
 
@@ -151,17 +151,17 @@ export class Shutdown {
     replication.flushStream();
     if (timeoutMs === 0 || replication.replicas.areInSync) return false;
     log.write('notice', 'Waiting for replicas before shutting down.');
-    this.#patience = { options, untilMs: engine.keyspace.nowMs + timeoutMs };
+    this.#waitForReplicas = { options, untilMs: engine.keyspace.nowMs + timeoutMs };
     engine.beginPause('shutdown', 'write', Number.MAX_SAFE_INTEGER);
     return true;
   }
 
   #checkReplicas(): void {
     const { engine, replication } = this.#server;
-    const patience = this.#patience;
+    const patience = this.#waitForReplicas;
     if (patience === undefined) return;
     if (!replication.replicas.areInSync && engine.keyspace.nowMs < patience.untilMs) return;
-    this.#patience = undefined;
+    this.#waitForReplicas = undefined;
     // Freeze first, or the paused writes would run now and never reach a replica.
     engine.freeze();
     engine.unpause('shutdown');
@@ -185,7 +185,7 @@ export class Shutdown {
 
   /** Returns false if no shutdown is pending. */
   abort(): boolean {
-    const isWaiting = this.#patience !== undefined || this.#failover !== undefined;
+    const isWaiting = this.#waitForReplicas !== undefined || this.#failover !== undefined;
     if (this.#asked === undefined && !isWaiting) return false;
     this.#asked = undefined;
     if (isWaiting) this.#giveUp();
@@ -195,15 +195,15 @@ export class Shutdown {
 
   /** Cancels the shutdown and reports an error to the clients that requested it. */
   #giveUp(): void {
-    this.#patience = undefined;
+    this.#waitForReplicas = undefined;
     this.#failover = undefined;
-    this.#isUnderWay = false;
+    this.#isInProgress = false;
     this.#server.engine.unpause('shutdown');
     for (const failed of this.#waiting.splice(0)) failed(failedReply);
   }
 
-  /** `heard` is the signal actually received, which is treated as `name`. */
-  #signalled(name: ShutdownSignal, heard: SignalName): void {
+  /** `signal` is the signal actually received, which is treated as `name`. */
+  #signalled(name: ShutdownSignal, signal: SignalName): void {
     const { engine, log, platform, saving } = this.#server;
     if (this.#asked !== undefined && name === 'SIGINT') {
       log.fromSignal('You insist... exiting now.');
@@ -214,7 +214,7 @@ export class Shutdown {
     log.fromSignal(
       engine.isLoading
         ? 'Received shutdown signal during loading, scheduling shutdown.'
-        : `Received ${heard} scheduling shutdown...`,
+        : `Received ${signal} scheduling shutdown...`,
     );
     this.#asked = name;
   }
@@ -272,7 +272,7 @@ export class Shutdown {
       'warning',
       'Errors trying to shut down the server. Check the logs for more information.',
     );
-    this.#isUnderWay = false;
+    this.#isInProgress = false;
     this.#asked = undefined;
     for (const failed of this.#waiting.splice(0)) failed(failedReply);
     engine.thaw();

@@ -3,7 +3,7 @@
 import { asciiLower } from '../base/ascii.ts';
 import { fileLines } from '../base/byte-text.ts';
 import { latin1Bytes } from '../base/bytes.ts';
-import { absolutePath, isOfWindows } from '../base/paths.ts';
+import { absolutePath, isWindowsPath } from '../base/paths.ts';
 import { ruleErrors } from '../engine/acl/rule-errors.ts';
 import { Users } from '../engine/acl/users.ts';
 import { readCommandLine } from '../engine/config/command-line.ts';
@@ -41,7 +41,7 @@ export function readConfiguration(
   }
   const { configFile: written, options, readsStandardInput } = readCommandLine(args);
   // Resolve the path before the `dir` directive changes the working directory.
-  const configFile = absolutePath(host.currentFolder(), written);
+  const configFile = absolutePath(host.currentDirectory(), written);
   const read = readsStandardInput ? host.readInputNow() : '';
   const input = read instanceof Failure ? '' : fileLines(read);
   const standardInput = readsStandardInput ? input : undefined;
@@ -59,7 +59,7 @@ export function readConfiguration(
         return names instanceof Failure ? [] : names;
       },
       tryLogFile: (path) => log.toFile(path)?.message,
-      hasBackslashes: isOfWindows(host.currentFolder()),
+      hasBackslashes: isWindowsPath(host.currentDirectory()),
       isCommand: (name) => isCommand(registry, name),
       checkUser: userCheck(registry),
     },

@@ -3,7 +3,7 @@ import { infoFields } from '../cluster/topology.ts';
 import type { CommandDefinition } from '../engine/command.ts';
 import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import type { Arena } from '../memory/arena.ts';
-import { restoreOrLoad } from '../services/backup/restoring-start.ts';
+import { restoreOrLoad } from '../services/backup/restore-on-start.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
 import { clusterJournal } from '../services/journal/journals.ts';
 import { serviceLaunch } from '../services/windows-service/service.ts';

@@ -29,11 +29,11 @@ const readBytesMax = 64 * 1024;
 const firstMs = 1_700_000_000_000;
 /** Clients may fill a quarter of this. */
 const testHeapBytes = 4 * 1024 * 1024;
-const nobody: ConnectionHandler = { received() {}, drained() {}, closed() {} };
+const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
 /** Both ends of a connection: the server writes to it, and the test is the peer. */
 export class TestLink implements Connection {
-  handler: ConnectionHandler = nobody;
+  handler: ConnectionHandler = noHandler;
   readonly remote: Address;
   readonly local: Address;
   readonly descriptor = -1;
@@ -114,7 +114,7 @@ export class TestLink implements Connection {
     if (this.#isCloseReported) return;
     this.#isCloseReported = true;
     this.handler.closed('');
-    this.handler = nobody;
+    this.handler = noHandler;
     this.#turnEnds();
   }
 
@@ -283,7 +283,7 @@ export class TestServer {
         next32: () => random.next32(),
         bytes: (length: number) => new Uint8Array(length),
       },
-      network: { together: (work: () => void) => work() },
+      network: { batchWrites: (work: () => void) => work() },
       host: {
         memory: () => ({
           rssBytes: 0,

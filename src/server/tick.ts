@@ -53,7 +53,7 @@ function runTick(server: Server): void {
     server.nextSampleUs = startUs + samplePeriodUs;
     metrics.sample(startUs, engine.stats);
     server.memory.sample();
-    server.stallMonitor.look(startUs);
+    server.stallMonitor.check(startUs);
   }
   if (startUs >= server.nextReportUs) {
     server.nextReportUs = startUs + reportPeriodUs;

@@ -127,7 +127,7 @@ test('a log is loaded, appended to and loaded again', () => {
 });
 
 /** Appends to the AOF, starting with a transaction, and checks that it loads again. */
-function assertGoesOn(server: SimServer, where: string): void {
+function assertAppendable(server: SimServer, where: string): void {
   server.send(['MULTI'], ['SELECT', 7], ['SET', 'new', where], ['EXEC'], ['APPEND', 'new', '!']);
   server.answers(5);
   const digest = digestOf(server);
@@ -145,7 +145,7 @@ test('an AOF truncated anywhere loads its complete units, and can be appended to
       const server = startWith(history, log.slice(0, cut));
       assert(server.isReady(), `cut at ${cut}`);
       assert.equal(digestOf(server), digests[wholeUnits(history, cut)], `cut at ${cut}`);
-      assertGoesOn(server, `cut at ${cut}`);
+      assertAppendable(server, `cut at ${cut}`);
     }
   }
 });
@@ -159,7 +159,7 @@ test('zeros that a crash left at the end are truncated', () => {
     const server = startWith(recorded, torn);
     assert(server.isReady(), `zeros from ${cut} on`);
     assert.equal(digestOf(server), digests[wholeUnits(recorded, cut)], `zeros from ${cut} on`);
-    assertGoesOn(server, `zeros from ${cut} on`);
+    assertAppendable(server, `zeros from ${cut} on`);
   }
 });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
-import { accidents, BackupGroup } from './backup-faults.ts';
+import { BackupGroup, faultScenarios } from './backup-faults.ts';
 
 const seeds = Number(process.env.SEEDS ?? 1);
 const rounds = Number(process.env.ROUNDS ?? 1);
@@ -14,10 +14,10 @@ function liveThrough(seed: number, isHurried: boolean): string {
   const group = new BackupGroup(seed);
   group.live(20);
   const begun: { readonly second: number; readonly name: string }[] = [];
-  for (let i = 0; i < rounds * accidents.length; i++) {
+  for (let i = 0; i < rounds * faultScenarios.length; i++) {
     const { happen, name } = isHurried
-      ? accidents[random.below(accidents.length)]
-      : accidents[i % accidents.length];
+      ? faultScenarios[random.below(faultScenarios.length)]
+      : faultScenarios[i % faultScenarios.length];
     begun.push({ second: Math.floor(group.world.wallMs / 1000), name });
     happen(group);
     group.untilWhole();

@@ -28,7 +28,7 @@ const backups = [
 const waitUsMax = 600_000_000;
 /** Offsets within each second at which a write is made, and at which the data is sampled. */
 const writesMs = [250, 650];
-const lookMs = 950;
+const checkIntervalMs = 950;
 
 class Member {
   readonly machine: Machine;
@@ -101,8 +101,8 @@ export class BackupGroup {
   startOn(machine: Machine, args: readonly string[], started: (server: Server) => void): void {
     const booted = machine.boot();
     const platform = { ...booted, web: this.#bucket.web(booted.clock) };
-    const complain = (text: string): void => platform.log.write(text);
-    start({ platform, args: [...common, ...args], complain, started });
+    const reportError = (text: string): void => platform.log.write(text);
+    start({ platform, args: [...common, ...args], reportError, started });
   }
 
   /** Runs until every server is up and the replicas are connected to the primary. */
@@ -126,7 +126,7 @@ export class BackupGroup {
         this.#until(ms);
         this.primary.run('INCR', `key:${this.#random.below(9)}`);
       }
-      this.#until(lookMs);
+      this.#until(checkIntervalMs);
       const { server } = this.primary;
       // Without a primary there are no writes, so the digest is unchanged.
       const digest = server === undefined ? [...this.digests.values()].at(-1) : digestOf(server);
@@ -215,7 +215,7 @@ function digestOf({ engine }: Server): string {
 }
 
 /** A fault scenario. `missing` is the number of seconds that the backup may lose. */
-export interface Accident {
+export interface FaultScenario {
   readonly name: string;
   readonly missing: number;
   readonly happen: (group: BackupGroup) => void;
@@ -227,7 +227,7 @@ function restart(member: Member, away?: () => void): void {
   member.start();
 }
 
-export const accidents: readonly Accident[] = [
+export const faultScenarios: readonly FaultScenario[] = [
   { name: 'a replica dies', missing: 0, happen: (group) => restart(group.otherReplica) },
   { name: 'the sender dies', missing: 0, happen: (group) => restart(group.sender) },
   {

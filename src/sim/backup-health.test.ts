@@ -7,7 +7,7 @@ import type { Server } from '../server/server.ts';
 import { backupInfoFields } from '../services/backup/info.ts';
 import { SimBucket } from './bucket.ts';
 import type { Machine } from './machine.ts';
-import { putFile, SimServer, startBeside } from './testing.ts';
+import { putFile, SimServer, startOnMachine } from './testing.ts';
 
 const toBucket = [
   ...['--backup-to', 's3://bucket', '--backup-s3-endpoint', 'http://127.0.0.1:1'],
@@ -35,7 +35,7 @@ class Group {
     const { primary } = this;
     const machine = primary.world.addMachine('replica');
     const all = [...args, '--hz', '2', '--replicaof', primary.machine.address, '6379'];
-    return { machine, server: startBeside(primary, machine, all, this.#withWeb) };
+    return { machine, server: startOnMachine(primary, machine, all, this.#withWeb) };
   }
 
   /** Writes every five seconds. */
@@ -200,7 +200,7 @@ test('the default name survives a change of the host name', () => {
     server.start(['--backup-to', '/backups'], (platform) => {
       platform.disk.mkdirNow('/backups');
       Object.assign(platform.host, { hostname });
-      const path = `${platform.host.currentFolder()}/backup-name-6379.txt`;
+      const path = `${platform.host.currentDirectory()}/backup-name-6379.txt`;
       if (savedName !== undefined) putFile(platform, path, latin1Bytes(savedName));
       return undefined;
     });

@@ -19,7 +19,7 @@ import { digestOf, putFile, SimServer, someUnit } from './testing.ts';
 const debug = ['--enable-debug-command', 'yes'];
 const on = [...debug, '--backup-to', '/backups', '--backup-name', 'one'];
 
-function prepareFolder(platform: Parameters<typeof putFile>[0]): undefined {
+function prepareDirectory(platform: Parameters<typeof putFile>[0]): undefined {
   platform.disk.mkdirNow('/backups');
   platform.disk.syncDirectoryNow('/');
 }
@@ -43,7 +43,7 @@ function restored(from: SimServer, to: string, ...args: string[]): SimServer {
   server.start(
     [...debug, '--restore-from', '/backups', '--restore-to', to, ...args],
     (platform) => {
-      prepareFolder(platform);
+      prepareDirectory(platform);
       for (const [i, path] of files.entries()) putFile(platform, path, contents[i]);
       return undefined;
     },
@@ -53,7 +53,7 @@ function restored(from: SimServer, to: string, ...args: string[]): SimServer {
 
 test('snapshots are taken at start, on schedule, and once for all missed times', () => {
   const server = new SimServer(1);
-  server.start([...on, '--backup-schedule', '5m'], prepareFolder);
+  server.start([...on, '--backup-schedule', '5m'], prepareDirectory);
   assert(server.isReady());
   server.ask('SET', 'a', '1');
   server.advance(5000);
@@ -73,7 +73,7 @@ test('snapshots are taken at start, on schedule, and once for all missed times',
 
 test('a server starts from a backup, with and without an AOF, and persists the data', () => {
   const server = new SimServer(2);
-  server.start(on, prepareFolder);
+  server.start(on, prepareDirectory);
   assert(server.isReady());
   server.ask('SET', 'a', '1');
   const digest = digestOf(server);
@@ -98,7 +98,7 @@ test('every second that the backup covers can be restored, whenever the machine 
     const random = new Prng(seed);
     const server = new SimServer(seed);
     const args = [...on, '--backup-changes-every', '2', '--backup-schedule', '20s'];
-    server.start(args, prepareFolder);
+    server.start(args, prepareDirectory);
     assert(server.isReady());
     /** Digest of the data set at the end of each second. */
     const digests = new Map<number, string>();
@@ -139,7 +139,10 @@ test('every second that the backup covers can be restored, whenever the machine 
 
 test('the last FLUSHALL is found, even if there are later snapshots', () => {
   const server = new SimServer(1);
-  server.start([...on, '--backup-changes-every', '1', '--backup-schedule', '10s'], prepareFolder);
+  server.start(
+    [...on, '--backup-changes-every', '1', '--backup-schedule', '10s'],
+    prepareDirectory,
+  );
   assert(server.isReady());
   server.advance(3000);
   server.ask('SET', 'a', '1');
@@ -155,7 +158,7 @@ test('the last FLUSHALL is found, even if there are later snapshots', () => {
   const { platform } = server;
   assert(platform !== undefined);
   const outcomes: (Failure | object)[] = [];
-  findSource(platform, { place: '/backups' }, (source) => {
+  findSource(platform, { destination: '/backups' }, (source) => {
     assert(!(source instanceof Failure));
     planBefore(source, { name: 'flushall' }, (plan) => {
       assert(!(plan instanceof Failure));
@@ -359,8 +362,8 @@ test('a backup damaged in the store is detected, removed and replaced', () => {
   bucket.damages = 1;
   server.advance(2000);
   assert.equal(bucket.files.size, 0);
-  const told = server.machine.lines.some((line) => line.includes("it can't be read back"));
-  assert(told, server.machine.lines.at(-1));
+  const reported = server.machine.lines.some((line) => line.includes("it can't be read back"));
+  assert(reported, server.machine.lines.at(-1));
   server.advance(10_000);
   assert.equal(bucket.files.size, 1);
   assert.match(String(server.ask('INFO', 'persistence')), /backup_last_verified_time:[1-9]/);
@@ -368,7 +371,7 @@ test('a backup damaged in the store is detected, removed and replaced', () => {
 
 test('setting the clock back starts a new change log, and later seconds restore correctly', () => {
   const server = new SimServer(3);
-  server.start([...on, '--backup-changes-every', '1'], prepareFolder);
+  server.start([...on, '--backup-changes-every', '1'], prepareDirectory);
   assert(server.isReady());
   server.ask('SET', 'a', '1');
   server.advance(20_000);
@@ -392,7 +395,7 @@ test('setting the clock back starts a new change log, and later seconds restore 
 test('the old destination gets all changes up to the moment it is replaced', () => {
   const server = new SimServer(1);
   const args = [...on, '--backup-changes-every', '30', '--enable-protected-configs', 'yes'];
-  server.start(args, prepareFolder);
+  server.start(args, prepareDirectory);
   assert(server.isReady());
   server.advance(5000);
   server.ask('SET', 'last', 'write');

@@ -16,7 +16,7 @@ const handshake = '+PONG\r\n+OK\r\n+OK\r\n+OK\r\n';
 const full = `${handshake}+FULLRESYNC ${id} 100\r\n`;
 const timeoutMs = 130_000;
 
-interface Misdeed {
+interface Misbehaviour {
   readonly what: string;
   /** What it sends on a new connection, before it goes silent or closes the connection. */
   readonly sends: readonly string[];
@@ -33,7 +33,7 @@ interface Misdeed {
   readonly answers?: Readonly<Record<string, string | null>>;
 }
 
-const misdeeds: readonly Misdeed[] = [
+const misbehaviours: readonly Misbehaviour[] = [
   { what: 'says nothing', sends: [], log: /Timeout connecting to the MASTER/ },
   { what: 'hangs up', sends: [], hangsUp: true, log: /did not respond to command during SYNC/ },
   { what: 'greets with garbage', sends: ['\0\x01\xff\r\n'], log: /Error reply to PING/ },
@@ -95,10 +95,10 @@ class BadPrimary {
   readonly server = new SimServer(1);
   connections = 0;
   latest: Connection | undefined;
-  readonly #misdeed: Misdeed;
+  readonly #misdeed: Misbehaviour;
 
-  constructor(misdeed: Misdeed) {
-    this.#misdeed = misdeed;
+  constructor(misbehaviour: Misbehaviour) {
+    this.#misdeed = misbehaviour;
     const machine = this.server.world.addMachine('primary');
     const { network } = machine.boot();
     network.listen(
@@ -134,9 +134,9 @@ redis.register_function{
 }`;
 
 for (const load of ['disabled', 'swapdb']) {
-  for (const misdeed of misdeeds) {
-    test(`a primary that ${misdeed.what} (${load})`, () => {
-      const primary = new BadPrimary(misdeed);
+  for (const misbehaviour of misbehaviours) {
+    test(`a primary that ${misbehaviour.what} (${load})`, () => {
+      const primary = new BadPrimary(misbehaviour);
       const { server } = primary;
       const { address } = server.world.machineAt('10.0.0.3') ?? { address: '' };
       server.start(['--repl-diskless-load', load]);
@@ -147,10 +147,10 @@ for (const load of ['disabled', 'swapdb']) {
       server.advance(timeoutMs);
       const { lines } = server.machine;
       assert.ok(
-        lines.some((line) => misdeed.log.test(line)),
+        lines.some((line) => misbehaviour.log.test(line)),
         lines.slice(-12).join('\n'),
       );
-      const { [load]: answer = 'value' } = misdeed.answers ?? {};
+      const { [load]: answer = 'value' } = misbehaviour.answers ?? {};
       assert.equal(server.ask('GET', 'old'), answer);
       assert.equal(server.ask('FCALL', 'old', '0'), answer ?? '-ERR Function not found');
       assert.ok(primary.connections > 1, 'it tries again');
@@ -160,8 +160,8 @@ for (const load of ['disabled', 'swapdb']) {
 }
 
 test('the log says where a diskless load was interrupted', () => {
-  const [misdeed] = misdeeds.filter(({ what }) => what === 'hangs up half way');
-  const { server } = new BadPrimary(misdeed);
+  const [misbehaviour] = misbehaviours.filter(({ what }) => what === 'hangs up half way');
+  const { server } = new BadPrimary(misbehaviour);
   server.start(['--repl-diskless-load', 'swapdb']);
   assert.ok(server.isReady());
   server.ask('REPLICAOF', '10.0.0.3', port);

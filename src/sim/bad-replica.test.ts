@@ -16,7 +16,7 @@ const port = 6379;
 const id = 'b'.repeat(40);
 
 /** A raw connection that sends arbitrary data and may stop reading. */
-class Rogue {
+class BadReplica {
   heard = '';
   isClosed = false;
   #connection: Connection | undefined;
@@ -38,7 +38,7 @@ class Rogue {
     assert.ok(server.world.runUntil(() => this.#connection !== undefined, 10_000_000));
   }
 
-  says(...words: RequestWord[]): void {
+  send(...words: RequestWord[]): void {
     this.writes(encodeRequest(words));
   }
 
@@ -74,28 +74,28 @@ test('a replica that requests unavailable data gets a full sync', () => {
     ['', '0'],
   ];
   for (const [wanted, offset] of asked) {
-    const rogue = new Rogue(server, platform);
-    rogue.says('PSYNC', wanted, offset);
+    const replica = new BadReplica(server, platform);
+    replica.send('PSYNC', wanted, offset);
     server.advance(3000);
-    assert.match(rogue.heard, /^\+FULLRESYNC [0-9a-f]{40} \d+\r\n/);
-    rogue.leaves();
+    assert.match(replica.heard, /^\+FULLRESYNC [0-9a-f]{40} \d+\r\n/);
+    replica.leaves();
   }
   const current = String(server.ask('INFO', 'replication'));
   const own = /master_replid:(\w+)/.exec(current)?.[1] ?? '';
   for (const offset of ['-5', '1000000000000', '9223372036854775807']) {
-    const rogue = new Rogue(server, platform);
-    rogue.says('PSYNC', own, offset);
+    const replica = new BadReplica(server, platform);
+    replica.send('PSYNC', own, offset);
     server.advance(3000);
-    assert.match(rogue.heard, /^\+FULLRESYNC /, offset);
-    rogue.leaves();
+    assert.match(replica.heard, /^\+FULLRESYNC /, offset);
+    replica.leaves();
   }
-  const rogue = new Rogue(server, platform);
-  rogue.says('PSYNC', id, 'many');
-  rogue.says('REPLCONF', 'listening-port');
-  rogue.says('REPLCONF', 'ip-address', 'x'.repeat(1000));
-  rogue.says('REPLCONF', 'nonsense', '1');
+  const replica = new BadReplica(server, platform);
+  replica.send('PSYNC', id, 'many');
+  replica.send('REPLCONF', 'listening-port');
+  replica.send('REPLCONF', 'ip-address', 'x'.repeat(1000));
+  replica.send('REPLCONF', 'nonsense', '1');
   server.advance(1000);
-  assert.equal(rogue.heard.split('\r\n').filter((line) => line.startsWith('-ERR')).length, 4);
+  assert.equal(replica.heard.split('\r\n').filter((line) => line.startsWith('-ERR')).length, 4);
   assert.ok(server.machine.lines.some((line) => line.endsWith('but with a wrong offset')));
   assert.ok(server.machine.lines.every((line) => line.length < 1000));
 });
@@ -111,38 +111,38 @@ test('a replica that disconnects at any point of the handshake leaks nothing', (
     ['REPLCONF', 'ACK', 'x', 'FACK', 'y'],
   ];
   for (let i = 0; i < 60; i++) {
-    const rogue = new Rogue(server, platform);
+    const replica = new BadReplica(server, platform);
     const bytes = words.map(encodeRequest).flatMap((request) => [...request]);
-    rogue.writes(Uint8Array.from(bytes.slice(0, random.below(bytes.length + 1))));
-    if (random.chance(0.3)) rogue.writes(latin1Bytes('\0garbage\r\n'));
+    replica.writes(Uint8Array.from(bytes.slice(0, random.below(bytes.length + 1))));
+    if (random.chance(0.3)) replica.writes(latin1Bytes('\0garbage\r\n'));
     server.advance(random.below(100));
-    rogue.leaves();
+    replica.leaves();
   }
   server.advance(3000);
-  const told = String(server.ask('INFO', 'everything'));
-  assert.match(told, /connected_slaves:0\r\n/);
-  assert.match(told, /rdb_bgsave_in_progress:0\r\n/);
-  const good = new Rogue(server, platform);
-  good.says('SYNC');
+  const reported = String(server.ask('INFO', 'everything'));
+  assert.match(reported, /connected_slaves:0\r\n/);
+  assert.match(reported, /rdb_bgsave_in_progress:0\r\n/);
+  const good = new BadReplica(server, platform);
+  good.send('SYNC');
   server.advance(3000);
   assert.match(good.heard, /\$\d+\r\nREDIS/);
 });
 
 test('a replica that never reads is dropped at its output limit', () => {
   const { platform, server } = started(['--client-output-buffer-limit', 'replica 2mb 1mb 10']);
-  const rogue = new Rogue(server, platform);
-  rogue.says('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
-  rogue.says('PSYNC', '?', -1);
+  const replica = new BadReplica(server, platform);
+  replica.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+  replica.send('PSYNC', '?', -1);
   server.advance(3000);
-  assert.match(rogue.heard, /FULLRESYNC/);
-  rogue.says('REPLCONF', 'ACK', 0);
+  assert.match(replica.heard, /FULLRESYNC/);
+  replica.send('REPLCONF', 'ACK', 0);
   server.advance(100);
-  rogue.sleeps();
+  replica.sleeps();
   const value = 'x'.repeat(100_000);
   for (let i = 0; i < 100; i++) server.ask('SET', `key:${i % 3}`, value);
   server.advance(1000);
-  const told = String(server.ask('INFO', 'everything'));
-  assert.match(told, /connected_slaves:0\r\n/);
+  const reported = String(server.ask('INFO', 'everything'));
+  assert.match(reported, /connected_slaves:0\r\n/);
   const { lines } = server.machine;
   assert.ok(lines.some((line) => /overcoming of output buffer limits/.test(line)));
 });
@@ -154,16 +154,16 @@ test('a replica that sends commands with replies is closed, and gets none of the
     [['SLOWLOG', 'GET'], 'slowlog|get'],
   ] as const) {
     const { platform, server } = started([]);
-    const rogue = new Rogue(server, platform);
-    rogue.says('PSYNC', '?', -1);
+    const replica = new BadReplica(server, platform);
+    replica.send('PSYNC', '?', -1);
     server.advance(500);
-    rogue.says('REPLCONF', 'ACK', 0);
+    replica.send('REPLCONF', 'ACK', 0);
     server.advance(500);
-    const { length } = rogue.heard;
-    rogue.says(...request);
+    const { length } = replica.heard;
+    replica.send(...request);
     server.advance(500);
-    assert.equal(rogue.heard.length, length);
-    assert.ok(rogue.isClosed);
+    assert.equal(replica.heard.length, length);
+    assert.ok(replica.isClosed);
     const line = `Replica generated a reply to command '${name}', disconnecting it: id=`;
     assert.ok(server.machine.lines.some((each) => each.includes(line)));
   }
@@ -173,15 +173,15 @@ test('a save that only replicas need is cancelled when the last of them disconne
   for (const save of ['', '3600 1']) {
     const { platform, server } = started(['--repl-diskless-sync', 'no']);
     server.ask('CONFIG', 'SET', 'save', save, 'rdb-key-save-delay', 10_000_000);
-    const rogues = [new Rogue(server, platform), new Rogue(server, platform)];
-    for (const rogue of rogues) rogue.says('SYNC');
+    const replicas = [new BadReplica(server, platform), new BadReplica(server, platform)];
+    for (const replica of replicas) replica.send('SYNC');
     server.advance(500);
     const isSaving = (): boolean =>
       String(server.ask('INFO', 'persistence')).includes('rdb_bgsave_in_progress:1');
-    rogues[0].leaves();
+    replicas[0].leaves();
     server.advance(500);
     assert.ok(isSaving());
-    rogues[1].leaves();
+    replicas[1].leaves();
     server.advance(500);
     assert.equal(isSaving(), save !== '');
   }
@@ -190,15 +190,15 @@ test('a save that only replicas need is cancelled when the last of them disconne
 test('FLUSHALL aborts a full sync', () => {
   const { platform, server } = started([]);
   server.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
-  const rogue = new Rogue(server, platform);
-  rogue.says('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
-  rogue.says('PSYNC', '?', -1);
+  const replica = new BadReplica(server, platform);
+  replica.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+  replica.send('PSYNC', '?', -1);
   server.advance(500);
   server.ask('FLUSHALL');
   server.advance(500);
-  assert.ok(rogue.isClosed);
-  const again = new Rogue(server, platform);
-  again.says('SYNC');
+  assert.ok(replica.isClosed);
+  const again = new BadReplica(server, platform);
+  again.send('SYNC');
   server.advance(500);
   assert.match(again.heard, /REDIS/);
 });
@@ -214,17 +214,17 @@ const versions: readonly (readonly [readonly string[], string])[] = [
 for (const diskless of ['yes', 'no']) {
   test(`each replica gets a data set that it can load (diskless: ${diskless})`, () => {
     const { platform, server } = started(['--repl-diskless-sync', diskless]);
-    const rogues = versions.map(([said]) => {
-      const rogue = new Rogue(server, platform);
-      rogue.says('REPLCONF', ...said);
+    const replicas = versions.map(([announced]) => {
+      const replica = new BadReplica(server, platform);
+      replica.send('REPLCONF', ...announced);
       server.advance(20);
-      rogue.says('PSYNC', '?', -1);
-      return rogue;
+      replica.send('PSYNC', '?', -1);
+      return replica;
     });
     server.advance(10_000);
-    for (const [i, { heard }] of rogues.entries()) {
-      assert.equal(/REDIS\d{4}/.exec(heard)?.[0], versions[i][1]);
-      assert.ok(heard.includes('\x03key\x05value'), heard);
+    for (const [i, { heard: received }] of replicas.entries()) {
+      assert.equal(/REDIS\d{4}/.exec(received)?.[0], versions[i][1]);
+      assert.ok(received.includes('\x03key\x05value'), received);
     }
   });
 }
@@ -234,25 +234,25 @@ for (const diskless of ['yes', 'no']) {
     const { platform, server } = started(['--repl-diskless-sync', diskless]);
     server.ask('HSET', 'h', 'f', 'v');
     server.ask('HPEXPIRE', 'h', 10_000_000, 'FIELDS', 1, 'f');
-    const heardBy = (...said: string[]): string => {
-      const rogue = new Rogue(server, platform);
-      rogue.says('REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...said);
+    const receivedBy = (...announced: string[]): string => {
+      const replica = new BadReplica(server, platform);
+      replica.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...announced);
       server.advance(20);
-      rogue.says('PSYNC', '?', -1);
+      replica.send('PSYNC', '?', -1);
       server.advance(10_000);
-      const answer = rogue.heard.split('\r\n')[1].split(' ')[0];
-      assert.equal(rogue.isClosed, answer === '-NOMASTERLINK');
-      rogue.leaves();
+      const answer = replica.heard.split('\r\n')[1].split(' ')[0];
+      assert.equal(replica.isClosed, answer === '-NOMASTERLINK');
+      replica.leaves();
       server.advance(1000);
-      return `${answer} ${/REDIS\d{4}/.exec(rogue.heard)?.[0]}`;
+      return `${answer} ${/REDIS\d{4}/.exec(replica.heard)?.[0]}`;
     };
-    assert.equal(heardBy('capa', 'rdb11', 'capa', 'rdb12'), '+FULLRESYNC REDIS0012');
+    assert.equal(receivedBy('capa', 'rdb11', 'capa', 'rdb12'), '+FULLRESYNC REDIS0012');
     // Redis 7.4 announces the same as 7.2.
-    assert.equal(heardBy(), '+FULLRESYNC REDIS0012');
-    assert.equal(heardBy('capa', 'rdb11'), '-NOMASTERLINK undefined');
-    assert.equal(heardBy('version', '8.0.1'), '-NOMASTERLINK undefined');
+    assert.equal(receivedBy(), '+FULLRESYNC REDIS0012');
+    assert.equal(receivedBy('capa', 'rdb11'), '-NOMASTERLINK undefined');
+    assert.equal(receivedBy('version', '8.0.1'), '-NOMASTERLINK undefined');
     server.ask('HPERSIST', 'h', 'FIELDS', 1, 'f');
-    assert.equal(heardBy('version', '8.0.1'), '+FULLRESYNC REDIS0011');
+    assert.equal(receivedBy('version', '8.0.1'), '+FULLRESYNC REDIS0011');
   });
 }
 
@@ -264,27 +264,27 @@ for (const [what, ...made] of [
   test(`a replica that fails to load ${what} is refused with backoff`, () => {
     const { platform, server } = started(['--repl-diskless-sync-delay', '0']);
     for (const words of made) server.ask(...words);
-    const heard = (listensAt: number): string => {
-      const rogue = new Rogue(server, platform);
-      rogue.says('REPLCONF', 'listening-port', listensAt, 'capa', 'eof', 'capa', 'psync2');
+    const received = (listensAt: number): string => {
+      const replica = new BadReplica(server, platform);
+      replica.send('REPLCONF', 'listening-port', listensAt, 'capa', 'eof', 'capa', 'psync2');
       server.advance(20);
-      rogue.says('PSYNC', '?', -1);
+      replica.send('PSYNC', '?', -1);
       server.advance(3000);
-      rogue.leaves();
+      replica.leaves();
       server.advance(100);
-      return rogue.heard.split('\r\n')[1].split(' ')[0];
+      return replica.heard.split('\r\n')[1].split(' ')[0];
     };
-    assert.equal(heard(1), '+FULLRESYNC');
-    assert.equal(heard(1), '-NOMASTERLINK');
-    assert.equal(heard(2), '+FULLRESYNC');
+    assert.equal(received(1), '+FULLRESYNC');
+    assert.equal(received(1), '-NOMASTERLINK');
+    assert.equal(received(2), '+FULLRESYNC');
     server.advance(60_000);
-    assert.equal(heard(1), '+FULLRESYNC');
+    assert.equal(received(1), '+FULLRESYNC');
     server.advance(60_000);
-    assert.equal(heard(1), '-NOMASTERLINK');
+    assert.equal(received(1), '-NOMASTERLINK');
     server.advance(60_000);
-    assert.equal(heard(1), '+FULLRESYNC');
+    assert.equal(received(1), '+FULLRESYNC');
     server.ask('DEL', 'k');
-    assert.equal(heard(1), '+FULLRESYNC');
+    assert.equal(received(1), '+FULLRESYNC');
   });
 }
 
@@ -299,52 +299,52 @@ const newerTypes = [
   ],
 ] as const;
 
-for (const [what, type, made, unable] of newerTypes) {
+for (const [what, type, made, incompatible] of newerTypes) {
   test(`a replica whose capabilities lack ${what} is never sent any`, () => {
     const { platform, server } = started(['--repl-diskless-sync-delay', '0']);
     server.ask(...made);
-    const heard = (...said: string[]): string => {
-      const rogue = new Rogue(server, platform);
-      rogue.says('REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...said);
+    const received = (...announced: string[]): string => {
+      const replica = new BadReplica(server, platform);
+      replica.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...announced);
       server.advance(20);
-      rogue.says('PSYNC', '?', -1);
+      replica.send('PSYNC', '?', -1);
       server.advance(3000);
-      return rogue.heard.split('\r\n')[1];
+      return replica.heard.split('\r\n')[1];
     };
     const why = `some keys are ${what} (type ${type})`;
     const refusal = `-NOMASTERLINK This replica cannot load the data set: ${why}`;
-    assert.equal(heard('version', '9.1.2'), refusal);
-    assert.equal(heard(...unable), refusal);
+    assert.equal(received('version', '9.1.2'), refusal);
+    assert.equal(received(...incompatible), refusal);
     const log = server.machine.lines.join('\n');
     assert.ok(log.includes(`${why}, and it cannot load them`));
     const able = ['capa', 'rdb12', 'capa', 'vectorset', 'capa', 'array', 'version', '9.1.0'];
-    assert.match(heard(...able), /^\+FULLRESYNC/);
+    assert.match(received(...able), /^\+FULLRESYNC/);
     server.ask('DEL', 'k');
-    assert.match(heard(...unable), /^\+FULLRESYNC/);
+    assert.match(received(...incompatible), /^\+FULLRESYNC/);
   });
 }
 
 test('a replica that requests only functions gets no keys, despite concurrent syncs', () => {
   const { platform, server } = started(['--repl-diskless-sync', 'no']);
   server.ask('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
-  const whole = new Rogue(server, platform);
-  whole.says('REPLCONF', 'capa', 'eof');
+  const whole = new BadReplica(server, platform);
+  whole.send('REPLCONF', 'capa', 'eof');
   server.advance(20);
-  whole.says('SYNC');
+  whole.send('SYNC');
   server.advance(100);
-  const filtered = new Rogue(server, platform);
-  filtered.says('REPLCONF', 'capa', 'eof', 'rdb-only', 1, 'rdb-filter-only', 'functions');
+  const filtered = new BadReplica(server, platform);
+  filtered.send('REPLCONF', 'capa', 'eof', 'rdb-only', 1, 'rdb-filter-only', 'functions');
   server.advance(20);
-  filtered.says('SYNC');
-  const unable = new Rogue(server, platform);
-  unable.says('REPLCONF', 'rdb-filter-only', 'functions');
+  filtered.send('SYNC');
+  const incompatible = new BadReplica(server, platform);
+  incompatible.send('REPLCONF', 'rdb-filter-only', 'functions');
   server.advance(20);
-  unable.says('SYNC');
+  incompatible.send('SYNC');
   server.advance(10_000);
   assert.ok(whole.heard.includes('\x03key\x05value'));
   assert.match(filtered.heard, /REDIS0010/);
   assert.doesNotMatch(filtered.heard, /value/);
-  assert.match(unable.heard, /-ERR Filtered replica requires EOF capability\r\n$/);
+  assert.match(incompatible.heard, /-ERR Filtered replica requires EOF capability\r\n$/);
 });
 
 test('a sync counts as successful when the replica acknowledges the data', () => {
@@ -358,11 +358,11 @@ test('a sync counts as successful when the replica acknowledges the data', () =>
       /min_slaves_good_slaves:(\d)/.exec(String(server.ask('INFO', 'replication')))?.[1];
     server.ask('CONFIG', 'SET', 'min-replicas-to-write', 1);
     const [one, other] = [1, 2].map(() => {
-      const rogue = new Rogue(server, platform);
-      rogue.says('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+      const replica = new BadReplica(server, platform);
+      replica.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
       server.advance(20);
-      rogue.says('PSYNC', '?', -1);
-      return rogue;
+      replica.send('PSYNC', '?', -1);
+      return replica;
     });
     server.advance(3000);
     assert.ok(one.heard.includes('\x03key\x05value'));
@@ -371,7 +371,7 @@ test('a sync counts as successful when the replica acknowledges the data', () =>
     const state = (): string | undefined =>
       /slave0:.*state=(\w+)/.exec(String(server.ask('INFO', 'replication')))?.[1];
     assert.equal(state(), 'send_bulk');
-    one.says('REPLCONF', 'ACK', 0);
+    one.send('REPLCONF', 'ACK', 0);
     server.advance(5);
     assert.equal(state(), 'online');
     assert.equal(server.ask('SET', 'key', 'value'), 'OK');
@@ -387,7 +387,7 @@ test('a sync counts as successful when the replica acknowledges the data', () =>
 test('data pending for several replicas is stored and counted once', () => {
   const { platform, server } = started(['--repl-backlog-size', '16384']);
   server.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
-  for (let i = 0; i < 5; i++) new Rogue(server, platform).says('SYNC');
+  for (let i = 0; i < 5; i++) new BadReplica(server, platform).send('SYNC');
   server.advance(3000);
   const used = (): number =>
     Number(/used_memory:(\d+)/.exec(String(server.ask('INFO', 'memory')))?.[1]);

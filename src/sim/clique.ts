@@ -2,7 +2,7 @@
 import type { Machine } from './machine.ts';
 
 /** Greedily finds a large fully connected subset. Without partitions, that is all members. */
-export function together<Member extends { readonly machine: Machine }>(
+export function largestClique<Member extends { readonly machine: Machine }>(
   members: readonly Member[],
 ): readonly Member[] {
   const reaches = (one: Member, other: Member): boolean => {

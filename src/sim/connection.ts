@@ -47,11 +47,11 @@ export class SimConnection implements Connection {
   #isDeliveryDue = false;
 
   readonly #pending: Pending[] = [];
-  /** The pending bytes were written inside `together`, and no send has been attempted yet. */
+  /** The pending bytes were written inside `batch`, and no send has been attempted yet. */
   #isPostponed = false;
   #pendingBytes = 0;
   /** Bytes sent from this end that are in flight or waiting at the peer. */
-  #flyingBytes = 0;
+  #inFlightBytes = 0;
   /** Deliveries in flight, oldest first. */
   readonly #flight: (() => void)[] = [];
   /** Keeps pieces from arriving out of order. */
@@ -102,17 +102,17 @@ export class SimConnection implements Connection {
     this.#pendingBytes += end - start;
     // Queue after the earlier pending bytes. The send that completes them triggers `drained`.
     if (this.#pending.length > 1) return false;
-    const { together } = machine.world.wire;
-    if (together !== undefined) {
+    const { batch } = machine.world.wire;
+    if (batch !== undefined) {
       this.#isPostponed = true;
-      together.push(this);
+      batch.push(this);
       return true;
     }
     this.#push();
     return this.#pendingBytes === 0;
   }
 
-  /** Sends the bytes written inside `together`, if they have not been sent yet. */
+  /** Sends the bytes written inside `batch`, if they have not been sent yet. */
   sendPostponed(): void {
     if (!this.#isPostponed) return;
     this.#isPostponed = false;
@@ -125,7 +125,7 @@ export class SimConnection implements Connection {
   /** Sends as many pending bytes as the window allows. */
   #push(): void {
     const peer = this.#peer as SimConnection;
-    while (this.#pending.length > 0 && this.#flyingBytes < peer.#windowBytes) {
+    while (this.#pending.length > 0 && this.#inFlightBytes < peer.#windowBytes) {
       const first = this.#pending[0];
       const wanted = this.#pieceLength(first.end - first.start, peer.#windowBytes);
       const length = this.#passing(wanted);
@@ -133,7 +133,7 @@ export class SimConnection implements Connection {
       first.start += length;
       if (first.start === first.end) this.#pending.shift();
       this.#pendingBytes -= length;
-      this.#flyingBytes += length;
+      this.#inFlightBytes += length;
       this.#send(0, () => peer.#arrived(piece));
       if (length < wanted) this.#break();
     }
@@ -154,7 +154,7 @@ export class SimConnection implements Connection {
   }
 
   #pieceLength(length: number, windowBytes: number): number {
-    const room = Math.min(length, windowBytes - this.#flyingBytes);
+    const room = Math.min(length, windowBytes - this.#inFlightBytes);
     const style = this.#random.below(8);
     if (style === 0) return 1;
     return style < 3 ? 1 + this.#random.below(room) : room;
@@ -236,7 +236,7 @@ export class SimConnection implements Connection {
 
   /** Reopens the window after the peer has read `length` bytes. */
   #acknowledge(length: number): void {
-    this.#flyingBytes -= length;
+    this.#inFlightBytes -= length;
     if (this.#pendingBytes === 0) return;
     this.#life.after(this.#random.below(50), () => {
       const wasPending = this.#pendingBytes > 0;

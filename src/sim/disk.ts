@@ -13,20 +13,20 @@ import type { Disk, FileStat, OpenHow } from '../platform/disk.ts';
 import { type Failure, type FailureCode, failure } from '../platform/failure.ts';
 import { SimDrive } from './drive.ts';
 import type { SimHost } from './host.ts';
-import { Inode, type Remains } from './inode.ts';
+import { type CrashResidue, Inode } from './inode.ts';
 import type { Life, Machine } from './machine.ts';
 
 type Entry = Inode | 'directory';
 
 /** A directory change that a power failure can undo until the directory is synced. */
 interface NameChange {
-  readonly folder: string;
+  readonly directory: string;
   apply(names: Map<string, Entry>): void;
 }
 
 export class SimDisk {
   /** What a crash may leave after a file's surviving prefix. One is chosen per file. */
-  remains: readonly Remains[] = ['nothing'];
+  remains: readonly CrashResidue[] = ['nothing'];
   /** Limit on the total size of all files. Writes beyond it fail. */
   quotaBytes = Number.POSITIVE_INFINITY;
   readonly #machine: Machine;
@@ -45,9 +45,9 @@ export class SimDisk {
   }
 
   /** Returns the absolute path, with `.` and `..` resolved. */
-  resolve(folder: string, path: string): string {
+  resolve(directory: string, path: string): string {
     const parts: string[] = [];
-    for (const part of (path.startsWith('/') ? path : `${folder}/${path}`).split('/')) {
+    for (const part of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {
       if (part === '..') parts.pop();
       else if (part !== '' && part !== '.') parts.push(part);
     }
@@ -95,9 +95,9 @@ export class SimDisk {
       if (how === 'write') found.truncate(0);
       return found;
     }
-    if (how === 'read' || !this.#hasFolder(path)) return found;
+    if (how === 'read' || !this.#hasDirectory(path)) return found;
     const inode = new Inode(this.#machine.world.wallMs);
-    this.#change({ folder: folderOf(path), apply: (names) => names.set(path, inode) });
+    this.#change({ directory: directoryOf(path), apply: (names) => names.set(path, inode) });
     return inode;
   }
 
@@ -110,7 +110,7 @@ export class SimDisk {
   rename(from: string, to: string): Failure | undefined {
     const found = this.#find(from);
     if (found !== 'directory' && !(found instanceof Inode)) return found;
-    if (!this.#hasFolder(to)) return this.#missing(to);
+    if (!this.#hasDirectory(to)) return this.#missing(to);
     if ((this.#names.get(to) === 'directory') !== (found === 'directory')) {
       if (this.#names.has(to)) return failure(found === 'directory' ? 'ENOTDIR' : 'EISDIR');
     }
@@ -121,7 +121,7 @@ export class SimDisk {
       entry: this.#names.get(path),
     }));
     this.#change({
-      folder: folderOf(to),
+      directory: directoryOf(to),
       apply(names) {
         for (const { entry, path } of moved) {
           names.delete(path);
@@ -136,14 +136,14 @@ export class SimDisk {
     const found = this.#find(path);
     if (found === 'directory') return failure('EISDIR');
     if (!(found instanceof Inode)) return found;
-    this.#change({ folder: folderOf(path), apply: (names) => names.delete(path) });
+    this.#change({ directory: directoryOf(path), apply: (names) => names.delete(path) });
     return undefined;
   }
 
   mkdir(path: string): Failure | undefined {
     if (this.#names.has(path)) return failure('EEXIST');
-    if (!this.#hasFolder(path)) return this.#missing(path);
-    this.#change({ folder: folderOf(path), apply: (names) => names.set(path, 'directory') });
+    if (!this.#hasDirectory(path)) return this.#missing(path);
+    this.#change({ directory: directoryOf(path), apply: (names) => names.set(path, 'directory') });
     return undefined;
   }
 
@@ -151,9 +151,9 @@ export class SimDisk {
     const found = this.#find(path);
     if (found !== 'directory') return found instanceof Inode ? failure('ENOTDIR') : found;
     for (const change of this.#changes) {
-      if (change.folder === path) change.apply(this.#durableNames);
+      if (change.directory === path) change.apply(this.#durableNames);
     }
-    this.#changes = this.#changes.filter((change) => change.folder !== path);
+    this.#changes = this.#changes.filter((change) => change.directory !== path);
     return undefined;
   }
 
@@ -170,7 +170,9 @@ export class SimDisk {
   readDirectory(path: string): readonly string[] | Failure {
     const found = this.#find(path);
     if (found !== 'directory') return found instanceof Inode ? failure('ENOTDIR') : found;
-    const names = [...this.#names.keys()].filter((name) => name !== '/' && folderOf(name) === path);
+    const names = [...this.#names.keys()].filter(
+      (name) => name !== '/' && directoryOf(name) === path,
+    );
     return names.map((name) => name.slice(name.lastIndexOf('/') + 1)).sort();
   }
 
@@ -198,14 +200,14 @@ export class SimDisk {
 
   /** Returns the error for a path that does not exist. */
   #missing(path: string): Failure {
-    let folder = folderOf(path);
-    while (!this.#names.has(folder)) folder = folderOf(folder);
-    const code: FailureCode = this.#names.get(folder) === 'directory' ? 'ENOENT' : 'ENOTDIR';
+    let directory = directoryOf(path);
+    while (!this.#names.has(directory)) directory = directoryOf(directory);
+    const code: FailureCode = this.#names.get(directory) === 'directory' ? 'ENOENT' : 'ENOTDIR';
     return failure(code);
   }
 
-  #hasFolder(path: string): boolean {
-    return this.#names.get(folderOf(path)) === 'directory';
+  #hasDirectory(path: string): boolean {
+    return this.#names.get(directoryOf(path)) === 'directory';
   }
 
   #below(path: string): string[] {
@@ -213,7 +215,7 @@ export class SimDisk {
   }
 }
 
-function folderOf(path: string): string {
+function directoryOf(path: string): string {
   assert(path.startsWith('/'), 'disk: a full path');
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }

@@ -28,7 +28,7 @@ export class SimDrive implements Disk {
   }
 
   #path(path: string): string {
-    return this.#disk.resolve(this.#host.currentFolder(), path);
+    return this.#disk.resolve(this.#host.currentDirectory(), path);
   }
 
   #later<Result>(work: () => Result | Failure, done: Done<Result>): void {
@@ -119,19 +119,19 @@ export class SimDrive implements Disk {
 
   replaceTextNow(path: string, text: string): Failure | undefined {
     const full = this.#path(path);
-    const beside = `${full}.tmp`;
-    const file = this.openNow(beside, 'write');
+    const temporary = `${full}.tmp`;
+    const file = this.openNow(temporary, 'write');
     if (file instanceof Failure) return file;
     const bytes = latin1Bytes(text);
     const written = file.writeNow(bytes, 0, bytes.length);
     file.syncNow();
     file.closeNow();
     if (written !== bytes.length) {
-      this.unlinkNow(beside);
+      this.unlinkNow(temporary);
       return written instanceof Failure ? written : failure('ENOSPC');
     }
     return (
-      this.renameNow(beside, full) ??
+      this.renameNow(temporary, full) ??
       this.syncDirectoryNow(full.slice(0, full.lastIndexOf('/')) || '/')
     );
   }

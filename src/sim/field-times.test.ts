@@ -10,10 +10,10 @@ import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import type { RequestWord } from '../resp/request-writer.ts';
 import type { Server } from '../server/server.ts';
+import { BlockingClient } from './blocking-client.ts';
 import { dataOf } from './replication/data.ts';
 import { startServer } from './server.ts';
 import { serverPort } from './simulation.ts';
-import { Talker } from './talker.ts';
 import { type Answer, SimServer } from './testing.ts';
 
 const seeds = Number(process.env.STARLING_FIELD_SEEDS ?? 12);
@@ -252,8 +252,8 @@ class Trial {
     startServer(machine.boot(), (server) => this.#replicas.push(server));
     const client = primary.world.addMachine("replica's client").boot();
     const to = { host: machine.address, port: serverPort };
-    const talker = Talker.connect(primary.world, client, to);
-    assert.equal(talker.ask('REPLICAOF', primary.machine.address, serverPort), 'OK');
+    const blockingClient = BlockingClient.connect(primary.world, client, to);
+    assert.equal(blockingClient.ask('REPLICAOF', primary.machine.address, serverPort), 'OK');
   }
 
   run(): void {

@@ -39,7 +39,7 @@ export class SimHost implements Host {
   releases = 0;
   readonly #life: Life;
   readonly #signals = new Map<string, (() => void)[]>();
-  #folder = '/';
+  #directory = '/';
   #oomScoreAdj = 0;
   #umask = 0o022;
   #programs = 1000;
@@ -118,16 +118,16 @@ export class SimHost implements Host {
     this.#oomScoreAdj = value;
   }
 
-  currentFolder(): string {
-    return this.#folder;
+  currentDirectory(): string {
+    return this.#directory;
   }
 
-  changeFolder(path: string): Failure | undefined {
+  changeDirectory(path: string): Failure | undefined {
     const { disk } = this.#life.machine;
-    const next = disk.resolve(this.#folder, path);
+    const next = disk.resolve(this.#directory, path);
     const kind = disk.kindOf(next);
     if (kind !== 'directory') return failure(kind === undefined ? 'ENOENT' : 'ENOTDIR');
-    this.#folder = next;
+    this.#directory = next;
     return undefined;
   }
 

@@ -4,7 +4,7 @@
  *     durable bytes, then the changes since the last sync, in order
  *
  * (1) A crash keeps the durable bytes and a prefix of the changes, the last of which may be torn.
- *     What else survives depends on the disk; see `Remains`.
+ *     What else survives depends on the disk; see `CrashResidue`.
  * (2) A sync covers the changes made before it began.
  * (3) While changes only append, the durable bytes are a prefix of the current ones and are not
  *     stored twice.
@@ -19,7 +19,7 @@ type Change =
  * What a power failure leaves after the surviving prefix of changes: `nothing`, `zeros` if the file
  * grew but its data was not written, or `later` changes that reached the disk out of order.
  */
-export type Remains = 'nothing' | 'zeros' | 'later';
+export type CrashResidue = 'nothing' | 'zeros' | 'later';
 
 export class Inode {
   modifiedMs: number;
@@ -92,7 +92,7 @@ export class Inode {
     this.#changesForgotten = mark;
   }
 
-  crash(random: Prng, remains: Remains): void {
+  crash(random: Prng, remains: CrashResidue): void {
     const count = random.below(this.#changes.length + 1);
     const rest = this.#changes.slice(count);
     const kept = this.#changes.slice(0, count);

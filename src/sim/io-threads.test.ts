@@ -51,9 +51,9 @@ test('a dying thread closes its clients, and the server continues without it', (
       assert.equal(server.ask('GET', 'n'), '1');
     }
     assert.doesNotMatch(String(server.ask('CLIENT', 'INFO')), /io-thread/);
-    const told = server.machine.lines.filter((text) =>
+    const reported = server.machine.lines.filter((text) =>
       text.includes('Its connections were closed'),
     );
-    assert.equal(told.length, 2);
+    assert.equal(reported.length, 2);
   }
 });

@@ -143,7 +143,7 @@ class DistantConnection implements Connection {
   #isEnding = false;
   #kept: Uint8Array[] = [];
   #left: Left[] = [];
-  #underWayBytes = 0;
+  #inProgressBytes = 0;
   /** State on the thread's side. */
   #isDraining = false;
   readonly #sending: Uint8Array[] = [];
@@ -243,7 +243,7 @@ class DistantConnection implements Connection {
   }
 
   #taken(length: number): void {
-    this.#underWayBytes -= length;
+    this.#inProgressBytes -= length;
     const hadLeft = this.#left.length > 0;
     if (this.#isOver || !hadLeft) return;
     this.#sendLeft();
@@ -253,13 +253,13 @@ class DistantConnection implements Connection {
   }
 
   #sendLeft(): void {
-    while (this.#left.length > 0 && this.#underWayBytes < windowBytes) {
+    while (this.#left.length > 0 && this.#inProgressBytes < windowBytes) {
       const first = this.#left[0];
-      const end = Math.min(first.end, first.start + windowBytes - this.#underWayBytes);
+      const end = Math.min(first.end, first.start + windowBytes - this.#inProgressBytes);
       const copy = first.bytes.slice(first.start, end);
       first.start = end;
       if (end === first.end) this.#left.shift();
-      this.#underWayBytes += copy.length;
+      this.#inProgressBytes += copy.length;
       this.#order(() => this.#send(copy));
     }
   }
@@ -289,7 +289,7 @@ class DistantConnection implements Connection {
 
   get pendingBytes(): number {
     if (this.#isOver) return 0;
-    return this.#left.reduce((sum, { end, start }) => sum + end - start, this.#underWayBytes);
+    return this.#left.reduce((sum, { end, start }) => sum + end - start, this.#inProgressBytes);
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {

@@ -10,14 +10,14 @@ import { startServer } from './server.ts';
 import { serverPort } from './simulation.ts';
 import { World } from './world.ts';
 
-const patienceUs = 60_000_000;
+const timeoutUs = 60_000_000;
 
 class Line {
   readonly world = new World(7);
   readonly machine: Machine = this.world.addMachine('server');
   readonly platform: Platform = this.world.addMachine('client').boot();
   /** Everything that the link has reported, in order. */
-  readonly told: string[] = [];
+  readonly events: string[] = [];
   readonly link: Link;
 
   constructor(options: Partial<LinkOptions> = {}) {
@@ -25,11 +25,11 @@ class Line {
       platform: this.platform,
       to: { host: this.machine.address, port: serverPort },
       listener: {
-        opened: () => this.told.push('opened'),
-        lost: (reason) => this.told.push(`lost: ${reason}`),
-        pushed: (items) => this.told.push(items.map(textOf).join(' ')),
+        opened: () => this.events.push('opened'),
+        lost: (reason) => this.events.push(`lost: ${reason}`),
+        pushed: (items) => this.events.push(items.map(textOf).join(' ')),
       },
-      refused: (error) => this.told.push(`refused: ${error}`),
+      refused: (error) => this.events.push(`refused: ${error}`),
       ...options,
     });
   }
@@ -41,12 +41,12 @@ class Line {
   }
 
   until(isTrue: () => boolean): void {
-    assert.ok(this.world.runUntil(isTrue, patienceUs));
+    assert.ok(this.world.runUntil(isTrue, timeoutUs));
   }
 
   /** Sends a request and records its reply. */
   ask(...words: string[]): void {
-    this.link.send(words, (reply) => this.told.push(reply === undefined ? '-' : textOf(reply)));
+    this.link.send(words, (reply) => this.events.push(reply === undefined ? '-' : textOf(reply)));
   }
 }
 
@@ -64,8 +64,8 @@ test('requests sent before the connection opens are answered in order, after AUT
   line.ask('SET', 'k', 'v');
   line.ask('GET', 'k');
   line.ask('CLIENT', 'GETNAME');
-  line.until(() => line.told.length === 4);
-  assert.deepEqual(line.told, ['opened', 'OK', 'v', 'me']);
+  line.until(() => line.events.length === 4);
+  assert.deepEqual(line.events, ['opened', 'OK', 'v', 'me']);
   assert.equal(line.link.pendingCount, 0);
 });
 
@@ -76,12 +76,12 @@ test('batched requests are answered in order, before and after the connection op
   const numbers = Array.from({ length: 3000 }, (_, i) => String(i).padEnd(50, 'x'));
   for (const isOpen of [false, true]) {
     assert.equal(line.link.isOpen, isOpen);
-    line.told.length = 0;
-    line.link.together(() => {
+    line.events.length = 0;
+    line.link.batchWrites(() => {
       for (const number of numbers) line.ask('ECHO', number);
     });
-    line.until(() => line.told.at(-1) === numbers.at(-1));
-    assert.deepEqual(line.told.slice(isOpen ? 0 : 1), numbers);
+    line.until(() => line.events.at(-1) === numbers.at(-1));
+    assert.deepEqual(line.events.slice(isOpen ? 0 : 1), numbers);
   }
 });
 
@@ -90,9 +90,9 @@ test('a server without a password refuses AUTH, and the link continues', () => {
   line.boot();
   line.link.open();
   line.ask('PING');
-  line.until(() => line.told.length === 3);
-  assert.match(line.told[1], /^refused: ERR AUTH <password> called without any password/);
-  assert.equal(line.told[2], 'PONG');
+  line.until(() => line.events.length === 3);
+  assert.match(line.events[1], /^refused: ERR AUTH <password> called without any password/);
+  assert.equal(line.events[2], 'PONG');
 });
 
 test('subscription messages are not taken for replies, whatever the channel name', () => {
@@ -101,12 +101,12 @@ test('subscription messages are not taken for replies, whatever the channel name
   const other = new Link({ platform: line.platform, to: addressOf(line), listener: {} });
   line.link.open();
   other.open();
-  line.link.subscribe(['hear', 'news'], () => line.told.push('heard'));
-  line.until(() => line.told.length === 2);
+  line.link.subscribe(['hear', 'news'], () => line.events.push('heard'));
+  line.until(() => line.events.length === 2);
   other.send(['PUBLISH', 'news', 'hello']);
   line.ask('PING');
-  line.until(() => line.told.length === 4);
-  assert.deepEqual(line.told.slice(1).sort(), ['heard', 'message news hello', 'pong ']);
+  line.until(() => line.events.length === 4);
+  assert.deepEqual(line.events.slice(1).sort(), ['heard', 'message news hello', 'pong ']);
 });
 
 test('a request timeout closes the connection, which is then reopened', () => {
@@ -114,17 +114,17 @@ test('a request timeout closes the connection, which is then reopened', () => {
   line.boot();
   line.link.open();
   line.ask('PING');
-  line.until(() => line.told.length === 2);
+  line.until(() => line.events.length === 2);
   line.machine.pause();
   const askedUs = line.world.nowUs;
   line.ask('PING');
-  line.until(() => line.told.length === 4);
+  line.until(() => line.events.length === 4);
   assert.equal(Math.floor((line.world.nowUs - askedUs) / 1000), 1000);
-  assert.deepEqual(line.told.slice(2), ['-', 'lost: timed out waiting for a reply']);
+  assert.deepEqual(line.events.slice(2), ['-', 'lost: timed out waiting for a reply']);
   line.machine.resume();
   line.until(() => line.link.isOpen);
   line.ask('PING');
-  line.until(() => line.told.at(-1) === 'PONG');
+  line.until(() => line.events.at(-1) === 'PONG');
 });
 
 test('reconnection attempts back off while the server is down', () => {
@@ -132,9 +132,9 @@ test('reconnection attempts back off while the server is down', () => {
   const atMs: number[] = [];
   line.machine.boot();
   line.link.open();
-  while (line.told.length < 6) {
-    const count = line.told.length;
-    line.until(() => line.told.length > count);
+  while (line.events.length < 6) {
+    const count = line.events.length;
+    line.until(() => line.events.length > count);
     atMs.push(line.world.nowUs / 1000);
   }
   const rests = atMs.slice(1).map((at, i) => at - atMs[i]);
@@ -149,7 +149,7 @@ test('a closed link fails pending requests, and accepts no new ones', () => {
   line.ask('PING');
   line.link.close();
   line.ask('PING');
-  assert.deepEqual(line.told, ['-', '-']);
+  assert.deepEqual(line.events, ['-', '-']);
   assert.ok(line.link.isClosed);
 });
 
@@ -159,8 +159,8 @@ test('a reply that is too long ends the connection', () => {
   line.link.open();
   line.ask('SET', 'k', 'v'.repeat(2000));
   line.ask('GET', 'k');
-  line.until(() => line.told.length === 4);
-  assert.deepEqual(line.told.slice(1), ['OK', '-', 'lost: the reply is too long']);
+  line.until(() => line.events.length === 4);
+  assert.deepEqual(line.events.slice(1), ['OK', '-', 'lost: the reply is too long']);
 });
 
 function addressOf({ machine }: Line): { host: string; port: number } {

@@ -69,12 +69,13 @@ function membersOf(commands: readonly (readonly string[])[]): Set<string> {
 function compare(
   missing: readonly string[],
   kept: ReadonlySet<string>,
-  told: ReadonlySet<string>,
+  reported: ReadonlySet<string>,
   seed: number,
 ): void {
-  const untold = missing.filter((member) => !told.has(member));
+  const untold = missing.filter((member) => !reported.has(member));
   assert.deepEqual(untold, [], `seed ${seed}`);
-  for (const member of told) assert.ok(!kept.has(member), `seed ${seed}: ${member} is not lost`);
+  for (const member of reported)
+    assert.ok(!kept.has(member), `seed ${seed}: ${member} is not lost`);
 }
 
 const seeds = Number(process.env.SEEDS ?? 10);
@@ -85,7 +86,7 @@ function lostOnReturn(shard: Shard, seed: number): number {
   const before = members(shard, former);
   const kept = members(shard, promoted);
   shard.heal(former, promoted);
-  shard.follow(former, promoted);
+  shard.replicateFrom(former, promoted);
   shard.until('the former primary follows', () => shard.isLinked(former));
   const missing = [...before].filter((member) => !kept.has(member));
   compare(missing, kept, membersOf(ledgerOf(shard, former)), seed);
@@ -102,7 +103,7 @@ test('the ledger of a former primary has the writes that the new one lacks, and 
     shard.advance(100 + random.below(2000));
     shard.cut(former, promoted);
     shard.advance(random.below(500));
-    shard.lead(promoted);
+    shard.promote(promoted);
     shard.advance(random.below(500));
     lost += lostOnReturn(shard, seed);
   }
@@ -121,7 +122,7 @@ test('a restarted former primary finds its lost writes in its AOF', () => {
     shard.advance(random.below(500));
     former.stop();
     shard.advance(1000);
-    shard.lead(promoted);
+    shard.promote(promoted);
     shard.boot(former);
     lost += lostOnReturn(shard, seed);
   }
@@ -138,7 +139,7 @@ test('a former primary that was shut down knows its lost writes without an AOF',
     shard.advance(100 + random.below(2000));
     shard.cut(former, promoted);
     shard.advance(random.below(500));
-    shard.lead(promoted);
+    shard.promote(promoted);
     const times = 1 + random.below(2);
     for (let i = 0; i < times; i++) {
       // A restarted server may write more and exit again before it learns of the new primary.
@@ -162,18 +163,21 @@ test('a killed former primary reports that its RDB file cannot show all lost wri
   const client = shard.connect(former);
   asked(shard, client, 'SET', 'a', '1');
   shard.advance(1000);
-  shard.lead(promoted);
+  shard.promote(promoted);
   asked(shard, client, 'SET', 'b', '1');
   asked(shard, client, 'SAVE');
   asked(shard, client, 'SET', 'c', '1');
   former.stop();
   shard.boot(former);
-  shard.follow(former, promoted);
+  shard.replicateFrom(former, promoted);
   shard.until('the former primary follows', () => shard.isLinked(former));
-  const told = former.lines.filter((line) => line.includes('Lost writes: '));
-  assert.equal(told.length, 2, told.join('\n'));
-  assert.match(told[0], /unclean shutdown.* at replication offset \d+, cannot be recovered/);
-  assert.match(told[1], /\d+ bytes of .*, starting at offset \d+, are no longer in the backlog/);
+  const reported = former.lines.filter((line) => line.includes('Lost writes: '));
+  assert.equal(reported.length, 2, reported.join('\n'));
+  assert.match(reported[0], /unclean shutdown.* at replication offset \d+, cannot be recovered/);
+  assert.match(
+    reported[1],
+    /\d+ bytes of .*, starting at offset \d+, are no longer in the backlog/,
+  );
 });
 
 test('a replica that restarts from its AOF has lost nothing', () => {
@@ -191,7 +195,7 @@ test('a replica that restarts from its AOF has lost nothing', () => {
     for (const machine of [former, sibling]) {
       machine.stop();
       shard.boot(machine);
-      shard.follow(machine, promoted);
+      shard.replicateFrom(machine, promoted);
       shard.until('it follows', () => shard.isLinked(machine));
       assert.deepEqual(ledgerOf(shard, machine), [], `seed ${seed}`);
     }
@@ -205,9 +209,9 @@ test('the number of lost bytes beyond the backlog is reported', () => {
   const client = shard.connect(former);
   asked(shard, client, 'SET', 'before', '1');
   shard.advance(1000);
-  shard.lead(promoted);
+  shard.promote(promoted);
   for (let i = 0; i < 100; i++) asked(shard, client, 'SET', `key:${i}`, 'v'.repeat(1000));
-  shard.follow(former, promoted);
+  shard.replicateFrom(former, promoted);
   shard.until('the former primary follows', () => shard.isLinked(former));
   const sets = ledgerOf(shard, former).filter(([name]) => name === 'SET');
   const { ledger } = shard.server(former).replication;
@@ -215,7 +219,7 @@ test('the number of lost bytes beyond the backlog is reported', () => {
   assert.ok(sets.length >= 16 && sets.length < 50, `${sets.length} commands`);
   assert.equal(sets.at(-1)?.[1], 'key:99');
   const [file] = ledger.files();
-  assert.equal(file.firstOffset - file.partedAt, ledger.missingBytes);
+  assert.equal(file.firstOffset - file.divergedAt, ledger.missingBytes);
 });
 
 test('a primary that lost nothing, and a replica that changes its primary, leave no file', () => {
@@ -223,11 +227,11 @@ test('a primary that lost nothing, and a replica that changes its primary, leave
   const [former, promoted, sibling] = shard.machines;
   asked(shard, shard.connect(former), 'SET', 'k', '1');
   shard.advance(1000);
-  shard.lead(promoted);
+  shard.promote(promoted);
   // The former primary has sent a PING that the promoted server does not know.
   shard.advance(15_000);
   for (const machine of [former, sibling]) {
-    shard.follow(machine, promoted);
+    shard.replicateFrom(machine, promoted);
     shard.until('it follows', () => shard.isLinked(machine));
     assert.deepEqual(ledgerOf(shard, machine), []);
   }
@@ -242,7 +246,7 @@ test('data is kept until its lost writes are saved, on a disk that fits only the
       ] as const;
       const shard = new Shard(7, ['one', 'two'], settings);
       const [former, promoted] = shard.machines;
-      shard.lead(promoted);
+      shard.promote(promoted);
       const client = shard.connect(former);
       for (let i = 0; i < 50; i++) asked(shard, client, 'SET', `key:${i}`, 'v'.repeat(1000));
       if (restarts) {
@@ -250,14 +254,14 @@ test('data is kept until its lost writes are saved, on a disk that fits only the
         shard.boot(former);
       }
       former.disk.quotaBytes = former.disk.usedBytes + 20_000;
-      shard.follow(former, promoted);
+      shard.replicateFrom(former, promoted);
       shard.advance(10_000);
       const what = `${load}, ${restarts ? 'started again' : 'alive'}`;
       const reader = shard.connect(former);
       assert.equal(asked(shard, reader, 'DBSIZE'), 50, what);
       assert.deepEqual(ledgerOf(shard, former), [], what);
-      const told = former.lines.filter((line) => line.includes('Free some disk space'));
-      assert.ok(told.length > 1 && told.length < 6, `${what}: ${told.length} lines`);
+      const reported = former.lines.filter((line) => line.includes('Free some disk space'));
+      assert.ok(reported.length > 1 && reported.length < 6, `${what}: ${reported.length} lines`);
 
       former.disk.quotaBytes = Number.POSITIVE_INFINITY;
       shard.until('the former primary follows', () => shard.isLinked(former));
@@ -279,17 +283,17 @@ test('with any free disk space, each write is in the data set or in the ledger',
     shard.advance(100 + random.below(2000));
     shard.cut(former, promoted);
     shard.advance(random.below(2000));
-    shard.lead(promoted);
+    shard.promote(promoted);
     const before = members(shard, former);
     const kept = members(shard, promoted);
     shard.heal(former, promoted);
     former.disk.quotaBytes = former.disk.usedBytes + random.below(20_000);
-    shard.follow(former, promoted);
+    shard.replicateFrom(former, promoted);
     for (let i = 0; i < 10; i++) {
       shard.advance(random.below(1000));
       const there = members(shard, former);
-      const told = membersOf(ledgerOf(shard, former));
-      const gone = [...before].filter((each) => !there.has(each) && !told.has(each));
+      const reported = membersOf(ledgerOf(shard, former));
+      const gone = [...before].filter((each) => !there.has(each) && !reported.has(each));
       assert.deepEqual(gone, [], `seed ${seed}`);
       if (there.size > 0 && [...there].some((each) => !kept.has(each))) refusals++;
       former.disk.quotaBytes += random.below(5000);
@@ -310,17 +314,17 @@ test('servers with a read-only directory follow a new primary, and keep lost wri
     if (machine !== sibling) continue;
     machine.stop();
     shard.boot(machine);
-    shard.follow(machine, former);
+    shard.replicateFrom(machine, former);
     shard.until('it has its first copy', () => shard.isLinked(machine));
   }
   const client = shard.connect(former);
   asked(shard, client, 'SET', 'kept', '1');
   shard.advance(1000);
-  shard.lead(promoted);
+  shard.promote(promoted);
   asked(shard, client, 'SET', 'lost', '1');
   shard.advance(1000);
   for (const machine of [sibling, former]) {
-    shard.follow(machine, promoted);
+    shard.replicateFrom(machine, promoted);
     shard.until('it follows', () => shard.isLinked(machine));
     assert.deepEqual(ledgerOf(shard, machine).at(-1), ['SET', 'lost', '1']);
     assert.equal(asked(shard, shard.connect(machine), 'DBSIZE'), 1);

@@ -23,7 +23,7 @@ export class Life {
   #isOver = false;
   /** Events deferred while the program is paused; undefined while it runs. */
   #held: (() => void)[] | undefined;
-  readonly #mourners = new Set<() => void>();
+  readonly #exitListeners = new Set<() => void>();
 
   constructor(machine: Machine) {
     this.machine = machine;
@@ -67,17 +67,17 @@ export class Life {
 
   /** Registers a callback for when the program exits. */
   atEnd(run: () => void): void {
-    this.#mourners.add(run);
+    this.#exitListeners.add(run);
   }
 
   notAtEnd(run: () => void): void {
-    this.#mourners.delete(run);
+    this.#exitListeners.delete(run);
   }
 
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    for (const run of this.#mourners) run();
+    for (const run of this.#exitListeners) run();
   }
 }
 

@@ -3,8 +3,8 @@
  * column per server. Exits with status 1 if an invariant is violated.
  */
 import { runClusters } from './cluster/main.ts';
-import { draw, Ensemble, play } from './replication/ensemble.ts';
 import { type Profile, profiles } from './replication/scenario.ts';
+import { draw, play, SeedRunner } from './replication/seed-runner.ts';
 import { shrink } from './replication/shrink.ts';
 import type { Outcome } from './replication/stage.ts';
 import { columnTrace, describe } from './replication/trace.ts';
@@ -77,22 +77,22 @@ function playOne({ flags, profile, seed }: Options): boolean {
   for (const line of describe(scenario)) print(line);
   const outcome = play(scenario, columnTrace(print));
   print(`hash ${outcome.hash}, ${(outcome.virtualUs / 1e6).toFixed(3)} virtual seconds`);
-  tellViolations(outcome);
+  printViolations(outcome);
   return outcome.violations.length === 0;
 }
 
-function tellViolations({ violations }: Outcome): void {
+function printViolations({ violations }: Outcome): void {
   for (const { invariant, text } of violations) console.log(`violation of ${invariant}: ${text}`);
 }
 
 function playMany({ flags, profile, seed, seeds }: Options): boolean {
-  const ensemble = new Ensemble();
+  const ensemble = new SeedRunner();
   const beganMs = Date.now();
   for (let i = 0; i < seeds; i++) {
     const outcome = ensemble.play(draw(seed + i, profile));
     if (outcome.violations.length === 0) continue;
     console.log(`seed ${seed + i}`);
-    tellViolations(outcome);
+    printViolations(outcome);
     if (flags.has('--until-failure')) break;
   }
   const seconds = (Date.now() - beganMs) / 1000;

@@ -6,7 +6,7 @@ import type { Platform } from '../platform/platform.ts';
 import { start } from '../server/startup.ts';
 import { SimServer } from './testing.ts';
 
-class Poor extends SimServer {
+class ThreadlessServer extends SimServer {
   hasThreads = false;
   /** Threads start, but then fail with this error. */
   fault: Failure | undefined;
@@ -35,7 +35,7 @@ class Poor extends SimServer {
 }
 
 test('commands that need a thread return an error, and the server continues', () => {
-  const server = new Poor(['--appendonly', 'yes']);
+  const server = new ThreadlessServer(['--appendonly', 'yes']);
   server.ask('SET', 'key', 'value');
   assert.match(String(server.ask('BGSAVE')), /^-ERR Can't save in the background/);
   assert.match(String(server.ask('BGREWRITEAOF')), /^-ERR Can't execute an AOF background rewriti/);
@@ -53,7 +53,7 @@ test('commands that need a thread return an error, and the server continues', ()
 });
 
 test('automatic rewrites back off, and each attempt leaves a file behind', () => {
-  const server = new Poor(['--appendonly', 'yes', '--auto-aof-rewrite-min-size', '1']);
+  const server = new ThreadlessServer(['--appendonly', 'yes', '--auto-aof-rewrite-min-size', '1']);
   server.ask('SET', 'key', 'x'.repeat(1000));
   server.advance(600_000);
   const attempts = server.machine.lines.filter((line) => line.includes("Can't rewrite append"));
@@ -63,7 +63,7 @@ test('automatic rewrites back off, and each attempt leaves a file behind', () =>
 test('replicas are refused, and sync once threads are available', () => {
   for (const diskless of ['yes', 'no']) {
     const settings = ['--repl-diskless-sync', diskless, '--repl-diskless-sync-delay', '0'];
-    const server = new Poor(settings);
+    const server = new ThreadlessServer(settings);
     const replica = server.ask('SYNC');
     assert.equal(replica, undefined);
     assert.ok(server.tells('BGSAVE for replication failed'));
@@ -73,12 +73,17 @@ test('replicas are refused, and sync once threads are available', () => {
 });
 
 test('the log says why the thread of a full sync exited', () => {
-  const server = new Poor(['--repl-diskless-sync', 'yes', '--repl-diskless-sync-delay', '0']);
+  const server = new ThreadlessServer([
+    '--repl-diskless-sync',
+    'yes',
+    '--repl-diskless-sync-delay',
+    '0',
+  ]);
   server.fault = new Failure('EJOB', 'ENOENT: no such file or directory, uv_cwd');
   start({
     platform: server.world.addMachine('replica').boot(),
     args: ['--replicaof', `${server.machine.address} 6379`],
-    complain: assert.fail,
+    reportError: assert.fail,
     started: () => {},
   });
   server.advance(1000);
@@ -87,7 +92,7 @@ test('the log says why the thread of a full sync exited', () => {
 });
 
 test('the save at shutdown needs no thread', () => {
-  const server = new Poor(['--save', '900 1']);
+  const server = new ThreadlessServer(['--save', '900 1']);
   server.ask('SET', 'key', 'x'.repeat(8_000_000));
   server.send(['SHUTDOWN']);
   assert.ok(server.world.runUntil(() => !server.machine.isRunning, 10_000_000));

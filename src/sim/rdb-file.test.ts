@@ -76,7 +76,7 @@ function data(): Keyspace {
 
 function planFor(keyspace: Keyspace): RdbFilePlan {
   return {
-    folder: '/',
+    directory: '/',
     temporary: 'temp.rdb',
     target: 'dump.rdb',
     databases: rootsOf(keyspace),

@@ -40,14 +40,14 @@ function replay(shard: Shard, machine: Machine, file: Uint8Array, isAll = false)
 }
 
 function join(shard: Shard, primary: Machine, ...replicas: readonly Machine[]): void {
-  for (const replica of replicas) shard.follow(replica, primary);
+  for (const replica of replicas) shard.replicateFrom(replica, primary);
   shard.until('they follow', () => replicas.every((replica) => shard.isLinked(replica)));
 }
 
 /** Partitions the first two servers and promotes the third, which all then replicate from. */
 function part(shard: Shard, write: (primary: Machine) => void, meanwhile: () => void): void {
   const [former, sibling, promoted] = shard.machines;
-  shard.lead(promoted);
+  shard.promote(promoted);
   write(former);
   shard.advance(2000);
   meanwhile();
@@ -80,7 +80,7 @@ test('a write that is in two ledgers is replayed once, across restarts and failo
     }
     // The server has since either continued the stream or received a full sync.
     shard.advance(2000);
-    shard.lead(sibling);
+    shard.promote(sibling);
     assert.equal(replay(shard, sibling, first, true), 0);
     assert.deepEqual(run(shard, sibling, 'GET n'), ['3']);
   }
@@ -166,7 +166,7 @@ test('a server without history since the divergence replays only keys that it la
  * are gradually replayed, some on a side that later loses too. Without an AOF to restart from,
  * disks fill up instead: for the full sync, for the ledger, or for both.
  */
-function struggle(seed: number): { readonly lost: number; readonly findings: string[] } {
+function runScenario(seed: number): { readonly lost: number; readonly findings: string[] } {
   const random = new Prng(seed);
   const isLogged = random.chance(0.6);
   const shard = new Shard(seed, ['one', 'two', 'three', 'four'], isLogged ? logged : []);
@@ -193,7 +193,7 @@ function struggle(seed: number): { readonly lost: number; readonly findings: str
     count(leader);
     if (random.chance(0.5)) shard.advance(random.below(1500));
     const next = pick(shard.machines.filter((machine) => machine !== leader));
-    shard.lead(next);
+    shard.promote(next);
     // Some stay with the side that will lose.
     const movers = shard.machines.filter((each) => each !== leader && each !== next);
     join(shard, next, ...movers.filter(() => random.chance(0.5)));
@@ -210,7 +210,7 @@ function struggle(seed: number): { readonly lost: number; readonly findings: str
     const others = shard.machines.filter((each) => each !== next);
     if (!isLogged) {
       for (const { disk } of others) disk.quotaBytes = disk.usedBytes + random.below(2000);
-      for (const each of others) shard.follow(each, next);
+      for (const each of others) shard.replicateFrom(each, next);
       shard.advance(random.below(3000));
       for (const { disk } of others) disk.quotaBytes = Number.POSITIVE_INFINITY;
     }
@@ -235,7 +235,7 @@ test(`every write is eventually applied exactly once, in ${seeds} random scenari
   let lost = 0;
   const findings: string[] = [];
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const end = struggle(seed);
+    const end = runScenario(seed);
     lost += end.lost;
     findings.push(...end.findings);
   }

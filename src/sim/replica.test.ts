@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Server } from '../server/server.ts';
+import { BlockingClient } from './blocking-client.ts';
 import type { Machine } from './machine.ts';
 import { startServer } from './server.ts';
 import { serverPort } from './simulation.ts';
-import { Talker } from './talker.ts';
 import { World } from './world.ts';
 
-const patienceUs = 300_000_000;
+const timeoutUs = 300_000_000;
 
 interface Node {
   readonly server: Server;
-  readonly client: Talker;
+  readonly client: BlockingClient;
   readonly machine: Machine;
 }
 
@@ -35,18 +35,24 @@ class Pair {
     startServer(machine.boot(), (server) => servers.push(server));
     this.until(() => servers.length > 0);
     const platform = this.world.addMachine(`${name}'s client`).boot();
-    const client = Talker.connect(this.world, platform, { host: address, port: serverPort });
+    const client = BlockingClient.connect(this.world, platform, {
+      host: address,
+      port: serverPort,
+    });
     return { server: servers[0], client, machine };
   }
 
   /** Connects another client. */
-  connect({ machine }: Node): Talker {
+  connect({ machine }: Node): BlockingClient {
     const platform = this.world.addMachine('another client').boot();
-    return Talker.connect(this.world, platform, { host: machine.address, port: serverPort });
+    return BlockingClient.connect(this.world, platform, {
+      host: machine.address,
+      port: serverPort,
+    });
   }
 
   until(isTrue: () => boolean): void {
-    assert.ok(this.world.runUntil(isTrue, patienceUs));
+    assert.ok(this.world.runUntil(isTrue, timeoutUs));
   }
 
   advance(seconds: number): void {

@@ -8,7 +8,7 @@ import { failure } from '../platform/failure.ts';
 import { type FaultOf, FaultyDisk } from './faulty-disk.ts';
 import { startServer } from './server.ts';
 import { type SimulationEnd, simulate } from './simulation.ts';
-import { Asker, putFile, SimServer } from './testing.ts';
+import { putFile, RequestClient, SimServer } from './testing.ts';
 
 function run(seed: number): SimulationEnd {
   return simulate({ seed, clients: 5, requestsEach: 100, startServer });
@@ -61,7 +61,7 @@ test('the number of clients is limited by the open file limit', () => {
   });
   assert(server.isReady());
   assert.deepEqual(server.ask('CONFIG', 'GET', 'maxclients'), ['maxclients', '1']);
-  const second = new Asker();
+  const second = new RequestClient();
   const { network } = server.world.addMachine('second').boot();
   network.connect({ host: server.machine.address, port: 6379 }, second, () => {});
   server.world.runUntil(() => second.isLost, 1_000_000);

@@ -17,7 +17,7 @@ export function startServer(
       ...['--enable-debug-command', 'yes'],
       ...more,
     ],
-    complain: (text) => platform.log.write(text),
+    reportError: (text) => platform.log.write(text),
     started,
   });
 }

@@ -35,8 +35,8 @@ function run(windows: Windows, ...args: readonly string[]) {
   const host = overriding(platform.host, {
     execPath: 'C:\\Program Files\\node.exe',
     scriptPath: 'C:\\starling\\server.js',
-    currentFolder: () => directory,
-    changeFolder: (path) => {
+    currentDirectory: () => directory,
+    changeDirectory: (path) => {
       directory = path;
       return undefined;
     },
@@ -63,7 +63,7 @@ function run(windows: Windows, ...args: readonly string[]) {
   });
   const write = (text: string): void => void messages.push(text);
   const log = { ...platform.log, write };
-  start({ platform: { ...platform, disk, host, log }, args, complain: write });
+  start({ platform: { ...platform, disk, host, log }, args, reportError: write });
   assert(world.runUntil(() => messages.length > 0, 100_000_000));
   return { message: messages.join('\n'), ran, removed, written };
 }

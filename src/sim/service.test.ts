@@ -11,7 +11,7 @@ test('a service saves and exits only when its pipe is written to', () => {
   const machine = world.addMachine('server');
   const platform = machine.boot();
   const args = ['--save', '60 1'];
-  start({ platform, args, service: 'cache', complain: assert.fail });
+  start({ platform, args, service: 'cache', reportError: assert.fail });
   const isReady = (): boolean => machine.lines.some((line) => line.includes('Ready to accept'));
   assert(world.runUntil(isReady, 1_000_000));
   let connection: Connection | undefined;
@@ -30,11 +30,11 @@ test('a service saves and exits only when its pipe is written to', () => {
 test('services are refused on systems other than Windows', () => {
   const world = new World(1);
   const machine = world.addMachine('server');
-  let said = '';
-  const complain = (text: string): void => {
-    said += text;
+  let output = '';
+  const reportError = (text: string): void => {
+    output += text;
   };
-  start({ platform: machine.boot(), args: ['--service-install'], complain });
-  assert.match(said, /--service-install is only available on Windows/);
+  start({ platform: machine.boot(), args: ['--service-install'], reportError });
+  assert.match(output, /--service-install is only available on Windows/);
   assert.equal(machine.isRunning, false);
 });

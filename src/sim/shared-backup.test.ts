@@ -10,7 +10,7 @@ import { secondText } from '../services/backup/source.ts';
 import { noStream } from '../services/backup/target.ts';
 import { SimBucket } from './bucket.ts';
 import type { Machine } from './machine.ts';
-import { digestOf, SimServer, startBeside } from './testing.ts';
+import { digestOf, SimServer, startOnMachine } from './testing.ts';
 
 const common = [
   ...['--enable-debug-command', 'yes', '--repl-diskless-sync-delay', '0'],
@@ -46,7 +46,7 @@ test("one replica takes the group's backups, and another continues when it dies"
     const machines = ['one', 'two'].map((name) => world.addMachine(name));
     for (const [i, machine] of machines.entries()) {
       const follows = ['--replicaof', primary.machine.address, '6379', '--port', `${7000 + i}`];
-      startBeside(primary, machine, [...args, ...follows], withWeb);
+      startOnMachine(primary, machine, [...args, ...follows], withWeb);
     }
     primary.advance(3000);
     primary.ask('CONFIG', 'SET', 'backup-to', 's3://bucket', 'backup-changes-every', '2');
@@ -59,11 +59,11 @@ test("one replica takes the group's backups, and another continues when it dies"
     write(400);
     const [stream, ...others] = liveStreams(bucket, nowMs());
     assert.deepEqual(others, [], `seed ${seed}: one of them sends changes`);
-    const says = ({ lines }: Machine, text: string): boolean =>
+    const hasLogged = ({ lines }: Machine, text: string): boolean =>
       lines.some((line) => line.includes(text));
-    assert(!says(primary.machine, 'Backup done'), 'the primary has no work with it');
+    assert(!hasLogged(primary.machine, 'Backup done'), 'the primary has no work with it');
     const senders = machines.filter(
-      (one) => says(one, 'Backup done') && !says(one, 'Another server uploads'),
+      (one) => hasLogged(one, 'Backup done') && !hasLogged(one, 'Another server uploads'),
     );
     assert.equal(senders.length, 1);
     senders[0].crash();
@@ -92,7 +92,7 @@ test('the backup has no gap after a failover', () => {
     assert(primary.isReady());
     const machine = primary.world.addMachine('replica');
     const follows = ['--replicaof', primary.machine.address, '6379'];
-    const replica = startBeside(primary, machine, [...args, ...follows], withWeb);
+    const replica = startOnMachine(primary, machine, [...args, ...follows], withWeb);
     const requests = new OwnRequests(replica);
     /** Digest of the data set at the end of each second. */
     const digests = new Map<number, string>();
@@ -144,7 +144,7 @@ test('a replica that becomes the primary hands its backup over, and no second is
   const follows = ['--replicaof', primary.machine.address, '6379'];
   const [one, two] = ['one', 'two'].map((name) => {
     const machine = world.addMachine(name);
-    return { machine, server: startBeside(primary, machine, [...args, ...follows], withWeb) };
+    return { machine, server: startOnMachine(primary, machine, [...args, ...follows], withWeb) };
   });
   const startMs = one.server.platform.clock.nowMs();
   primary.advance(30_000);

@@ -10,12 +10,12 @@ import { Failure } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import { encodeRequest, type RequestWord } from '../resp/request-writer.ts';
 import type { Server } from '../server/server.ts';
+import { BlockingClient } from './blocking-client.ts';
 import { SimClient } from './clients.ts';
 import type { Machine } from './machine.ts';
 import { startServer } from './server.ts';
 import { serverPort } from './simulation.ts';
 import { SnapshotWatch } from './snapshots/testing.ts';
-import { Talker } from './talker.ts';
 import { SimServer } from './testing.ts';
 import { mixedRequest } from './workload.ts';
 import { World } from './world.ts';
@@ -69,7 +69,7 @@ class Scene {
   readonly world: World;
   readonly server: Machine;
   readonly random: Prng;
-  readonly talker: Talker;
+  readonly talker: BlockingClient;
   readonly watch = new SnapshotWatch();
   /** The running server. */
   program: Server | undefined;
@@ -100,8 +100,8 @@ class Scene {
     return { host: this.server.address, port: serverPort };
   }
 
-  talk(name: string): Talker {
-    return Talker.connect(this.world, this.world.addMachine(name).boot(), this.address);
+  talk(name: string): BlockingClient {
+    return BlockingClient.connect(this.world, this.world.addMachine(name).boot(), this.address);
   }
 
   /** Advances time by a random amount below `usMax`. */
@@ -167,9 +167,9 @@ test('a snapshot contains the state at its start, despite concurrent writes', (c
   let virtualUs = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const scene = new Scene(seed, Number.POSITIVE_INFINITY);
-    const { random, talker, watch } = scene;
+    const { random, talker: client, watch } = scene;
     const set = (name: string, value: RequestWord): void => {
-      assert.equal(talker.ask('CONFIG', 'SET', name, value), 'OK');
+      assert.equal(client.ask('CONFIG', 'SET', name, value), 'OK');
     };
     set('rdb-key-save-delay', random.below(100));
     set('aof-use-rdb-preamble', random.chance(0.5) ? 'yes' : 'no');
@@ -177,7 +177,7 @@ test('a snapshot contains the state at its start, despite concurrent writes', (c
     set('repl-diskless-sync-delay', 0);
     for (const client of scene.clients) client.start();
     for (const kind of ['file', 'base', 'copy'] as const) {
-      talker.ask('DEBUG', 'POPULATE', 200 + random.below(1000), 'fill', 1 + random.below(200));
+      client.ask('DEBUG', 'POPULATE', 200 + random.below(1000), 'fill', 1 + random.below(200));
       scene.pass(secondUs / 10);
       scene.take(kind);
       copied += scene.program?.snapshots.copiedBytes ?? 0;
@@ -202,19 +202,19 @@ test('a snapshot contains the state at its start, despite concurrent writes', (c
 
 test('data flushed during an AOF rewrite is freed afterwards, and few pages are copied', () => {
   const scene = new Scene(1, 0);
-  const { program, talker, watch } = scene;
-  talker.ask('DEBUG', 'POPULATE', 20_000, 'key', 100);
+  const { program, talker: client, watch } = scene;
+  client.ask('DEBUG', 'POPULATE', 20_000, 'key', 100);
   // Half a microsecond for each key, so that the rewrite lasts longer than the replies.
-  assert.equal(talker.ask('CONFIG', 'SET', 'rdb-key-save-delay', -2), 'OK');
-  talker.send(['BGREWRITEAOF'], ['FLUSHDB']);
-  assert.equal(talker.next(), 'Background append only file rewriting started');
-  assert.equal(talker.next(), 'OK');
+  assert.equal(client.ask('CONFIG', 'SET', 'rdb-key-save-delay', -2), 'OK');
+  client.send(['BGREWRITEAOF'], ['FLUSHDB']);
+  assert.equal(client.next(), 'Background append only file rewriting started');
+  assert.equal(client.next(), 'OK');
   assert.equal(watch.ended, 0);
   assert.ok(scene.world.runUntil(() => watch.ended === 1, 10 * secondUs));
   assert.deepEqual(watch.findings, []);
   assert.ok((program?.snapshots.copiedBytes ?? 0) < 100 * 4096);
   scene.pass(2 * secondUs);
-  assert.match(talker.ask('INFO', 'memory'), /lazyfree_pending_objects:0/);
+  assert.match(client.ask('INFO', 'memory'), /lazyfree_pending_objects:0/);
 });
 
 test('a crash in the middle of a save leaves the old file or the new one, and the server loads it', () => {

@@ -163,7 +163,7 @@ test('a primary that becomes a replica confirms no more writes', () => {
   const client = shard.connect(primary);
   client.say(['SET', 'k', 1]);
   shard.advance(1000);
-  shard.follow(primary, replica);
+  shard.replicateFrom(primary, replica);
   shard.advance(10);
   assert.deepEqual(client.heard(), [
     '-UNCONFIRMED Write applied, but this server became a replica before enough replicas had it',
@@ -239,7 +239,7 @@ test('when the primary is killed, the furthest replica has every acknowledged wr
     const shard = new Shard(seed, ['one', 'two', 'three'], sync);
     const clients = struggle(shard);
     const promoted = furthest(shard);
-    shard.lead(promoted);
+    shard.promote(promoted);
     const reader = shard.connect(promoted);
     clients.forEach(({ history }, number) => {
       reader.say(['LRANGE', `log:${number}`, 0, -1]);

@@ -30,7 +30,7 @@ const waitUsMax = 600_000_000;
 export type Answer = string | number | null | readonly Answer[];
 
 /** Collects the replies on a connection. */
-export class Asker implements ConnectionHandler {
+export class RequestClient implements ConnectionHandler {
   readonly replies: Answer[] = [];
   isLost = false;
   readonly #parser = new ReplyParser();
@@ -60,7 +60,7 @@ export class SimServer {
   readonly #clientPlatform: Platform;
   /** The server, once it accepts clients. */
   server: Server | undefined;
-  #asker: Asker | undefined;
+  #requestClient: RequestClient | undefined;
   #connection: Connection | undefined;
 
   constructor(seed: number) {
@@ -79,12 +79,12 @@ export class SimServer {
     start({
       platform,
       args: ['--bind', '0.0.0.0', '--protected-mode', 'no', '--save', '', ...args],
-      complain: (text) => platform.log.write(text),
+      reportError: (text) => platform.log.write(text),
       started: (server) => {
         this.server = server;
       },
     });
-    this.#asker = undefined;
+    this.#requestClient = undefined;
   }
 
   /** Runs the world until the server has loaded its data. Returns false if it exited instead. */
@@ -113,13 +113,14 @@ export class SimServer {
 
   /** Waits for `count` replies. Returns fewer if the server exits or disconnects first. */
   answers(count: number): Answer[] {
-    const asker = this.#asker;
-    if (asker === undefined) return [];
+    const requestClient = this.#requestClient;
+    if (requestClient === undefined) return [];
     this.world.runUntil(
-      () => asker.replies.length >= count || asker.isLost || !this.machine.isRunning,
+      () =>
+        requestClient.replies.length >= count || requestClient.isLost || !this.machine.isRunning,
       waitUsMax,
     );
-    return asker.replies.splice(0, count);
+    return requestClient.replies.splice(0, count);
   }
 
   /** Advances virtual time by `ms`. */
@@ -133,15 +134,15 @@ export class SimServer {
   }
 
   #connect(): Connection | undefined {
-    if (this.#asker !== undefined && !this.#asker.isLost) return this.#connection;
-    const asker = new Asker();
-    this.#asker = asker;
+    if (this.#requestClient !== undefined && !this.#requestClient.isLost) return this.#connection;
+    const requestClient = new RequestClient();
+    this.#requestClient = requestClient;
     this.#connection = undefined;
     let isDone = false;
     const to = { host: this.machine.address, port };
-    this.#clientPlatform.network.connect(to, asker, (result) => {
+    this.#clientPlatform.network.connect(to, requestClient, (result) => {
       isDone = true;
-      if (result instanceof Failure) asker.isLost = true;
+      if (result instanceof Failure) requestClient.isLost = true;
       else this.#connection = result;
     });
     this.world.runUntil(() => isDone, waitUsMax);
@@ -159,7 +160,7 @@ export class SimServer {
 }
 
 /** Starts a server on another machine and waits until it has loaded. See `SimServer.start`. */
-export function startBeside(
+export function startOnMachine(
   { world }: SimServer,
   machine: Machine,
   args: readonly string[],
@@ -171,7 +172,7 @@ export function startBeside(
   start({
     platform,
     args: ['--bind', '0.0.0.0', '--protected-mode', 'no', '--save', '', ...args],
-    complain: (text) => platform.log.write(text),
+    reportError: (text) => platform.log.write(text),
     started: (server) => found.push(server),
   });
   assert(
@@ -184,8 +185,8 @@ export function startBeside(
 /** Writes a file, creating its directory if necessary. */
 export function putFile(platform: Platform, path: string, bytes: Uint8Array): undefined {
   const { disk } = platform;
-  const folder = path.slice(0, path.lastIndexOf('/'));
-  if (folder !== '') disk.mkdirNow(folder);
+  const directory = path.slice(0, path.lastIndexOf('/'));
+  if (directory !== '') disk.mkdirNow(directory);
   const file = disk.openNow(path, 'write');
   assert(!(file instanceof Failure), 'sim server: the file can be written');
   file.writeNow(bytes, 0, bytes.length);

@@ -7,9 +7,9 @@ import type { Disk } from '../platform/disk.ts';
 import { Failure, failure } from '../platform/failure.ts';
 import {
   type Job,
+  type JobHost,
   type JobKind,
   type JobOwner,
-  type JobWorld,
   type RunningJob,
   stepUnits,
   type ThreadData,
@@ -32,7 +32,7 @@ class SlicedJob implements RunningJob {
   readonly #random: Prng;
   readonly #owner: JobOwner;
   readonly #done: (result: Failure | undefined) => void;
-  readonly #told: ThreadData[] = [];
+  readonly #receive: ThreadData[] = [];
   readonly #reports: ThreadData[] = [];
   #job: Job | undefined;
   #isRunning = true;
@@ -53,7 +53,7 @@ class SlicedJob implements RunningJob {
 
   start<Data extends ThreadData>(kind: JobKind<Data>, data: Data, disk: Disk): this {
     const copy = copyOf(data) as Data;
-    const world: JobWorld = {
+    const world: JobHost = {
       report: (message) => {
         this.#reports.push(copyOf(message));
       },
@@ -69,8 +69,8 @@ class SlicedJob implements RunningJob {
     return this;
   }
 
-  tell(message: ThreadData): void {
-    this.#told.push(copyOf(message));
+  send(message: ThreadData): void {
+    this.#receive.push(copyOf(message));
   }
 
   cancel(): void {
@@ -98,7 +98,7 @@ class SlicedJob implements RunningJob {
 
   #step(): boolean {
     const job = this.#job as Job;
-    for (const message of this.#told.splice(0)) job.told(message);
+    for (const message of this.#receive.splice(0)) job.receive(message);
     return job.step(1 + this.#random.below(stepUnits));
   }
 

@@ -3,7 +3,7 @@ import type { Trial } from '../platform/trial.conformance.ts';
 import { World } from './world.ts';
 
 /** The timeout: one hour of virtual time. */
-const patienceUs = 3_600_000_000;
+const timeoutUs = 3_600_000_000;
 
 export function simTrial(seed: number): Trial {
   const world = new World(seed);
@@ -11,9 +11,9 @@ export function simTrial(seed: number): Trial {
   platform.disk.mkdirNow('/trial');
   return {
     platform,
-    folder: '/trial',
+    directory: '/trial',
     until(condition) {
-      if (world.runUntil(condition, patienceUs)) return Promise.resolve();
+      if (world.runUntil(condition, timeoutUs)) return Promise.resolve();
       return Promise.reject(new Error('the simulation became idle before the condition was met'));
     },
     close() {},

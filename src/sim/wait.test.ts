@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
-import { digestOf, SimServer, someUnit, startBeside } from './testing.ts';
+import { digestOf, SimServer, someUnit, startOnMachine } from './testing.ts';
 
 const logged = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];
 
@@ -17,7 +17,7 @@ test('writes that WAITAOF confirms survive a power failure, locally and on the r
     const others = [...logged, '--appendfsync', policies[random.below(2)]];
     primary.start([...own, '--repl-diskless-sync-delay', '0']);
     assert.ok(primary.isReady());
-    startBeside(primary, machine, [...others, '--replicaof', primary.machine.address, '6379']);
+    startOnMachine(primary, machine, [...others, '--replicaof', primary.machine.address, '6379']);
     for (let units = 1 + random.below(30); units > 0; units--) {
       const unit = someUnit(random);
       primary.send(...unit);
@@ -29,7 +29,7 @@ test('writes that WAITAOF confirms survive a power failure, locally and on the r
     const digest = digestOf(primary);
     primary.machine.crash();
     machine.crash();
-    const replica = startBeside(primary, machine, others);
+    const replica = startOnMachine(primary, machine, others);
     assert.equal(new Digester(replica.engine.keyspace).dataSet(), digest, `seed ${seed}: replica`);
     primary.start(own);
     assert.ok(primary.isReady());

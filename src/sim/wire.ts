@@ -33,7 +33,7 @@ const ephemeralPortMax = 60_999;
 const connectTimeoutUs = 127_000_000;
 /** Delay before the first SYN retransmission. It doubles each time. */
 const repeatFirstUs = 1_000_000;
-const flyingBytes = 65_536;
+const inFlightBytes = 65_536;
 const loopBytesMax = 64;
 
 interface Listener {
@@ -57,14 +57,14 @@ export class Wire {
   readonly #snips = new Map<number, number>();
   /** Lets an observer see every write before it is sent. */
   tap: ((from: Machine, to: Machine, bytes: Uint8Array) => void) | undefined;
-  /** The connections that have written within `together`; undefined outside of it. */
-  together: SimConnection[] | undefined;
+  /** The connections that have written within `batchWrites`; undefined outside of it. */
+  batch: SimConnection[] | undefined;
   /** One receive buffer for all connections, as on the real platform. */
   readonly received = new Uint8Array(65_536);
   #nextPort = ephemeralPortMin;
   /** A shared buffer for bytes in flight, which is cheaper than one buffer per write. */
-  #flying = new Uint8Array(flyingBytes);
-  #flyingEnd = 0;
+  #inFlight = new Uint8Array(inFlightBytes);
+  #inFlightEnd = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -91,7 +91,7 @@ export class Wire {
       resolve: (name, done) => this.#resolve(life, name, done),
       // Nothing is encrypted. TLS only requires both ends of a connection to agree on it.
       secure: () => undefined,
-      together: (work) => this.#together(work),
+      batchWrites: (work) => this.#batchWrites(work),
     };
   }
 
@@ -101,11 +101,11 @@ export class Wire {
     life.after(1 + this.#random.below(1000), () => done(found?.address ?? failure('ENOENT')));
   }
 
-  #together(work: () => void): void {
+  #batchWrites(work: () => void): void {
     const writers: SimConnection[] = [];
-    this.together = writers;
+    this.batch = writers;
     work();
-    this.together = undefined;
+    this.batch = undefined;
     for (const writer of writers) writer.sendPostponed();
   }
 
@@ -179,18 +179,18 @@ export class Wire {
 
   /** Returns a copy of the bytes. */
   copy(bytes: Uint8Array, start: number, length: number): Uint8Array {
-    if (length > flyingBytes / 8) return bytes.slice(start, start + length);
-    if (this.#flyingEnd + length > flyingBytes) {
-      this.#flying = new Uint8Array(flyingBytes);
-      this.#flyingEnd = 0;
+    if (length > inFlightBytes / 8) return bytes.slice(start, start + length);
+    if (this.#inFlightEnd + length > inFlightBytes) {
+      this.#inFlight = new Uint8Array(inFlightBytes);
+      this.#inFlightEnd = 0;
     }
-    const at = this.#flyingEnd;
-    this.#flyingEnd += length;
+    const at = this.#inFlightEnd;
+    this.#inFlightEnd += length;
     // Avoid `copyBytes`, which creates a view per buffer. Most of these are used only once.
-    const flying = this.#flying;
+    const flying = this.#inFlight;
     if (length > loopBytesMax) flying.set(bytes.subarray(start, start + length), at);
     else for (let i = 0; i < length; i++) flying[at + i] = bytes[start + i];
-    return flying.subarray(at, this.#flyingEnd);
+    return flying.subarray(at, this.#inFlightEnd);
   }
 
   /** Returns a random latency for the next bytes. */
@@ -209,7 +209,8 @@ export class Wire {
   ): void {
     const { address } = life.machine;
     const port = 'path' in at ? 0 : at.port === 0 ? this.#takePort() : at.port;
-    const place = 'path' in at ? unixPlace(address, at.path) : tcpPlace(address, at.host, port);
+    const place =
+      'path' in at ? unixEndpoint(address, at.path) : tcpEndpoint(address, at.host, port);
     life.after(0, () => {
       const refused = this.#refusal(life, at, place);
       if (refused !== undefined) {
@@ -253,7 +254,7 @@ export class Wire {
     const timeout = fail(failure('ETIMEDOUT'), connectTimeoutUs);
     const target = this.#machineOf(life, to);
     if (target === undefined) fail(failure('EHOSTUNREACH'), 1000);
-    else this.#knock(life, target, to, handler, { answer, fail, isGivenUp });
+    else this.#handshake(life, target, to, handler, { answer, fail, isGivenUp });
     return {
       cancel: () => {
         if (isWaiting) fail(failure('ECANCELED'), 0);
@@ -262,7 +263,7 @@ export class Wire {
   }
 
   /** Simulates the TCP handshake with the target. */
-  #knock(
+  #handshake(
     life: Life,
     target: Machine,
     to: ConnectTo,
@@ -345,10 +346,10 @@ export class Wire {
   }
 
   #listenerOf(target: Machine, to: ConnectTo): Listener | undefined {
-    if ('path' in to) return this.#listeners.get(unixPlace(target.address, to.path));
+    if ('path' in to) return this.#listeners.get(unixEndpoint(target.address, to.path));
     return (
-      this.#listeners.get(tcpPlace(target.address, to.host, to.port)) ??
-      this.#listeners.get(tcpPlace(target.address, anyAddress, to.port))
+      this.#listeners.get(tcpEndpoint(target.address, to.host, to.port)) ??
+      this.#listeners.get(tcpEndpoint(target.address, anyAddress, to.port))
     );
   }
 
@@ -363,11 +364,11 @@ function wayOf(from: Machine, to: Machine): number {
   return (from.number << 8) | to.number;
 }
 
-function tcpPlace(address: string, host: string, port: number): string {
+function tcpEndpoint(address: string, host: string, port: number): string {
   return `${address} tcp ${host}:${port}`;
 }
 
-function unixPlace(address: string, path: string): string {
+function unixEndpoint(address: string, path: string): string {
   return `${address} unix ${path}`;
 }
 

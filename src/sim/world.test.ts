@@ -48,8 +48,8 @@ function joined(seed: number): { world: World; a: Machine; b: Machine; near: End
     (connection) => ends.push(endOf(connection)),
     () => {},
   );
-  const nobody: ConnectionHandler = { received() {}, drained() {}, closed() {} };
-  a.boot().network.connect({ host: b.address, port: 7000 }, nobody, (result) => {
+  const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
+  a.boot().network.connect({ host: b.address, port: 7000 }, noHandler, (result) => {
     ends.push(endOf(succeeded(result)));
   });
   assert.ok(world.runUntil(() => ends.length === 2, secondUs));

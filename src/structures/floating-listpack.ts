@@ -38,7 +38,7 @@ export function startOf(view: View, ref: number): number {
 }
 
 /** Returns true if a block of `size` bytes is not too wasteful for a listpack of `total` bytes. */
-export function isThrifty(size: number, total: number): boolean {
+export function isWellUsed(size: number, total: number): boolean {
   return size <= 2 * total + wasteBytesMax;
 }
 
@@ -127,14 +127,14 @@ export class FloatingListpacks {
   removeRange(ref: number, index: number, count: number): number {
     const arena = this.#arena;
     const from = startOf(arena, ref);
-    const told = headerCount(arena, ref, from);
-    const first = index < 0 ? told + index : index;
-    const removed = Math.min(count, told - first);
+    const storedCount = headerCount(arena, ref, from);
+    const first = index < 0 ? storedCount + index : index;
+    const removed = Math.min(count, storedCount - first);
     const floats = from !== 0 || arena.i32(ref, 0) >= floatingBytesMin;
-    if (floats && told !== countUnknown) {
+    if (floats && storedCount !== countUnknown) {
       if (first < 0 || removed <= 0) return ref;
       const at = seek(arena, ref, first, from);
-      if (first + removed === told) return this.#cutOff(ref, from, at, removed);
+      if (first + removed === storedCount) return this.#cutOff(ref, from, at, removed);
       if (first === 0) {
         return this.#dropFront(ref, from, seek(arena, ref, removed, from) - at, removed);
       }
@@ -219,7 +219,7 @@ export class FloatingListpacks {
     }
     arena.setI32(ref, 0, 0);
     this.#writeHead(ref, to, total, count, -removed);
-    return this.#thrifty(ref, total);
+    return this.#compacted(ref, total);
   }
 
   /** Removes the last `removed` entries, the first of which is at `at`. */
@@ -228,7 +228,7 @@ export class FloatingListpacks {
     const total = at + 1 - from;
     arena.setU8(ref, at, terminator);
     this.#writeHead(ref, from, total, headerCount(arena, ref, from), -removed);
-    return this.#thrifty(ref, total);
+    return this.#compacted(ref, total);
   }
 
   #writeHead(ref: number, start: number, total: number, count: number, added: number): void {
@@ -240,8 +240,8 @@ export class FloatingListpacks {
   }
 
   /** Moves the listpack to a smaller block if the current one is too wasteful. */
-  #thrifty(ref: number, total: number): number {
-    return isThrifty(this.#arena.sizeOf(ref), total) ? ref : this.#repacked(ref);
+  #compacted(ref: number, total: number): number {
+    return isWellUsed(this.#arena.sizeOf(ref), total) ? ref : this.#repacked(ref);
   }
 
   #repacked(ref: number): number {

@@ -11,14 +11,14 @@ import type { Arena } from '../memory/arena.ts';
 import { Id } from './id.ts';
 import {
   childAt,
-  childPlace,
+  childIndex,
   IdCursor,
   idWords,
   innerStride,
   isAt,
+  lowerBound,
   nodeHeadWords,
   nodeWords,
-  placeIn,
   rootBytes,
   rootWords,
 } from './id-tree.ts';
@@ -95,7 +95,7 @@ export class IdTrees {
     const arena = this.#arena;
     this.#stride = arena.i32(root, rootWords.stride);
     this.#leaf = this.#descend(root, id);
-    this.#place = placeIn(arena, this.#leaf, this.#stride, 0, id);
+    this.#place = lowerBound(arena, this.#leaf, this.#stride, 0, id);
     return isAt(arena, this.#leaf, this.#stride, this.#place, id);
   }
 
@@ -141,7 +141,7 @@ export class IdTrees {
     const leaf = this.#leaf;
     this.#close(leaf, this.#stride, this.#place, 1);
     arena.setI32(root, rootWords.entries, arena.i32(root, rootWords.entries) - 1);
-    this.#mend(root, leaf, this.#stride, this.#depth - 1);
+    this.#rebalance(root, leaf, this.#stride, this.#depth - 1);
   }
 
   /** Copies the tree, including its payload words. */
@@ -222,7 +222,7 @@ export class IdTrees {
     let node = arena.i32(root, rootWords.top);
     this.#depth = levels;
     for (let depth = 0; depth < levels; depth++) {
-      const place = childPlace(arena, node, id);
+      const place = childIndex(arena, node, id);
       this.#nodes[depth] = node;
       this.#places[depth] = place;
       node = childAt(arena, node, place);
@@ -357,11 +357,11 @@ export class IdTrees {
   // Shrinking.
 
   /** Rebalances a node after a removal. Its parent is at `depth` of the recorded path. */
-  #mend(root: number, node: number, stride: number, depth: number): void {
+  #rebalance(root: number, node: number, stride: number, depth: number): void {
     const arena = this.#arena;
     const entries = arena.i32(node, nodeWords.entries);
     if (depth < 0) {
-      this.#mendTop(root);
+      this.#repairRoot(root);
       return;
     }
     if (entries >= capacityMax(stride) >>> 2) return;
@@ -396,7 +396,7 @@ export class IdTrees {
     this.#arena.copyBlock(parent, 4 * at, node, 4 * nodeHeadWords, 4 * idWords);
   }
 
-  #mendTop(root: number): void {
+  #repairRoot(root: number): void {
     const arena = this.#arena;
     let top = arena.i32(root, rootWords.top);
     let levels = arena.i32(root, rootWords.levels);
@@ -418,7 +418,7 @@ export class IdTrees {
     const parent = this.#nodes[depth];
     this.#arena.free(node);
     this.#close(parent, innerStride, place, 1);
-    this.#mend(root, parent, innerStride, depth - 1);
+    this.#rebalance(root, parent, innerStride, depth - 1);
   }
 
   #linkBehind(root: number, leaf: number, other: number): void {

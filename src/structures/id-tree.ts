@@ -42,7 +42,7 @@ function compareAt(view: View, node: number, word: number, id: Id): number {
 }
 
 /** Returns the first index, starting at `from`, whose id is at least `id`. */
-export function placeIn(view: View, node: number, stride: number, from: number, id: Id): number {
+export function lowerBound(view: View, node: number, stride: number, from: number, id: Id): number {
   let low = from;
   let high = view.i32(node, nodeWords.entries);
   while (low < high) {
@@ -54,8 +54,8 @@ export function placeIn(view: View, node: number, stride: number, from: number, 
 }
 
 /** Returns the index of the child whose subtree holds or would hold the id. */
-export function childPlace(view: View, node: number, id: Id): number {
-  const place = placeIn(view, node, innerStride, 1, id);
+export function childIndex(view: View, node: number, id: Id): number {
+  const place = lowerBound(view, node, innerStride, 1, id);
   const isOwn =
     place < view.i32(node, nodeWords.entries) &&
     compareAt(view, node, nodeHeadWords + place * innerStride, id) === 0;
@@ -87,11 +87,11 @@ export class IdCursor {
     const view = this.#view;
     let node = view.i32(root, rootWords.top);
     for (let level = view.i32(root, rootWords.levels); level > 0; level--) {
-      node = childAt(view, node, childPlace(view, node, id));
+      node = childAt(view, node, childIndex(view, node, id));
     }
     this.#leaf = node;
     this.#stride = view.i32(root, rootWords.stride);
-    this.#place = placeIn(view, node, this.#stride, 0, id);
+    this.#place = lowerBound(view, node, this.#stride, 0, id);
     return this.#isIn() || this.#enterNext();
   }
 

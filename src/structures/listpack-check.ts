@@ -41,8 +41,8 @@ export function checkListpack(bytes: Uint8Array, start: number, end: number): nu
     if (entry === 0) return -1;
     at += entry;
   }
-  const told = bytes[start + 4] | (bytes[start + 5] << 8);
-  return told === countUnknown || told === count ? count : -1;
+  const storedCount = bytes[start + 4] | (bytes[start + 5] << 8);
+  return storedCount === countUnknown || storedCount === count ? count : -1;
 }
 
 /** Returns the size of the entry at `at`, or 0 if it is invalid or extends past `last`. */

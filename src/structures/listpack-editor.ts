@@ -264,10 +264,12 @@ export class Listpacks {
     const at = count <= 0 ? 0 : seek(arena, ref, index);
     this.at = at;
     if (at === 0) return ref;
-    const told = headerCount(arena, ref);
-    if (told === countUnknown) return this.removeMany(ref, at, count);
-    const from = index < 0 ? told + index : index;
-    return told - from <= count ? this.cutOff(ref, at, from) : this.removeMany(ref, at, count);
+    const storedCount = headerCount(arena, ref);
+    if (storedCount === countUnknown) return this.removeMany(ref, at, count);
+    const from = index < 0 ? storedCount + index : index;
+    return storedCount - from <= count
+      ? this.cutOff(ref, at, from)
+      : this.removeMany(ref, at, count);
   }
 
   /** Removes the entry at `at` and all that follow. `kept` is the number of entries before it. */
@@ -343,9 +345,9 @@ export class Listpacks {
   }
 
   #addToCount(ref: number, added: number): void {
-    const told = headerCount(this.#arena, ref);
-    if (told === countUnknown) return;
-    const sum = told + added;
+    const storedCount = headerCount(this.#arena, ref);
+    if (storedCount === countUnknown) return;
+    const sum = storedCount + added;
     this.#arena.setU16(ref, 4, Math.min(sum, countUnknown));
   }
 

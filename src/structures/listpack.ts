@@ -53,8 +53,8 @@ export function byteLength(view: View, ref: number, start = 0): number {
 
 /** Returns the number of elements. This needs a traversal if there are 65535 or more. */
 export function count(view: View, ref: number, start = 0): number {
-  const told = headerCount(view, ref, start);
-  if (told !== countUnknown) return told;
+  const storedCount = headerCount(view, ref, start);
+  if (storedCount !== countUnknown) return storedCount;
   const bytes = view.bytes(ref);
   let walked = 0;
   for (let at = view.base(ref) + start + headerBytes; bytes[at] !== terminator; walked++) {
@@ -101,14 +101,14 @@ export function previousAt(view: View, ref: number, at: number, start = 0): numb
  * none.
  */
 export function seek(view: View, ref: number, index: number, start = 0): number {
-  const told = headerCount(view, ref, start);
+  const storedCount = headerCount(view, ref, start);
   let forward = index >= 0;
   let steps = forward ? index : -1 - index;
-  if (told !== countUnknown) {
-    if (steps >= told) return 0;
-    if (steps > told >>> 1) {
+  if (storedCount !== countUnknown) {
+    if (steps >= storedCount) return 0;
+    if (steps > storedCount >>> 1) {
       forward = !forward;
-      steps = told - 1 - steps;
+      steps = storedCount - 1 - steps;
     }
   }
   return forward ? seekForward(view, ref, steps, start) : seekBackward(view, ref, steps, start);

@@ -22,8 +22,8 @@ import {
   entriesOf,
   firstIn,
   headDoubles,
+  insertionIndex,
   nodeWords,
-  placeFor,
   recordIn,
   rootWords,
   scoreIn,
@@ -79,7 +79,7 @@ export class OrderedTrees {
   /** Adds an entry that is not in the tree. */
   insert(root: number, score: number, record: number): void {
     const leaf = this.#path.descend(root, score, record);
-    this.#insertAt(root, leaf, placeFor(this.#arena, leaf, score, record), score, record);
+    this.#insertAt(root, leaf, insertionIndex(this.#arena, leaf, score, record), score, record);
   }
 
   /** Adds an entry that sorts after all others. Building a tree in order leaves its nodes full. */
@@ -103,7 +103,7 @@ export class OrderedTrees {
   /** Removes the entry, which must be in the tree. */
   remove(root: number, score: number, record: number): void {
     const leaf = this.#path.descend(root, score, record);
-    const at = placeFor(this.#arena, leaf, score, record);
+    const at = insertionIndex(this.#arena, leaf, score, record);
     this.#assertIs(leaf, at, record);
     this.#removeRun(root, leaf, at, 1);
   }
@@ -111,7 +111,7 @@ export class OrderedTrees {
   /** Replaces `old` with `record`. `old` must have the same key and still be readable. */
   replace(root: number, score: number, old: number, record: number): void {
     const leaf = this.#path.descend(root, score, old);
-    const at = placeFor(this.#arena, leaf, score, old);
+    const at = insertionIndex(this.#arena, leaf, score, old);
     this.#assertIs(leaf, at, old);
     this.#nodes.setWord(leaf, recordColumn, at, record);
     if (at === firstIn(this.#arena, leaf)) this.#path.leafBegins(root, leaf);
@@ -120,7 +120,7 @@ export class OrderedTrees {
   /** Changes the score of an entry, which must be in the tree with `oldScore`. */
   rescore(root: number, oldScore: number, record: number, score: number): void {
     const leaf = this.#path.descend(root, oldScore, record);
-    const at = placeFor(this.#arena, leaf, oldScore, record);
+    const at = insertionIndex(this.#arena, leaf, oldScore, record);
     this.#assertIs(leaf, at, record);
     if (this.#staysAt(leaf, at, score)) {
       this.#arena.setF64(leaf, headDoubles + at, score);

@@ -117,7 +117,7 @@ export function childFor(view: View, node: number, score: number, record: number
 }
 
 /** Returns the index in a leaf at which (score, record) is or would be inserted. @hot */
-export function placeFor(view: View, leaf: number, score: number, record: number): number {
+export function insertionIndex(view: View, leaf: number, score: number, record: number): number {
   let low = firstIn(view, leaf);
   let high = endIn(view, leaf);
   while (low < high) {
@@ -145,7 +145,7 @@ export function rankOf(view: View, root: number, score: number, record: number):
     rank += countBefore(view, node, child);
     node = childIn(view, node, child);
   }
-  return rank + placeFor(view, node, score, record) - firstIn(view, node);
+  return rank + insertionIndex(view, node, score, record) - firstIn(view, node);
 }
 
 /** Returns the score of the first entry, or infinity if the tree is empty. */

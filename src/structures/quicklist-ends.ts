@@ -10,7 +10,7 @@ import type { Arena } from '../memory/arena.ts';
 import {
   floatingBytesMin,
   wordsBytes as floatingWordsBytes,
-  isThrifty,
+  isWellUsed,
   startWord,
 } from './floating-listpack.ts';
 import { countUnknown, headerBytes } from './listpack.ts';
@@ -131,7 +131,7 @@ export class QuicklistEnds {
     const length = entryBytes(arena.bytes(data), base + from + headerBytes);
     const total = view.getInt32(base + from, true) - length;
     const count = view.getUint16(base + from + 4, true);
-    if (count === countUnknown || !isThrifty(arena.sizeOf(data), total)) return false;
+    if (count === countUnknown || !isWellUsed(arena.sizeOf(data), total)) return false;
     const to = from + length;
     arena.willWrite(data, 0, floatingWordsBytes);
     arena.willWrite(data, to, headerBytes);
@@ -163,7 +163,7 @@ export class QuicklistEnds {
     const total = had - encoded - backLengthBytes(encoded);
     const at = from + total - 1;
     if (at < floatingBytesMin || count === countUnknown) return false;
-    if (!isThrifty(arena.sizeOf(data), total)) return false;
+    if (!isWellUsed(arena.sizeOf(data), total)) return false;
     arena.willWrite(data, from, headerBytes);
     arena.willWrite(data, at, 1);
     view.setInt32(base + from, total, true);

@@ -120,10 +120,10 @@ export function* relocateIdTree(mover: Relocator, tree: Locator, moveEntry?: Ent
 /** Moves the nodes on the path to the id; returns its leaf. */
 function moveIdLeaf(mover: Relocator, root: number, id: Id): number {
   const { arena } = mover;
-  const { childPlace, idWords, innerStride, nodeHeadWords, nodeWords, rootWords } = idTree;
+  const { childIndex, idWords, innerStride, nodeHeadWords, nodeWords, rootWords } = idTree;
   let node = mover.moveAt(root, rootWords.top);
   for (let level = arena.i32(root, rootWords.levels); level > 0; level--) {
-    node = mover.moveAt(node, nodeHeadWords + childPlace(arena, node, id) * innerStride + idWords);
+    node = mover.moveAt(node, nodeHeadWords + childIndex(arena, node, id) * innerStride + idWords);
   }
   linkNeighbours(arena, node, nodeWords);
   if (arena.i32(node, nodeWords.previous) === 0) arena.setI32(root, rootWords.first, node);

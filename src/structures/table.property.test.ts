@@ -218,12 +218,12 @@ test('a table is freed segment by segment, to the last block', () => {
 });
 
 test('records with a common hash prefix fit, and so do their neighbours', () => {
-  const alike = (key: string): number => {
+  const similar = (key: string): number => {
     const k = Number(key);
     return k < 3000 ? 0x12345000 | (k & 4095) : spread(key);
   };
   for (const order of [1, -1]) {
-    const twin = new Twin(alike);
+    const twin = new Twin(similar);
     const keys = Array.from({ length: 6000 }, (_, k) => String(k));
     for (const key of order === 1 ? keys : keys.reverse()) twin.add(key);
     twin.check();

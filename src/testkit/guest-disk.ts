@@ -7,20 +7,20 @@
  */
 import type { Disk, File, OpenHow } from '../platform/disk.ts';
 import { type Done, Failure, failure } from '../platform/failure.ts';
-import type { ScratchFolder } from './scratch-directory.ts';
+import type { ScratchDirectory } from './scratch-directory.ts';
 
 export class GuestDisk {
   isFull = false;
   readonly disk: Disk;
   readonly #keepsFiles: boolean;
-  readonly #scratch: Pick<ScratchFolder, 'has'> | undefined;
+  readonly #scratch: Pick<ScratchDirectory, 'has'> | undefined;
   readonly #soon: (run: () => void) => void;
   readonly #open = new Set<GuestFile>();
 
   /** `scratch` is undefined if the server's files persist. */
   constructor(
     real: Disk,
-    scratch: Pick<ScratchFolder, 'has'> | undefined,
+    scratch: Pick<ScratchDirectory, 'has'> | undefined,
     soon: (run: () => void) => void,
   ) {
     const keepsFiles = scratch === undefined;

@@ -22,7 +22,7 @@ export interface Member<Node extends Runtime = Runtime> {
   /** True if the node is running and not paused. */
   readonly isAwake: boolean;
   /** Descriptions of its active faults, such as `paused`. */
-  readonly troubles: readonly string[];
+  readonly activeFaults: readonly string[];
   readonly faults: readonly Fault[];
   /** The current time in the event log of its group. */
   readonly nowMs: number;
@@ -35,7 +35,7 @@ type DataMember = Member<Server>;
 type SentinelMember = Member<SentinelNode>;
 
 /** Returns the nodes that are awake and partitioned from fewer than half of all nodes. */
-export function together<Node extends Member>(nodes: readonly Node[]): readonly Node[] {
+export function connectedMajority<Node extends Member>(nodes: readonly Node[]): readonly Node[] {
   return nodes.filter((node) => {
     const missing = nodes.filter((other) => node.isCutFrom(other)).length;
     return node.isAwake && missing < nodes.length / 2;
@@ -60,7 +60,7 @@ export function rolesOf<Node extends DataMember>(
 }
 
 /** Returns true if clients can reach the node and it accepts writes. */
-export function leads(node: DataMember): boolean {
+export function isWritablePrimary(node: DataMember): boolean {
   return node.isAwake && !node.isCutFrom('clients') && !node.server.replication.isReplica;
 }
 
@@ -106,7 +106,7 @@ export function isNamed(
   sentinels: readonly SentinelMember[],
   name: string,
 ): boolean {
-  return together(sentinels).every((sentinel) => {
+  return connectedMajority(sentinels).every((sentinel) => {
     return names(sentinel, primary, name) && !sentinel.isCutFrom(primary);
   });
 }
@@ -131,7 +131,7 @@ export function knowsAll({ server }: SentinelMember, name: string): boolean {
 
 /** Returns true if the nodes in the majority serve all slots and all of them agree on that. */
 export function areSlotsServed(nodes: readonly DataMember[]): boolean {
-  const reached = together(nodes);
+  const reached = connectedMajority(nodes);
   const ids = new Set(reached.map(idOf));
   return reached.every(({ server: { cluster } }) => {
     if (cluster?.cluster.health.isOk !== true) return false;
@@ -157,7 +157,7 @@ export function ownerOf<Node extends DataMember>(
 ): Node {
   const bytes = typeof key === 'string' ? Buffer.from(key) : key;
   const slot = keySlot(bytes, 0, bytes.length);
-  const [witness = nodes[0]] = together(nodes);
+  const [witness = nodes[0]] = connectedMajority(nodes);
   const owner = witness.server.cluster?.cluster.slots.owners[slot];
   return nodes.find((node) => idOf(node) === owner?.id) ?? witness;
 }

@@ -11,18 +11,18 @@ import { tmpdir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { byteText, unicodeText } from '../base/byte-text.ts';
 import { attemptVoid } from '../node/failures.ts';
-import { type Folder, guestFolder } from '../node/folder.ts';
+import { guestDirectory, type WorkingDirectory } from '../node/working-directory.ts';
 import type { Failure } from '../platform/failure.ts';
 
 const privateMode = 0o700;
-const left = new Set<ScratchFolder>();
+const left = new Set<ScratchDirectory>();
 
-export class ScratchFolder implements Folder {
+export class ScratchDirectory implements WorkingDirectory {
   readonly #own = byteText(
     join(tmpdir(), `starling-${process.pid}-${randomBytes(6).toString('hex')}`),
   );
   /** The directory selected with CONFIG SET dir, if any. */
-  #other: Folder | undefined;
+  #other: WorkingDirectory | undefined;
   #state: 'none' | 'made' | 'removed' = 'none';
 
   get path(): string {
@@ -30,7 +30,7 @@ export class ScratchFolder implements Folder {
   }
 
   change(path: string): Failure | undefined {
-    const next = guestFolder();
+    const next = guestDirectory();
     const failed = next.change(this.#used(resolve(this.path, path)));
     if (failed === undefined) this.#other = next;
     return failed;
@@ -58,18 +58,18 @@ export class ScratchFolder implements Folder {
   empty(kept: readonly string[]): void {
     this.#other = undefined;
     if (this.#state !== 'made') return;
-    const folder = unicodeText(this.#own);
-    for (const name of readdirSync(folder)) {
-      if (!kept.includes(name)) rmSync(join(folder, name), { recursive: true, force: true });
+    const directory = unicodeText(this.#own);
+    for (const name of readdirSync(directory)) {
+      if (!kept.includes(name)) rmSync(join(directory, name), { recursive: true, force: true });
     }
   }
 
   /** Removes a file, and the directory if it is then empty: a test runner may kill its worker. */
   removeFile(name: string): void {
     if (this.#state !== 'made') return;
-    const folder = unicodeText(this.#own);
-    rmSync(join(folder, name), { force: true });
-    if (readdirSync(folder).length > 0) return;
+    const directory = unicodeText(this.#own);
+    rmSync(join(directory, name), { force: true });
+    if (readdirSync(directory).length > 0) return;
     this.remove();
     this.#state = 'none';
   }
@@ -93,5 +93,5 @@ export class ScratchFolder implements Folder {
 }
 
 function removeAll(): void {
-  for (const folder of left) folder.remove();
+  for (const directory of left) directory.remove();
 }

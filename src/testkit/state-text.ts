@@ -6,15 +6,15 @@ import type { Member } from './members.ts';
 
 /** Returns one line per node. */
 export function stateText(nodes: readonly Member[]): string {
-  return nodes.map((node) => `${placeOf(node)}  ${stateOf(node)}`).join('\n');
+  return nodes.map((node) => `${addressOf(node)}  ${stateOf(node)}`).join('\n');
 }
 
-export function placeOf({ host, port }: Pick<Member, 'host' | 'port'>): string {
+export function addressOf({ host, port }: Pick<Member, 'host' | 'port'>): string {
   return `${host}:${port}`;
 }
 
-function stateOf({ isRunning, server, troubles }: Member): string {
-  return isRunning ? [roleOf(server), ...troubles].join(', ') : 'killed';
+function stateOf({ isRunning, server, activeFaults }: Member): string {
+  return isRunning ? [roleOf(server), ...activeFaults].join(', ') : 'killed';
 }
 
 function roleOf(node: Runtime): string {

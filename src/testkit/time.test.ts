@@ -65,7 +65,7 @@ test('while time is frozen only due timers run, and it resumes from there', () =
   time.after(0, () => ran++);
   real.pass(1000);
   assert.deepEqual([ran, time.nowMs(), time.monotonicUs()], [1, startMs + 50, 50_000]);
-  time.goOn(false);
+  time.resume(false);
   real.pass(49);
   assert.equal(ran, 1);
   real.pass(1);

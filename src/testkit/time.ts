@@ -29,7 +29,7 @@ export class Time {
   #aheadUs = 0;
   #aheadMs = 0;
   /** The monotonic time while the clock is stopped; otherwise undefined. */
-  #stoodUs: number | undefined;
+  #frozenAtUs: number | undefined;
   /** The real time at which the clock was stopped. */
   #stoppedUs = 0;
   hidesPauses = false;
@@ -59,22 +59,22 @@ export class Time {
   }
 
   get stands(): boolean {
-    return this.#stoodUs !== undefined;
+    return this.#frozenAtUs !== undefined;
   }
 
-  readonly monotonicUs = (): number => this.#stoodUs ?? this.#real.monotonicUs() + this.#aheadUs;
+  readonly monotonicUs = (): number => this.#frozenAtUs ?? this.#real.monotonicUs() + this.#aheadUs;
 
   readonly nowMs = (): number => {
-    if (this.#stoodUs === undefined) return this.#real.nowMs() + this.#aheadMs;
-    return this.#aheadMs + Math.floor(this.#stoodUs / 1000);
+    if (this.#frozenAtUs === undefined) return this.#real.nowMs() + this.#aheadMs;
+    return this.#aheadMs + Math.floor(this.#frozenAtUs / 1000);
   };
 
   stop(): void {
     if (this.stands) return;
     const ms = this.nowMs();
     this.#stoppedUs = this.#real.monotonicUs();
-    this.#stoodUs = this.monotonicUs();
-    this.#aheadMs = ms - Math.floor(this.#stoodUs / 1000);
+    this.#frozenAtUs = this.monotonicUs();
+    this.#aheadMs = ms - Math.floor(this.#frozenAtUs / 1000);
     this.#arm();
   }
 
@@ -82,14 +82,14 @@ export class Time {
    * Restarts the clock. With `catchesUp`, the time of day gains the real time spent stopped. The
    * monotonic clock does not, because nodes would mistake the jump for a stall.
    */
-  goOn(catchesUp: boolean): void {
-    if (this.#stoodUs === undefined) return;
+  resume(catchesUp: boolean): void {
+    if (this.#frozenAtUs === undefined) return;
     const nowUs = this.#real.monotonicUs();
     const missedUs = catchesUp ? nowUs - this.#stoppedUs : 0;
     const ms = this.nowMs() + Math.round(missedUs / 1000);
-    this.#aheadUs = this.#stoodUs - nowUs;
+    this.#aheadUs = this.#frozenAtUs - nowUs;
     this.#servedUs = nowUs;
-    this.#stoodUs = undefined;
+    this.#frozenAtUs = undefined;
     this.#aheadMs = ms - this.#real.nowMs();
     this.#arm();
   }
@@ -136,13 +136,13 @@ export class Time {
    * monotonic clock moves.
    */
   moveTo(us: number, holdsDay = false): void {
-    if (this.#stoodUs === undefined || us < this.#stoodUs) return;
+    if (this.#frozenAtUs === undefined || us < this.#frozenAtUs) return;
     if (holdsDay) {
-      const ms = Math.floor(us / 1000) - Math.floor(this.#stoodUs / 1000);
+      const ms = Math.floor(us / 1000) - Math.floor(this.#frozenAtUs / 1000);
       this.#aheadMs -= ms;
       this.skippedMs += ms;
     }
-    this.#stoodUs = us;
+    this.#frozenAtUs = us;
     this.#runDue();
   }
 

@@ -9,10 +9,10 @@ import type { Runtime } from '../server/runtime.ts';
 import { SentinelNode } from '../server/sentinel/node.ts';
 import { Server } from '../server/server.ts';
 import { sentinelTimeline } from '../services/journal/sentinel-timeline.ts';
-import type { Witnessed } from '../services/journal/timeline.ts';
+import type { ObservedEvent } from '../services/journal/timeline.ts';
 import { timeline } from '../tools/cluster/timeline.ts';
 import type { Member } from './members.ts';
-import { placeOf } from './state-text.ts';
+import { addressOf } from './state-text.ts';
 
 /** About the size of a node's own journal. */
 const entriesMax = 1000;
@@ -44,9 +44,9 @@ export class EventLog {
 
   text(nodes: readonly Member[]): string {
     const addresses = new Map<string, string>();
-    const entries: Witnessed[] = [];
+    const entries: ObservedEvent[] = [];
     for (const node of nodes) {
-      const address = placeOf(node);
+      const address = addressOf(node);
       for (const { atMs, event } of node.faults) {
         entries.push({ atMs, event, node: address, detail: '', witness: address });
       }
@@ -64,7 +64,7 @@ export class EventLog {
   }
 }
 
-function keyOf(entry: Witnessed & { readonly entryId?: number }): string {
+function keyOf(entry: ObservedEvent & { readonly entryId?: number }): string {
   return `${entry.witness} ${entry.entryId} ${entry.atMs} ${entry.event} ${entry.node}`;
 }
 
@@ -73,7 +73,7 @@ function idOf(node: Runtime): string {
   return node instanceof Server ? (node.cluster?.cluster.myself.id ?? node.runId) : node.runId;
 }
 
-function entriesOf(node: Runtime): Witnessed[] {
+function entriesOf(node: Runtime): ObservedEvent[] {
   const witness = idOf(node);
   if (node instanceof SentinelNode) {
     return sentinelTimeline(node.sentinel.state.journal.latest(entriesMax).reverse(), witness);

@@ -364,7 +364,7 @@ export class Wire implements Connection, ConnectionHandler {
     const { handler } = this;
     this.handler = noHandler;
     if (this.#late.length === 0) handler.closed(reason);
-    else this.#tellLater(() => handler.closed(reason));
+    else this.#notifyLater(() => handler.closed(reason));
   }
 
   #count(bytes: number): void {
@@ -381,13 +381,13 @@ export class Wire implements Connection, ConnectionHandler {
 
   #delay(bytes: Uint8Array): void {
     const { handler } = this;
-    this.#tellLater(() => {
+    this.#notifyLater(() => {
       if (!this.#isOver) handler.received(bytes, bytes.length);
     });
   }
 
   /** Each timer delivers the oldest event, so order is preserved if the delay changes. */
-  #tellLater(tell: () => void): void {
+  #notifyLater(tell: () => void): void {
     this.#late.push(tell);
     this.place.delaying.add(this);
     const timer = this.#wires.time.after(this.place.delayMs, () => {

@@ -7,7 +7,7 @@ const newline = 10;
 export class Input {
   readonly size: number;
   /** A directory reads as empty. */
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
   /** The offset of the next read. */
   position = 0;
   /** True once a read has tried to go past the end, like `feof`. */
@@ -22,7 +22,7 @@ export class Input {
     this.#number = openSync(Buffer.from(path, 'latin1'), mode);
     const stat = fstatSync(this.#number);
     this.size = stat.size;
-    this.isFolder = stat.isDirectory();
+    this.isDirectory = stat.isDirectory();
   }
 
   close(): void {
@@ -87,7 +87,7 @@ export class Input {
 
   #has(): boolean {
     if (this.position >= this.#blockAt && this.position < this.#blockEnd) return true;
-    if (this.isFolder) return false;
+    if (this.isDirectory) return false;
     const count = readSync(this.#number, this.#block, 0, blockBytes, this.position);
     this.#blockAt = this.position;
     this.#blockEnd = this.position + count;

@@ -43,7 +43,7 @@ registerType(timeSeriesType);
 /** Must run before the server's modules are loaded, because they build the command table. */
 export function registerType(type: TypeDescriptor): void {
   all.push(type);
-  addStoredType({ ...type, createStore: (ground) => type.implementation().createStore(ground) });
+  addStoredType({ ...type, createStore: (host) => type.implementation().createStore(host) });
   addTypeCodec({
     ...type,
     createReader: (builder, input) => type.implementation().createReader(builder, input),

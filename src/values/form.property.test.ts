@@ -189,8 +189,8 @@ test('hashes with the same fields behave like Maps, and leak nothing', () => {
         world.look(ref, twin);
       }
       // Shares of forms are rounded.
-      const told = [...twins.keys()].reduce((sum, ref) => sum + values.bytesUsed(ref, 0), 0);
-      assert(Math.abs(told - (arena.usedBytes - world.bytesBefore)) <= twins.size);
+      const reported = [...twins.keys()].reduce((sum, ref) => sum + values.bytesUsed(ref, 0), 0);
+      assert(Math.abs(reported - (arena.usedBytes - world.bytesBefore)) <= twins.size);
       for (const ref of [...twins.keys()]) world.delete(ref);
       assert.equal(arena.usedBytes, world.bytesBefore);
     }),

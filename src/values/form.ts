@@ -64,8 +64,8 @@ export function pairsOf(view: View, root: number): Uint8Array {
     to += name + value;
   }
   scratch[to++] = terminator;
-  const told = Math.min(entries, 0xffff);
+  const storedCount = Math.min(entries, 0xffff);
   for (let i = 0; i < 4; i++) scratch[i] = to >>> (8 * i);
-  for (let i = 0; i < 2; i++) scratch[4 + i] = told >>> (8 * i);
+  for (let i = 0; i < 2; i++) scratch[4 + i] = storedCount >>> (8 * i);
   return scratch.subarray(0, to);
 }

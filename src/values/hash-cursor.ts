@@ -16,7 +16,7 @@ import { fieldTime, readFieldValue } from './fields.ts';
 import { firstValueAt, namesOf } from './form.ts';
 import { fieldsOf, hasTimes, isListpack } from './timed-root.ts';
 import { encodingOf, encodings } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 
 export class HashCursor {
   readonly field = new Element();
@@ -24,7 +24,7 @@ export class HashCursor {
   /** The field's record, if the hash is a table. */
   record = 0;
   readonly #view: View;
-  readonly #ground: Pick<ValueGround, 'hidesBefore'> | undefined;
+  readonly #host: Pick<ValueHost, 'hidesBefore'> | undefined;
   readonly #walk: TableWalk;
   /** Whether the hash has field TTLs, and the expiry time of the current listpack field. */
   #isTimed = false;
@@ -39,9 +39,9 @@ export class HashCursor {
   #names = 0;
   #nameAt = 0;
 
-  constructor(view: View, ground?: Pick<ValueGround, 'hidesBefore'>) {
+  constructor(view: View, host?: Pick<ValueHost, 'hidesBefore'>) {
     this.#view = view;
-    this.#ground = ground;
+    this.#host = host;
     this.#walk = new TableWalk(view, undefined);
   }
 
@@ -49,7 +49,7 @@ export class HashCursor {
     const view = this.#view;
     this.#isSmall = isListpack(view, ref);
     this.#isTimed = hasTimes(view, ref);
-    this.#hidesBefore = this.#isTimed ? (this.#ground?.hidesBefore ?? 0) : 0;
+    this.#hidesBefore = this.#isTimed ? (this.#host?.hidesBefore ?? 0) : 0;
     this.#atMs = -1;
     this.#root = fieldsOf(view, ref);
     this.#names = 0;

@@ -163,7 +163,7 @@ function take(hash: TestHash, twin: Map<string, string>, action: Step): void {
       if (twin.size > 0) lookAtRandom(hash, twin);
       break;
     case 'copy':
-      lookAtCopy(hash, twin);
+      checkCopy(hash, twin);
       break;
   }
   assert.equal(hash.hashes.count(hash.ref), twin.size);
@@ -175,7 +175,7 @@ function lookAtRandom(hash: TestHash, twin: Map<string, string>): void {
   assert.equal(textOf(cursor.value), twin.get(textOf(cursor.field)));
 }
 
-function lookAtCopy(hash: TestHash, twin: Map<string, string>): void {
+function checkCopy(hash: TestHash, twin: Map<string, string>): void {
   const copied = hash.values.copy(hash.ref, latin1Bytes('copy'), 0, 4);
   assert.deepEqual(sorted(hash.entries(copied)), sorted(twin));
   hash.values.free(copied);

@@ -43,7 +43,7 @@ import {
   setIndexedAt,
 } from './timed-root.ts';
 import { encodingOf, encodings, rootOf, setEncoding, setRoot } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 import { WholeHashes } from './whole-hashes.ts';
 
 /** A larger listpack is converted to a table regardless of the configured limits. */
@@ -68,7 +68,7 @@ export class Hashes {
   readonly forms: FilledForms;
   /** Cursor for callers. `random` and `atRecord` also position it. */
   readonly cursor: HashCursor;
-  readonly #ground: ValueGround;
+  readonly #host: ValueHost;
   readonly #arena: Arena;
   readonly #tables: Tables;
   readonly #hasher: Hasher;
@@ -81,20 +81,20 @@ export class Hashes {
   readonly #inner: HashCursor;
   readonly #whole: WholeHashes;
 
-  constructor(ground: ValueGround) {
-    const { arena, hasher, tables } = ground;
-    this.#ground = ground;
+  constructor(host: ValueHost) {
+    const { arena, hasher, tables } = host;
+    this.#host = host;
     this.#arena = arena;
     this.#tables = tables;
     this.#hasher = hasher;
     this.#listpacks = new Listpacks(arena);
     this.#fields = new Fields(arena);
-    this.#timed = new TimedFields(ground, this.#fields);
-    this.#timedSmall = new TimedListpacks(ground, this.#listpacks);
+    this.#timed = new TimedFields(host, this.#fields);
+    this.#timedSmall = new TimedListpacks(host, this.#listpacks);
     this.forms = new FilledForms(arena, this.#listpacks);
-    this.cursor = new HashCursor(arena, ground);
+    this.cursor = new HashCursor(arena, host);
     this.#inner = new HashCursor(arena);
-    this.#whole = new WholeHashes(ground, {
+    this.#whole = new WholeHashes(host, {
       listpacks: this.#listpacks,
       forms: this.forms,
       fields: this.#fields,
@@ -172,7 +172,7 @@ export class Hashes {
 
   /** Returns the number of fields that are not hidden, which are those that `cursor` visits. */
   visible(ref: number): number {
-    const hidesBefore = this.#ground.hidesBefore ?? 0;
+    const hidesBefore = this.#host.hidesBefore ?? 0;
     const hasHidden = hidesBefore > 0 && hasTimes(this.#arena, ref);
     return this.count(ref) - (hasHidden ? this.#timesOf(ref).countBefore(ref, hidesBefore) : 0);
   }

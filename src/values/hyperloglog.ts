@@ -65,7 +65,7 @@ export function hllEncoding(
 }
 
 /** Returns an element's register index and value, packed as `index | value << 14`. */
-export function placeOfElement(bytes: Uint8Array, start: number, end: number): number {
+export function hashElement(bytes: Uint8Array, start: number, end: number): number {
   murmurHash(bytes, start, end, hashSeed);
   const lo = murmurHalves[0];
   const hi = murmurHalves[1];
@@ -76,11 +76,11 @@ export function placeOfElement(bytes: Uint8Array, start: number, end: number): n
   return (lo & (registerCount - 1)) | ((zeros + 1) << indexBits);
 }
 
-export function indexOfPlace(place: number): number {
+export function registerIndexOf(place: number): number {
   return place & (registerCount - 1);
 }
 
-export function valueOfPlace(place: number): number {
+export function registerValueOf(place: number): number {
   return place >>> indexBits;
 }
 

@@ -36,7 +36,13 @@ export function isNameless(view: View, block: number): boolean {
 }
 
 /** Returns the index of the first block whose name is at least bytes[start, end). */
-function placeOf(view: View, list: number, bytes: Uint8Array, start: number, end: number): number {
+function lowerBound(
+  view: View,
+  list: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number {
   let low = 0;
   let high = blockCount(view, list);
   while (low < high) {
@@ -67,7 +73,7 @@ export function findBlock(
   start: number,
   end: number,
 ): number {
-  const place = placeOf(view, list, bytes, start, end);
+  const place = lowerBound(view, list, bytes, start, end);
   if (place === blockCount(view, list)) return 0;
   const block = blockIn(view, list, place);
   return compareName(view, block, bytes, start, end) === 0 ? block : 0;
@@ -94,7 +100,7 @@ export function addBlock(arena: Arena, list: number, block: number): number {
   const count = blockCount(arena, list);
   const start = arena.base(block) + nameAt;
   const end = start + arena.i32(block, lengthWord);
-  const place = placeOf(arena, list, arena.bytes(block), start, end);
+  const place = lowerBound(arena, list, arena.bytes(block), start, end);
   const needed = 4 * (count + 2);
   let grown = list;
   if (list === 0) grown = arena.alloc(needed);

@@ -141,13 +141,13 @@ function take(sets: TestSets, twin: Set<string>, action: Steps[number]): void {
       if (twin.size > 0) assert(twin.delete(sets.pop()), 'what is popped was a member');
       break;
     case 'copy':
-      lookAtCopy(sets, twin);
+      checkCopy(sets, twin);
       break;
   }
   assert.equal(sets.sets.count(sets.ref), twin.size);
 }
 
-function lookAtCopy(sets: TestSets, twin: Set<string>): void {
+function checkCopy(sets: TestSets, twin: Set<string>): void {
   const copied = sets.values.copy(sets.ref, latin1Bytes('copy'), 0, 4);
   assert.equal(encodingOf(sets.arena, copied), encodingOf(sets.arena, sets.ref));
   assert.deepEqual(sets.members(copied).sort(), [...twin].sort());

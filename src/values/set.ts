@@ -47,13 +47,13 @@ import {
   type Encoding,
   encodingOf,
   encodings,
-  freeingPlace,
+  freeingCursor,
   rootOf,
   setEncoding,
-  setFreeingPlace,
+  setFreeingCursor,
   setRoot,
 } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 
 /** A larger listpack is converted to a table regardless of the configured limits. */
 const listpackBytesMax = 128 * 1024 * 1024;
@@ -85,7 +85,7 @@ export class Sets {
   #lo = 0;
   #hi = 0;
 
-  constructor({ arena, hasher, tables }: ValueGround) {
+  constructor({ arena, hasher, tables }: ValueHost) {
     this.#arena = arena;
     this.#tables = tables;
     this.#hasher = hasher;
@@ -356,13 +356,13 @@ export class Sets {
       return true;
     }
     const freed = this.#freed;
-    let entry = freeingPlace(arena, ref);
+    let entry = freeingCursor(arena, ref);
     for (let left = items; left > 0 && entry >= 0; left -= freed.length + 1) {
       freed.length = 0;
       entry = this.#tables.takeSegment(root, entry, freed);
       for (const record of freed) arena.free(record);
     }
-    if (entry >= 0) setFreeingPlace(arena, ref, entry);
+    if (entry >= 0) setFreeingCursor(arena, ref, entry);
     return entry < 0;
   }
 

@@ -21,7 +21,7 @@ import { type Fields, fieldTime } from './fields.ts';
 import { countSmall, nextSmall } from './timed-listpack.ts';
 import { createRoot, fieldsOf, isListpack, leaveRoot, timesOf } from './timed-root.ts';
 import { encodings, rootOf, setEncoding, setRoot } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 
 /** Returns the earliest expiry time in a timed hash, or Infinity if no field has a TTL. */
 export function nextTime(view: View, ref: number): number {
@@ -34,7 +34,7 @@ export function countTimed(view: View, ref: number): number {
 }
 
 export class TimedFields {
-  readonly #ground: ValueGround;
+  readonly #host: ValueHost;
   readonly #arena: Arena;
   readonly #tables: Tables;
   readonly #fields: Fields;
@@ -42,12 +42,12 @@ export class TimedFields {
   readonly #records: number[] = [];
   readonly #name = new Element();
 
-  constructor(ground: ValueGround, fields: Fields) {
-    this.#ground = ground;
-    this.#arena = ground.arena;
-    this.#tables = ground.tables;
+  constructor(host: ValueHost, fields: Fields) {
+    this.#host = host;
+    this.#arena = host.arena;
+    this.#tables = host.tables;
     this.#fields = fields;
-    this.#trees = new OrderedTrees(ground.arena);
+    this.#trees = new OrderedTrees(host.arena);
   }
 
   /** Converts a plain table to the timed encoding. */
@@ -65,7 +65,7 @@ export class TimedFields {
 
   /** Whether the record's field is hidden. */
   isHidden(record: number): boolean {
-    const hidesBefore = this.#ground.hidesBefore ?? 0;
+    const hidesBefore = this.#host.hidesBefore ?? 0;
     if (hidesBefore === 0) return false;
     const atMs = fieldTime(this.#arena, record);
     return atMs >= 0 && atMs < hidesBefore;

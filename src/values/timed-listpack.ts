@@ -21,7 +21,7 @@ import {
 import type { Listpacks } from '../structures/listpack-editor.ts';
 import { createRoot, fieldsOf, leaveRoot, setFields } from './timed-root.ts';
 import { encodings, rootOf, setEncoding, setRoot } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 
 const entriesPerField = 3;
 const never = 0;
@@ -48,15 +48,15 @@ export function nextSmall(view: View, ref: number): number {
 }
 
 export class TimedListpacks {
-  readonly #ground: ValueGround;
+  readonly #host: ValueHost;
   readonly #arena: Arena;
   readonly #listpacks: Listpacks;
   readonly #first = new Element();
   readonly #second = new Element();
 
-  constructor(ground: ValueGround, listpacks: Listpacks) {
-    this.#ground = ground;
-    this.#arena = ground.arena;
+  constructor(host: ValueHost, listpacks: Listpacks) {
+    this.#host = host;
+    this.#arena = host.arena;
     this.#listpacks = listpacks;
   }
 
@@ -95,7 +95,7 @@ export class TimedListpacks {
     const at = this.#findAny(ref, bytes, start, end);
     if (at === 0) return 0;
     const atMs = this.timeOf(ref, at);
-    return atMs >= 0 && atMs < (this.#ground.hidesBefore ?? 0) ? 0 : at;
+    return atMs >= 0 && atMs < (this.#host.hidesBefore ?? 0) ? 0 : at;
   }
 
   /** Returns the expiry time of the field at `at`, or -1 if it has no TTL. */

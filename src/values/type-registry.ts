@@ -16,7 +16,7 @@ import {
   typeNames,
   typeOf,
 } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 
 /** Manages the values of one type in one arena. `ref` is always the record of a key. */
 export interface TypeStore {
@@ -57,7 +57,7 @@ export interface StoredType {
   encodingName(view: View, ref: number): string;
   /** How messages refer to the type, and which replicas can load it. */
   readonly support: TypeSupport;
-  createStore(ground: ValueGround): TypeStore;
+  createStore(host: ValueHost): TypeStore;
 }
 
 export interface TypeSupport {

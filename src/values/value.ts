@@ -158,12 +158,12 @@ export function setAccessClock(arena: Arena, ref: number, clock: number): void {
 }
 
 /** Returns the position at which incremental freeing resumes, initially 0. */
-export function freeingPlace(view: View, ref: number): number {
+export function freeingCursor(view: View, ref: number): number {
   return (view.i32(ref, 0) & isBeingFreed) === 0 ? 0 : accessClock(view, ref);
 }
 
 /** `place` has 24 bits. The record must already be removed from its database. */
-export function setFreeingPlace(arena: Arena, ref: number, place: number): void {
+export function setFreeingCursor(arena: Arena, ref: number, place: number): void {
   arena.setI32(ref, 0, arena.i32(ref, 0) | isBeingFreed);
   setAccessClock(arena, ref, place);
 }

@@ -25,7 +25,7 @@ import {
   types,
   type ValueType,
 } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import type { ValueHost } from './value-host.ts';
 import { Zsets } from './zset/zset.ts';
 import { ZsetBuilder } from './zset/zset-builder.ts';
 import { zsetRootWords } from './zset/zset-cursor.ts';
@@ -45,22 +45,22 @@ export class Values {
   readonly zsetBuilder: ZsetBuilder;
   readonly hllEditor = new HllEditor();
   readonly streams: Streams;
-  readonly #ground: ValueGround;
+  readonly #host: ValueHost;
   /** Stores of registered types, created on first use. */
   readonly #stores: TypeStore[] = [];
 
-  constructor(ground: ValueGround) {
-    const { arena } = ground;
-    this.#ground = ground;
+  constructor(host: ValueHost) {
+    const { arena } = host;
+    this.#host = host;
     this.records = new Records(arena);
     this.listpacks = new Listpacks(arena);
     this.quicklists = new Quicklists(arena, this.listpacks);
     this.lists = new Lists(arena, this.listpacks, this.quicklists);
-    this.hashes = new Hashes(ground);
-    this.sets = new Sets(ground);
-    this.zsets = new Zsets(ground);
-    this.streams = new Streams(ground);
-    this.zsetBuilder = new ZsetBuilder(ground, this.records, this.zsets);
+    this.hashes = new Hashes(host);
+    this.sets = new Sets(host);
+    this.zsets = new Zsets(host);
+    this.streams = new Streams(host);
+    this.zsetBuilder = new ZsetBuilder(host, this.records, this.zsets);
   }
 
   /** The store of a registered type. */
@@ -70,11 +70,11 @@ export class Values {
 
   /** The store that manages a record's value, which must be of a registered type. */
   storeOf(ref: number): TypeStore {
-    return this.#store(typeOf(this.#ground.arena, ref) as TypeTag);
+    return this.#store(typeOf(this.#host.arena, ref) as TypeTag);
   }
 
   #store(tag: TypeTag): TypeStore {
-    this.#stores[tag - firstTypeTag] ??= storedType(tag).createStore(this.#ground);
+    this.#stores[tag - firstTypeTag] ??= storedType(tag).createStore(this.#host);
     return this.#stores[tag - firstTypeTag];
   }
 
@@ -101,7 +101,7 @@ export class Values {
    */
   bytesUsed(ref: number, samples: number): number {
     const own = this.records.bytesUsed(ref);
-    const type = typeOf(this.#ground.arena, ref);
+    const type = typeOf(this.#host.arena, ref);
     switch (type) {
       case types.string:
         return own;
@@ -125,7 +125,7 @@ export class Values {
    * incrementally (LAZYFREE_THRESHOLD, `lazyfreeGetFreeEffort`).
    */
   effort(ref: number): number {
-    const { arena, tables } = this.#ground;
+    const { arena, tables } = this.#host;
     const encoding = encodingOf(arena, ref);
     switch (encoding) {
       case encodings.int:
@@ -156,7 +156,7 @@ export class Values {
 
   /** Returns the root of a collection's hash table for DEBUG, or 0 if it has none. */
   tableOf(ref: number): number {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const encoding = encodingOf(arena, ref);
     switch (encoding) {
       case encodings.int:
@@ -188,7 +188,7 @@ export class Values {
    * freed. The record must not be used between calls.
    */
   freeSlice(ref: number, items: number): boolean {
-    const type = typeOf(this.#ground.arena, ref);
+    const type = typeOf(this.#host.arena, ref);
     switch (type) {
       case types.string:
         break;
@@ -217,7 +217,7 @@ export class Values {
 
   /** Copies the value into a new record with another key and no expiry. */
   copy(ref: number, key: Uint8Array, start: number, end: number): number {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const copied = this.records.copy(ref, key, start, end);
     const type = typeOf(arena, ref);
     if (type !== types.string) setRoot(arena, copied, this.#copyCollection(ref, type));
@@ -245,7 +245,7 @@ export class Values {
 
   /** Frees a collection's structure. Does nothing for a string. */
   #freeCollection(ref: number): void {
-    const type = typeOf(this.#ground.arena, ref);
+    const type = typeOf(this.#host.arena, ref);
     switch (type) {
       case types.string:
         break;

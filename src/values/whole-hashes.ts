@@ -12,8 +12,8 @@ import { HashCursor } from './hash-cursor.ts';
 import type { TimedFields } from './timed-fields.ts';
 import type { TimedListpacks } from './timed-listpack.ts';
 import { fieldsOf, hasTimes, isListpack, leaveRoot } from './timed-root.ts';
-import { encodingOf, encodings, freeingPlace, rootOf, setFreeingPlace } from './value.ts';
-import type { ValueGround } from './value-ground.ts';
+import { encodingOf, encodings, freeingCursor, rootOf, setFreeingCursor } from './value.ts';
+import type { ValueHost } from './value-host.ts';
 
 /** The editors of each encoding, shared with `Hashes`. */
 interface Editors {
@@ -36,7 +36,7 @@ export class WholeHashes {
   readonly #inner: HashCursor;
   readonly #freed: number[] = [];
 
-  constructor({ arena, hasher, tables }: ValueGround, editors: Editors) {
+  constructor({ arena, hasher, tables }: ValueHost, editors: Editors) {
     this.#arena = arena;
     this.#tables = tables;
     this.#hasher = hasher;
@@ -115,13 +115,13 @@ export class WholeHashes {
       return true;
     }
     const freed = this.#freed;
-    let entry = freeingPlace(arena, ref);
+    let entry = freeingCursor(arena, ref);
     for (let left = items; left > 0 && entry >= 0; left -= freed.length + 1) {
       freed.length = 0;
       entry = this.#tables.takeSegment(root, entry, freed);
       for (const record of freed) this.#fields.free(record);
     }
-    if (entry >= 0) setFreeingPlace(arena, ref, entry);
+    if (entry >= 0) setFreeingCursor(arena, ref, entry);
     return entry < 0;
   }
 }

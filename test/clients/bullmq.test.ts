@@ -32,7 +32,7 @@ type Process = (job: Job) => Promise<unknown>;
 type Connection = ReturnType<typeof createIORedisClient>;
 
 /** A queue with its workers; all are closed after the test. */
-class Office {
+class Fixture {
   readonly queue: Queue;
   readonly events: QueueEvents;
   readonly #connection: Connection;
@@ -89,9 +89,9 @@ class Record<Value> {
   }
 }
 
-const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
-  'processes every job once, a bounded number at a time': async (office) => {
-    const { queue, events } = office;
+const cases: { readonly [name: string]: (fixture: Fixture) => Promise<void> } = {
+  'processes every job once, a bounded number at a time': async (fixture) => {
+    const { queue, events } = fixture;
     await events.waitUntilReady();
     const counts = new Map<number, number>();
     let [now, most] = [0, 0];
@@ -102,8 +102,8 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
       now--;
       return { square: data.n ** 2 };
     };
-    office.worker(process, { concurrency: 10 });
-    office.worker(process, { concurrency: 10 });
+    fixture.worker(process, { concurrency: 10 });
+    fixture.worker(process, { concurrency: 10 });
     const numbers = Array.from({ length: 300 }, (_, n) => n);
     const jobs = await queue.addBulk(numbers.map((n) => ({ name: 'square', data: { n } })));
     const results = await Promise.all(jobs.map((job) => job.waitUntilFinished(events)));
@@ -122,10 +122,10 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     });
   },
 
-  'wakes an idle worker, and reports progress and logs': async (office) => {
-    const { queue, events } = office;
+  'wakes an idle worker, and reports progress and logs': async (fixture) => {
+    const { queue, events } = fixture;
     await events.waitUntilReady();
-    const worker = office.worker(async (job) => {
+    const worker = fixture.worker(async (job) => {
       await job.log('half of it');
       await job.updateProgress({ percent: 50 });
       return job.data.text.toUpperCase();
@@ -140,8 +140,8 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert.deepEqual(await queue.getJobLogs(job.id ?? ''), { logs: ['half of it'], count: 1 });
   },
 
-  'runs a delayed job not before its time': async (office) => {
-    const { queue } = office;
+  'runs a delayed job not before its time': async (fixture) => {
+    const { queue } = fixture;
     const done = new Record<{ name: string; delayMs: number }>(4);
     await queue.add('in an hour', {}, { delay: 3_600_000 });
     const promoted = await queue.add('promoted', {}, { delay: 3_600_000 });
@@ -151,7 +151,7 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert.equal(await queue.getDelayedCount(), 4);
     await promoted.promote();
     await changed.changeDelay(400);
-    office.worker(async ({ name, timestamp }) => {
+    fixture.worker(async ({ name, timestamp }) => {
       done.add({ name, delayMs: Date.now() - timestamp });
     });
     await done.isFull;
@@ -164,8 +164,8 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert.equal(await queue.getDelayedCount(), 1);
   },
 
-  'takes jobs by priority, then in the order they came': async (office) => {
-    const { queue } = office;
+  'takes jobs by priority, then in the order they came': async (fixture) => {
+    const { queue } = fixture;
     const names = new Record<string>(8);
     await queue.add('low 1', {}, { priority: 10 });
     await queue.add('high 1', {}, { priority: 1 });
@@ -176,18 +176,18 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     await queue.add('none 2', {});
     await queue.add('last in', {}, { lifo: true });
     await raised.changePriority({ priority: 2 });
-    office.worker(async ({ name }) => names.add(name));
+    fixture.worker(async ({ name }) => names.add(name));
     await names.isFull;
     const none = ['last in', 'none 1', 'none 2'];
     assert.deepEqual(names.values, [...none, 'high 1', 'high 2', 'raised', 'low 1', 'low 2']);
   },
 
-  'runs a parent after its children, with their results': async (office) => {
-    const { queue, events } = office;
+  'runs a parent after its children, with their results': async (fixture) => {
+    const { queue, events } = fixture;
     await events.waitUntilReady();
     const parts = `${queue.name}-parts`;
     const order: string[] = [];
-    office.worker(
+    fixture.worker(
       async (job) => {
         order.push(job.name);
         if (job.name === 'broken') throw new Error('no paint');
@@ -196,12 +196,12 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
       { concurrency: 4 },
       parts,
     );
-    office.worker(async (job) => {
+    fixture.worker(async (job) => {
       order.push(job.name);
       return Object.values(await job.getChildrenValues()).sort();
     });
     const part = (name: string, n: number) => ({ name, queueName: parts, data: { n } });
-    const tree = await office.flows().add({
+    const tree = await fixture.flows().add({
       name: 'house',
       queueName: queue.name,
       children: [part('wall', 1), { ...part('roof', 10), children: [part('tile', 100)] }],
@@ -209,7 +209,7 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert.deepEqual(await tree.job.waitUntilFinished(events), [1, 110]);
     assert.equal(order.at(-1), 'house');
     assert(order.indexOf('tile') < order.indexOf('roof'));
-    const failing = await office.flows().add({
+    const failing = await fixture.flows().add({
       name: 'ruin',
       queueName: queue.name,
       children: [{ ...part('broken', 1), opts: { failParentOnFailure: true } }],
@@ -217,11 +217,11 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     await assert.rejects(failing.job.waitUntilFinished(events), /child .* failed/);
   },
 
-  'keeps to its rate limit': async (office) => {
-    const { queue } = office;
+  'keeps to its rate limit': async (fixture) => {
+    const { queue } = fixture;
     const starts = new Record<{ sentMs: number; startedMs: number }>(7);
     await queue.addBulk(Array.from({ length: 7 }, () => ({ name: 'call', data: {} })));
-    office.worker(
+    fixture.worker(
       async ({ processedOn }) => {
         starts.add({ sentMs: processedOn ?? 0, startedMs: Date.now() });
       },
@@ -238,11 +238,11 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert((await queue.getRateLimitTtl()) > 0);
   },
 
-  'retries the configured number of times, with backoff': async (office) => {
-    const { queue, events } = office;
+  'retries the configured number of times, with backoff': async (fixture) => {
+    const { queue, events } = fixture;
     await events.waitUntilReady();
     const triesMs: number[] = [];
-    office.worker(async ({ name, attemptsMade }) => {
+    fixture.worker(async ({ name, attemptsMade }) => {
       if (name === 'hopeless') throw new UnrecoverableError('never');
       triesMs.push(Date.now());
       if (attemptsMade < 2) throw new Error(`try ${attemptsMade}`);
@@ -260,11 +260,11 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert.match(String(failed.stacktrace?.[0]), /UnrecoverableError: never/);
   },
 
-  'gives a job to another worker when its own has gone silent': async (office) => {
-    const { queue, events } = office;
+  'gives a job to another worker when its own has gone silent': async (fixture) => {
+    const { queue, events } = fixture;
     await events.waitUntilReady();
     const taken = new Record<string>(1);
-    const silent = office.worker(
+    const silent = fixture.worker(
       (job) => {
         taken.add(job.name);
         return new Promise(() => {});
@@ -275,15 +275,15 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     await taken.isFull;
     await silent.close(true);
     const stalled = once(events as never, 'stalled');
-    office.worker(async () => 'found', { stalledInterval: 100 });
+    fixture.worker(async () => 'found', { stalledInterval: 100 });
     assert.deepEqual((await stalled)[0], { jobId: job.id });
     assert.equal(await job.waitUntilFinished(events), 'found');
   },
 
-  'repeats jobs by their schedules': async (office) => {
-    const { queue } = office;
+  'repeats jobs by their schedules': async (fixture) => {
+    const { queue } = fixture;
     const ticks = new Record<string>(4);
-    office.worker(async ({ name, data }) => ticks.add(`${name} ${data.of}`));
+    fixture.worker(async ({ name, data }) => ticks.add(`${name} ${data.of}`));
     await queue.upsertJobScheduler(
       'often',
       { every: 100, limit: 3 },
@@ -308,14 +308,14 @@ const cases: { readonly [name: string]: (office: Office) => Promise<void> } = {
     assert.equal(await queue.getDelayedCount(), 0);
   },
 
-  'pauses, drops duplicates, cleans up and forgets': async (office) => {
-    const { queue, events } = office;
+  'pauses, drops duplicates, cleans up and forgets': async (fixture) => {
+    const { queue, events } = fixture;
     await events.waitUntilReady();
     await queue.pause();
     const options = { deduplication: { id: 'one' } };
     const [first, second] = [await queue.add('a', {}, options), await queue.add('b', {}, options)];
     assert.equal(second.id, first.id);
-    office.worker(async () => 1, { removeOnComplete: { count: 2 } });
+    fixture.worker(async () => 1, { removeOnComplete: { count: 2 } });
     const jobs = await queue.addBulk(Array.from({ length: 5 }, () => ({ name: 'c', data: {} })));
     assert.equal(await queue.getWaitingCount(), 6);
     const last = jobs[4].waitUntilFinished(events);
@@ -335,7 +335,7 @@ test('BullMQ', { concurrency: true }, async (t) => {
       Object.entries(cases).map(([name, run]) =>
         t.test(`${name} (${client})`, limit, async (one) => {
           // The connection outlives the workers, which need it to stop.
-          await run(new Office(one, await connect(t, server.port)));
+          await run(new Fixture(one, await connect(t, server.port)));
         }),
       ),
     ),
@@ -346,15 +346,15 @@ test('BullMQ continues after the server is killed and restarted', limit, async (
   const server = await Server.start(t, durable);
   const connection = await clients.ioredis(t, server.port);
   await t.test('queue', async (one) => {
-    const office = new Office(one, connection);
+    const fixture = new Fixture(one, connection);
     const names = new Record<string>(3);
-    const worker = office.worker(async ({ name }) => names.add(name));
+    const worker = fixture.worker(async ({ name }) => names.add(name));
     const completed = once(worker as never, 'completed');
-    await office.queue.add('before', {});
+    await fixture.queue.add('before', {});
     await completed;
-    await office.queue.add('delayed', {}, { delay: 500 });
+    await fixture.queue.add('delayed', {}, { delay: 500 });
     await server.kill();
-    const added = office.queue.add('while it was away', {});
+    const added = fixture.queue.add('while it was away', {});
     await server.startAgain();
     await added;
     await names.isFull;

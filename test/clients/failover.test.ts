@@ -16,7 +16,7 @@ interface Client {
 }
 
 interface Disposable {
-  on(event: 'error', heard: () => void): unknown;
+  on(event: 'error', received: () => void): unknown;
 }
 
 /** Closes the client after the test. Error events are ignored, because the commands reject too. */
@@ -37,7 +37,7 @@ async function again<Result>(ask: () => Promise<Result>): Promise<Result> {
   }
 }
 
-async function goesOn(client: Client, fail: () => Promise<unknown>): Promise<void> {
+async function assertRecovers(client: Client, fail: () => Promise<unknown>): Promise<void> {
   await client.set('greeting', 'hello');
   await fail();
   assert.equal(await again(() => client.get('greeting')), 'hello');
@@ -48,13 +48,13 @@ async function goesOn(client: Client, fail: () => Promise<unknown>): Promise<voi
 test('clients reconnect to a restarted server', limit, async (t) => {
   await using server = await startServer();
   const redis = new Redis(server.ioredis);
-  await goesOn(
+  await assertRecovers(
     ended(t, redis, () => redis.disconnect()),
     () => server.restart(),
   );
   const client = createClient(server.nodeRedis);
   await ended(t, client, () => client.destroy()).connect();
-  await goesOn(client, () => server.restart());
+  await assertRecovers(client, () => server.restart());
 });
 
 test('clients of Sentinels follow them to the new primary', limit, async (t) => {
@@ -65,13 +65,13 @@ test('clients of Sentinels follow them to the new primary', limit, async (t) => 
     await group.waitForPrimary();
   };
   const redis = new Redis(group.ioredis);
-  await goesOn(
+  await assertRecovers(
     ended(t, redis, () => redis.disconnect()),
     fail,
   );
   const sentinel = createSentinel(group.nodeRedis);
   await ended(t, sentinel, () => sentinel.destroy()).connect();
-  await goesOn(sentinel, fail);
+  await assertRecovers(sentinel, fail);
 });
 
 test('clients of a cluster find the successor of a node', limit, async (t) => {
@@ -82,7 +82,7 @@ test('clients of a cluster find the successor of a node', limit, async (t) => {
     await cluster.waitForClusterOk();
   };
   const redis = new Cluster(cluster.ioredis);
-  await goesOn(
+  await assertRecovers(
     ended(t, redis, () => redis.disconnect()),
     fail,
   );
@@ -94,7 +94,7 @@ test('clients of a cluster find the successor of a node', limit, async (t) => {
     topologyRefreshOnReconnectionAttemptStrategy: 10,
   });
   await ended(t, client, () => client.destroy()).connect();
-  await goesOn(client, fail);
+  await assertRecovers(client, fail);
 });
 
 test('a client that may read from replicas does so', limit, async (t) => {

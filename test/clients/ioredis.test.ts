@@ -196,10 +196,10 @@ const cases: Readonly<Record<string, (connect: Connect) => Promise<void>>> = {
     await listener.subscribe('__redis__:invalidate');
     assert.equal(await reader.client('TRACKING', 'ON', 'REDIRECT', id, 'NOLOOP'), 'OK');
     assert.deepEqual(await reader.mget('a', 'b'), ['1', '1']);
-    const told = once(listener, 'message');
+    const reported = once(listener, 'message');
     await reader.set('a', 2);
     await redis.set('b', 2);
-    assert.deepEqual(await told, ['__redis__:invalidate', 'b']);
+    assert.deepEqual(await reported, ['__redis__:invalidate', 'b']);
   },
 
   'publishes and subscribes': async (connect) => {

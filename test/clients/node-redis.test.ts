@@ -245,9 +245,9 @@ const cases: Readonly<Record<string, (connect: Connect, version: Version) => Pro
     await redis.mSet({ a: '1', b: '1' });
     for (let i = 0; i < 3; i++) assert.equal(await reader.get('a'), '1');
     assert.deepEqual([cache.stats().hitCount, cache.stats().missCount], [2, 1]);
-    const told = once(cache, 'invalidate');
+    const reported = once(cache, 'invalidate');
     await redis.set('a', '2');
-    assert.deepEqual(String((await told)[0]), 'a');
+    assert.deepEqual(String((await reported)[0]), 'a');
     assert.equal(await reader.get('a'), '2');
     await redis.hSet('h', 'f', 'v');
     assert.equal(await reader.hGet('h', 'f'), 'v');

@@ -8,7 +8,7 @@
 import type { TestContext } from 'node:test';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { freePort, Program, scratchFolder } from '../system/program.ts';
+import { freePort, Program, scratchDirectory } from '../system/program.ts';
 
 export const peer = process.env.CLIENTS_PEER;
 
@@ -21,14 +21,14 @@ export const durable = ['--appendonly', 'yes', '--appendfsync', 'always'];
 export class Server {
   readonly port: number;
   readonly #t: TestContext;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #args: readonly string[];
   #program: Program | undefined;
 
   private constructor(t: TestContext, port: number, args: readonly string[]) {
     this.port = port;
     this.#t = t;
-    this.#folder = scratchFolder(t);
+    this.#directory = scratchDirectory(t);
     this.#args = ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', ...args];
   }
 
@@ -39,7 +39,7 @@ export class Server {
   }
 
   async startAgain(): Promise<void> {
-    this.#program = new Program(this.#t, this.#args, { folder: this.#folder, peer });
+    this.#program = new Program(this.#t, this.#args, { directory: this.#directory, peer });
     await this.#program.line('Ready to accept connections');
   }
 

@@ -46,7 +46,7 @@ async function browse(t: TestContext, port: number): Promise<Socket> {
   return browser;
 }
 
-const heard = (browser: Socket, event: string): Promise<unknown> =>
+const output = (browser: Socket, event: string): Promise<unknown> =>
   new Promise((done) => browser.once(event, done));
 
 /**
@@ -76,13 +76,13 @@ async function talk(t: TestContext, adapt: Adapt): Promise<void> {
   await reach(ben, here);
 
   const greeting = { bytes: Buffer.from([0, 255]), text: 'naïve ✓' };
-  const greeted = Promise.all([heard(anna, 'hello'), heard(ben, 'hello')]);
+  const greeted = Promise.all([output(anna, 'hello'), output(ben, 'hello')]);
   here.emit('hello', greeting);
   assert.deepEqual(await greeted, [greeting, greeting]);
 
   await ben.emitWithAck('join', 'room');
-  const inRoom = heard(ben, 'news');
-  const outside = heard(anna, 'end');
+  const inRoom = output(ben, 'news');
+  const outside = output(anna, 'end');
   const overheard: unknown[] = [];
   anna.on('news', (news) => overheard.push(news));
   here.to('room').emit('news', 1);
@@ -97,7 +97,7 @@ async function talk(t: TestContext, adapt: Adapt): Promise<void> {
   ben.on('sum', (a, b, answer) => answer(a + b));
   assert.deepEqual(await here.to('room').timeout(5000).emitWithAck('sum', 1, 2), [3]);
 
-  const left = heard(ben, 'disconnect');
+  const left = output(ben, 'disconnect');
   here.in('room').disconnectSockets(true);
   await left;
 }
@@ -110,10 +110,10 @@ async function recover(t: TestContext, adapt: Adapt): Promise<void> {
   await reach(browser, other.node);
   const received: number[] = [];
   browser.on('count', (n) => received.push(n));
-  const first = heard(browser, 'count');
+  const first = output(browser, 'count');
   other.node.emit('count', 1);
   await first;
-  const away = heard(browser, 'disconnect');
+  const away = output(browser, 'disconnect');
   browser.io.engine.close();
   await away;
   other.node.emit('count', 2);

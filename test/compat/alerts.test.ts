@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { blocksFor } from './manual/blocks.ts';
 
 const promtool = process.env.STARLING_PROMTOOL ?? '';
@@ -125,14 +125,14 @@ test('each shipped alert has a case', () => {
 const skip = promtool === '' && 'STARLING_PROMTOOL is not set';
 
 test('each alert fires for its fault, and none for a healthy node', { skip }, (t) => {
-  const path = join(scratchFolder(t), 'alerts.test.yaml');
+  const path = join(scratchDirectory(t), 'alerts.test.yaml');
   writeFileSync(path, stringify({ rule_files: [rulesPath], tests: cases.map(promtoolCase) }));
   const { status, stderr, stdout } = spawnSync(promtool, ['test', 'rules', path]);
   assert.equal(status, 0, `${stdout}${stderr}`);
 });
 
 test('Prometheus accepts the configuration in the manual', { skip }, (t) => {
-  const directory = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const path = join(directory, 'prometheus.yaml');
   writeFileSync(path, blocksFor('test/compat/alerts.test.ts', 'operations/monitoring.md')[0]);
   copyFileSync(rulesPath, join(directory, 'alerts.yaml'));

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
 import { someUnit } from '../../src/sim/testing.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import type { Words } from './differential/wire.ts';
 import { Peer, starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
@@ -31,14 +31,14 @@ for (const program of programs) {
     [2, ['--aof-use-rdb-preamble', 'no', '--aof-timestamp-enabled', 'yes']],
   ] as const) {
     test(`log ${seed} is written alternately by ${program} and Starling`, async (t) => {
-      const folder = scratchFolder(t);
+      const directory = scratchDirectory(t);
       const random = new Prng(seed);
       const all = ['--appendonly', 'yes', ...args, '--rdb-version', '10'];
       let digest = '';
       for (let life = 0; life < 6; life++) {
         const isOurs = life % 2 === 1;
         const own = isOurs ? all : all.slice(0, -2);
-        const peer = await Peer.start(t, isOurs ? starling : program, folder, own);
+        const peer = await Peer.start(t, isOurs ? starling : program, directory, own);
         if (life > 0) assert.equal(await peer.text('DEBUG', 'DIGEST'), digest, `life ${life}`);
         if (life < 2) await peer.run(['FLUSHALL'], ...dataSet(seed + life, 20));
         await peer.run(...changes(random));

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Client, freePort, Program, scratchFolder } from '../system/program.ts';
-import { follow, info, type Node, nodeOf, settled, until } from './nodes.ts';
+import { Client, freePort, Program, scratchDirectory } from '../system/program.ts';
+import { info, type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { skipWithoutValkey, valkey } from './valkey.ts';
 
 const program = await shippedProgram('starling-backup');
@@ -61,7 +61,7 @@ async function stopRun(
 }
 
 async function backUpServer(t: TestContext, kind: string): Promise<void> {
-  const destination = scratchFolder(t);
+  const destination = scratchDirectory(t);
   const { peer, port } = await nodeOf(t, kind);
   await peer.text(
     'ACL',
@@ -127,11 +127,11 @@ async function backUpServer(t: TestContext, kind: string): Promise<void> {
 }
 
 async function backUpSentinelGroup(t: TestContext, kind: string): Promise<void> {
-  const destination = scratchFolder(t);
+  const destination = scratchDirectory(t);
   const [primary, replica] = [await nodeOf(t, kind), await nodeOf(t, kind)];
-  await follow(replica, primary);
+  await replicateFrom(replica, primary);
   const port = await freePort();
-  const file = join(scratchFolder(t), 'sentinel.conf');
+  const file = join(scratchDirectory(t), 'sentinel.conf');
   const watch = `sentinel monitor orders 127.0.0.1 ${primary.port} 1`;
   writeFileSync(
     file,
@@ -196,7 +196,7 @@ async function startCluster(t: TestContext, kind: string): Promise<readonly Node
 }
 
 async function backUpCluster(t: TestContext, kind: string): Promise<void> {
-  const destination = scratchFolder(t);
+  const destination = scratchDirectory(t);
   const [first, second, replica] = await startCluster(t, kind);
   const run = startRun(t, `127.0.0.1:${second.port}`, destination);
   await run.line('Backup done', 2);

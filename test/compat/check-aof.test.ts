@@ -36,16 +36,19 @@ function run(
   files: Files,
   args: readonly string[],
 ): Ran {
-  const folder = mkdtempSync(join(tmpdir(), 'check-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  mkdirSync(join(folder, 'aof'));
+  const directory = mkdtempSync(join(tmpdir(), 'check-'));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  mkdirSync(join(directory, 'aof'));
   for (const [name, text] of Object.entries(files)) {
-    writeFileSync(join(folder, 'aof', name), text, 'latin1');
+    writeFileSync(join(directory, 'aof', name), text, 'latin1');
   }
-  const ran = spawnSync(command[0], [...command.slice(1), ...args], { cwd: folder, input: 'y\n' });
+  const ran = spawnSync(command[0], [...command.slice(1), ...args], {
+    cwd: directory,
+    input: 'y\n',
+  });
   const left: Record<string, string> = {};
-  for (const name of readdirSync(join(folder, 'aof')).sort()) {
-    left[name] = readFileSync(join(folder, 'aof', name), 'latin1');
+  for (const name of readdirSync(join(directory, 'aof')).sort()) {
+    left[name] = readFileSync(join(directory, 'aof', name), 'latin1');
   }
   return { code: ran.status, output: withoutTime(ran.stdout.toString('latin1')), files: left };
 }

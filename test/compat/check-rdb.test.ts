@@ -13,7 +13,7 @@ import { gunzipSync } from 'node:zlib';
 import { Prng } from '../../src/base/prng.ts';
 import { RdbCheck } from '../../src/tools/check-rdb/check.ts';
 import { Input } from '../../src/tools/file-input.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import type { Words } from './differential/wire.ts';
 import { Peer } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
@@ -72,12 +72,12 @@ const others: Words[] = [
 ];
 
 async function madeFile(t: TestContext, seed: number): Promise<{ path: string; bytes: Buffer }> {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const args = seed % 2 === 0 ? ['--rdbcompression', 'no'] : [];
-  const peer = await Peer.start(t, peerServer, folder, args);
+  const peer = await Peer.start(t, peerServer, directory, args);
   await peer.run(...others, ...dataSet(seed, 20));
   await peer.text('SAVE');
-  const path = join(folder, 'dump.rdb');
+  const path = join(directory, 'dump.rdb');
   return { path, bytes: readFileSync(path) };
 }
 
@@ -87,7 +87,7 @@ async function madeFile(t: TestContext, seed: number): Promise<{ path: string; b
  */
 function storedFile(t: TestContext, name: string): { path: string; bytes: Buffer } {
   const stored = new URL(`../../../test/golden/rdb/redis-7.0-${name}.rdb.gz`, import.meta.url);
-  return { path: join(scratchFolder(t), 'dump.rdb'), bytes: gunzipSync(readFileSync(stored)) };
+  return { path: join(scratchDirectory(t), 'dump.rdb'), bytes: gunzipSync(readFileSync(stored)) };
 }
 
 test('a valid file and its summary', async (t) => {
@@ -109,10 +109,10 @@ test('a valid file and its summary', async (t) => {
 });
 
 test('invalid arguments and missing files', (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   for (const args of [[], ['a', 'b'], ['missing'], ['.']]) {
     const [peer, own] = [[peerProgram], [process.execPath, ownProgram]].map(([program, ...first]) =>
-      spawnSync(program, [...first, ...args], { cwd: folder }),
+      spawnSync(program, [...first, ...args], { cwd: directory }),
     );
     assert.equal(own.status, peer.status);
     assert.equal(own.stdout.toString(), peer.stdout.toString());
@@ -154,7 +154,7 @@ test('a file with a corrupt byte', (t) => {
 });
 
 test('a string whose declared length is impossible', (t) => {
-  const path = join(scratchFolder(t), 'dump.rdb');
+  const path = join(scratchDirectory(t), 'dump.rdb');
   for (const length of ['80ffffffff', '817fffffffffffffff', 'c380ffffffff05']) {
     const value = Buffer.from(`000161${length}616263`, 'hex');
     writeFileSync(path, Buffer.concat([Buffer.from('REDIS0010'), value]));
@@ -163,11 +163,11 @@ test('a string whose declared length is impossible', (t) => {
 });
 
 test('a stream truncated at any byte', async (t) => {
-  const folder = scratchFolder(t);
-  const peer = await Peer.start(t, peerServer, folder, []);
+  const directory = scratchDirectory(t);
+  const peer = await Peer.start(t, peerServer, directory, []);
   await peer.run(...others.slice(2, 7));
   await peer.text('SAVE');
-  const path = join(folder, 'dump.rdb');
+  const path = join(directory, 'dump.rdb');
   const bytes = readFileSync(path);
   for (let end = bytes.indexOf('stream'); end < bytes.length; end++) {
     writeFileSync(path, bytes.subarray(0, end));

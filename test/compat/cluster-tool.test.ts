@@ -10,7 +10,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Cluster } from 'ioredis';
 import { Prng } from '../../src/base/prng.ts';
-import { freePort, scratchFolder } from '../system/program.ts';
+import { freePort, scratchDirectory } from '../system/program.ts';
 import { until } from './nodes.ts';
 import { Peer } from './peer.ts';
 
@@ -33,7 +33,7 @@ interface Node {
 async function nodeOf(t: TestContext, directives: readonly string[] = []): Promise<Node> {
   const port = await freePort();
   const args = ['--port', `${port}`, '--bind', '127.0.0.1', ...directives];
-  const peer = await Peer.start(t, kind, scratchFolder(t), args);
+  const peer = await Peer.start(t, kind, scratchDirectory(t), args);
   return { port, place: `127.0.0.1:${port}`, peer };
 }
 
@@ -314,10 +314,10 @@ test('data is imported from a standalone server, and backed up to files', async 
   assert.match(busy.output, /replied with error:\nERR Target instance replied with error: BUSYKEY/);
   await succeed('starling-cli', ...words, '--cluster-replace');
   assert.equal(await countKeys([source]), 0);
-  const [one, other] = [scratchFolder(t), scratchFolder(t)];
+  const [one, other] = [scratchDirectory(t), scratchDirectory(t)];
   await succeed('starling-cli', 'backup', nodes[0].place, one);
   await succeed('redis-cli', 'backup', nodes[0].place, other);
-  const layout = (folder: string): string => readFileSync(join(folder, 'nodes.json'), 'utf8');
+  const layout = (directory: string): string => readFileSync(join(directory, 'nodes.json'), 'utf8');
   assert.equal(layout(one), layout(other));
   for (const { name, port } of JSON.parse(layout(one)) as { name: string; port: number }[]) {
     assert.ok(existsSync(join(one, `redis-node-127.0.0.1-${port}-${name}.rdb`)));

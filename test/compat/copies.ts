@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { info, type Node, until } from './nodes.ts';
 import { Peer } from './peer.ts';
 
@@ -20,16 +20,16 @@ export async function rewritten(node: Node): Promise<void> {
 export async function fromLog(t: TestContext, kind: string, source: Node): Promise<Peer> {
   await rewritten(source);
   await until('the log is written', async () => (await info(source, 'aof_buffer_length')) === '0');
-  const directory = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const name = 'appendonlydir';
-  cpSync(join(source.peer.folder, name), join(directory, name), { recursive: true });
+  cpSync(join(source.peer.directory, name), join(directory, name), { recursive: true });
   return Peer.start(t, kind, directory, withLog);
 }
 
 /** A server of this kind, started from an RDB file that the node saves now. */
 export async function fromSnapshot(t: TestContext, kind: string, source: Node): Promise<Peer> {
   await source.peer.text('SAVE');
-  const directory = scratchFolder(t);
-  cpSync(join(source.peer.folder, 'dump.rdb'), join(directory, 'dump.rdb'));
+  const directory = scratchDirectory(t);
+  cpSync(join(source.peer.directory, 'dump.rdb'), join(directory, 'dump.rdb'));
   return Peer.start(t, kind, directory);
 }

@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { Peer, starling } from './peer.ts';
 
 const serverName = process.env.REDIS_SERVER ?? 'redis-server';
@@ -114,10 +114,10 @@ const talks: Readonly<Record<string, readonly string[]>> = {
 };
 
 async function startBoth(t: TestContext): Promise<readonly string[]> {
-  const folders = [scratchFolder(t), scratchFolder(t)];
-  await Peer.start(t, serverName, folders[0]);
-  await Peer.start(t, starling, folders[1]);
-  return folders;
+  const directories = [scratchDirectory(t), scratchDirectory(t)];
+  await Peer.start(t, serverName, directories[0]);
+  await Peer.start(t, starling, directories[1]);
+  return directories;
 }
 
 /**
@@ -136,14 +136,14 @@ function shown(program: readonly string[], args: readonly string[], lines: reado
 }
 
 test('both command lines show the same debugger with both servers', async (t) => {
-  const folders = await startBoth(t);
-  const file = join(folders[0], 'script.lua');
+  const directories = await startBoth(t);
+  const file = join(directories[0], 'script.lua');
   writeFileSync(file, script);
   for (const [name, lines] of Object.entries(talks)) {
     for (const mode of ['--ldb', '--ldb-sync-mode']) {
       const results = programs.flatMap((program) =>
-        folders.map((folder) => {
-          const args = ['-s', join(folder, 'socket'), mode, '--eval', file, 'k', ',', 'a', 'b'];
+        directories.map((directory) => {
+          const args = ['-s', join(directory, 'socket'), mode, '--eval', file, 'k', ',', 'a', 'b'];
           return shown(program, args, lines);
         }),
       );
@@ -155,11 +155,11 @@ test('both command lines show the same debugger with both servers', async (t) =>
 });
 
 test('an endless script stops automatically, and other clients are served', async (t) => {
-  const folder = scratchFolder(t);
-  const peer = await Peer.start(t, starling, folder, ['--busy-reply-threshold', '200']);
-  const file = join(folder, 'script.lua');
+  const directory = scratchDirectory(t);
+  const peer = await Peer.start(t, starling, directory, ['--busy-reply-threshold', '200']);
+  const file = join(directory, 'script.lua');
   writeFileSync(file, "redis.call('set', 'k', 'v')\nwhile true do end");
-  const args = ['-s', join(folder, 'socket'), '--ldb', '--eval', file];
+  const args = ['-s', join(directory, 'socket'), '--ldb', '--eval', file];
   const text = shown(programs[1], args, ['c', 'c', 'a']);
   assert.equal(
     text.match(/Stopped at 2, stop reason = timeout reached, infinite loop\?/g)?.length,

@@ -7,7 +7,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { freePort, Program, scratchFolder } from '../system/program.ts';
+import { freePort, Program, scratchDirectory } from '../system/program.ts';
 import { nodeOf, until } from './nodes.ts';
 import { starling } from './peer.ts';
 
@@ -84,7 +84,7 @@ test('a Sentinel has the metrics of redis_exporter for a healthy and a failed pr
 }, async (t) => {
   const [port, httpPort] = [await freePort(), await freePort()];
   const primary = await nodeOf(t, starling);
-  const file = join(scratchFolder(t), 'sentinel.conf');
+  const file = join(scratchDirectory(t), 'sentinel.conf');
   const lines = [
     ...[`port ${port}`, 'bind 127.0.0.1', `http-port ${httpPort}`],
     `sentinel monitor healthy 127.0.0.1 ${primary.port} 1`,

@@ -15,7 +15,7 @@ import { Failure } from '../../src/platform/failure.ts';
 import { S3Client, type S3Request } from '../../src/services/backup/s3/client.ts';
 import { elements, textOf } from '../../src/services/backup/s3/responses.ts';
 import { s3Settings } from '../../src/services/backup/s3/settings.ts';
-import { Client, freePort, Program, scratchFolder, startServer } from '../system/program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from '../system/program.ts';
 
 const minio = process.env.STARLING_MINIO ?? '';
 const skip = minio === '' && 'STARLING_MINIO is not set';
@@ -46,7 +46,7 @@ async function startMinio(t: TestContext): Promise<Bucket> {
     program?.signal('SIGKILL');
     await program?.end();
   });
-  const home = scratchFolder(t);
+  const home = scratchDirectory(t);
   const certs = join(home, 'certs');
   mkdirSync(certs);
   copyFileSync(certificate('server.crt'), join(certs, 'public.crt'));
@@ -62,7 +62,7 @@ async function startMinio(t: TestContext): Promise<Bucket> {
   ];
   const login = { MINIO_ROOT_USER: user, MINIO_ROOT_PASSWORD: password, MINIO_SITE_REGION: region };
   const environment = { ...login, HOME: home, MINIO_BROWSER: 'off', MINIO_UPDATE: 'off' };
-  program = new Program(t, args, { peer: minio, folder: home, environment });
+  program = new Program(t, args, { peer: minio, directory: home, environment });
   const endpoint = `https://${address}`;
   const directives: Variables = { endpoint, region, 'access-key': user, 'secret-key': password };
   const platform = nodePlatform();
@@ -137,7 +137,7 @@ async function abandonedUploads(t: TestContext, { environment, send }: Bucket): 
 }
 
 async function assumedRole(t: TestContext, bucket: Bucket): Promise<void> {
-  const directory = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const [config, keys, keyFile] = ['config', 'keys', 'age'].map((name) => join(directory, name));
   writeFileSync(keys, JSON.stringify({ Version: 1, AccessKeyId: user, SecretAccessKey: password }));
   writeFileSync(keyFile, `${identity}\n`);

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { freePort, scratchFolder } from '../system/program.ts';
+import { freePort, scratchDirectory } from '../system/program.ts';
 import { until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 
@@ -24,7 +24,7 @@ interface Node {
 
 async function nodeOf(t: TestContext, program: string, more: readonly string[]): Promise<Node> {
   const [port, busPort] = [await freePort(), await freePort()];
-  const peer = await Peer.start(t, program, scratchFolder(t), [
+  const peer = await Peer.start(t, program, scratchDirectory(t), [
     ...['--port', `${port}`, '--bind', '127.0.0.1', '--cluster-port', `${busPort}`],
     ...['--cluster-enabled', 'yes', '--repl-diskless-sync-delay', '0'],
     ...['--requirepass', password, ...more],

@@ -28,9 +28,9 @@ function plain(reply: Reply): Plain {
 }
 
 /** Returns the literal tokens in a command's arguments. */
-function tokensIn(told: Plain | undefined): string[] {
-  if (!Array.isArray(told)) return [];
-  return (told as readonly ReadonlyMap<string, Plain>[]).flatMap((argument) => {
+function tokensIn(reported: Plain | undefined): string[] {
+  if (!Array.isArray(reported)) return [];
+  return (reported as readonly ReadonlyMap<string, Plain>[]).flatMap((argument) => {
     const token = String(argument.get('token') ?? '').toUpperCase();
     return [...(token === '' ? [] : [token]), ...tokensIn(argument.get('arguments'))];
   });
@@ -91,8 +91,8 @@ for (const [name, program = ''] of Object.entries(peers)) {
       const theirs = (await asked(peer, 'CONFIG', 'GET', '*')) as ReadonlyMap<string, Plain>;
       assert.ok(theirs.size > 200);
       // Hidden settings are returned only for their exact names.
-      const told = await asked(own, 'CONFIG', 'GET', ...theirs.keys());
-      const ours = told as ReadonlyMap<string, Plain>;
+      const reported = await asked(own, 'CONFIG', 'GET', ...theirs.keys());
+      const ours = reported as ReadonlyMap<string, Plain>;
       const missing = [...theirs.keys()].filter((each) => !ours.has(each) && !isExplained(each));
       assert.deepEqual(missing, []);
     });

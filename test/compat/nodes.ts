@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Prng } from '../../src/base/prng.ts';
-import { freePort, scratchFolder } from '../system/program.ts';
+import { freePort, scratchDirectory } from '../system/program.ts';
 import type { Words } from './differential/wire.ts';
 import { Peer } from './peer.ts';
 
@@ -30,7 +30,7 @@ export async function nodeOf(
     '0',
     ...args,
   ];
-  return { kind, port, peer: await Peer.start(t, kind, scratchFolder(t), all) };
+  return { kind, port, peer: await Peer.start(t, kind, scratchDirectory(t), all) };
 }
 
 export async function info({ peer }: Node, field: string): Promise<string> {
@@ -46,7 +46,7 @@ export async function until(what: string, isTrue: () => Promise<boolean>): Promi
   }
 }
 
-export async function follow(replica: Node, primary: Node): Promise<void> {
+export async function replicateFrom(replica: Node, primary: Node): Promise<void> {
   await replica.peer.text('REPLICAOF', '127.0.0.1', `${primary.port}`);
   await linked(replica);
 }

@@ -16,12 +16,12 @@ const directives = ['--port', '0', '--unixsocket', 'socket', '--save', ''];
 const commandsAtOnce = 1000;
 
 export class Peer {
-  readonly folder: string;
+  readonly directory: string;
   #wire: Wire;
   readonly #child: ChildProcess;
 
-  private constructor(wire: Wire, child: ChildProcess, folder: string) {
-    this.folder = folder;
+  private constructor(wire: Wire, child: ChildProcess, directory: string) {
+    this.directory = directory;
     this.#wire = wire;
     this.#child = child;
   }
@@ -29,21 +29,21 @@ export class Peer {
   static async start(
     t: TestContext,
     program: string,
-    folder: string,
+    directory: string,
     args: readonly string[] = [],
   ): Promise<Peer> {
     const all = [...directives, '--enable-debug-command', 'yes', ...args];
     const isOurs = program === starling;
     const child = isOurs
-      ? spawn(process.execPath, [serverPath, ...all], { cwd: folder })
-      : spawn(program, all, { cwd: folder });
+      ? spawn(process.execPath, [serverPath, ...all], { cwd: directory })
+      : spawn(program, all, { cwd: directory });
     t.after(() => child.kill('SIGKILL'));
-    return Peer.of(program, child, folder);
+    return Peer.of(program, child, directory);
   }
 
-  /** Connects to a server that was started in `folder`, through its Unix socket there. */
-  static async of(program: string, child: ChildProcess, folder: string): Promise<Peer> {
-    const path = join(folder, 'socket');
+  /** Connects to a server that was started in `directory`, through its Unix socket there. */
+  static async of(program: string, child: ChildProcess, directory: string): Promise<Peer> {
+    const path = join(directory, 'socket');
     const deadline = Date.now() + startMs;
     for (;;) {
       if (child.exitCode !== null || Date.now() > deadline) {
@@ -52,7 +52,7 @@ export class Peer {
       // The socket file appears shortly before the server accepts connections.
       const wire = existsSync(path) ? await Wire.open(path).catch(() => undefined) : undefined;
       if (wire !== undefined) {
-        const peer = new Peer(wire, child, folder);
+        const peer = new Peer(wire, child, directory);
         while ((await peer.run(['PING']))[0].startsWith('-LOADING'));
         return peer;
       }
@@ -89,7 +89,7 @@ export class Peer {
   async text(...words: Words): Promise<string> {
     const [raw] = await this.run(words).catch(async (error) => {
       if (!this.#wire.isLost) throw error;
-      this.#wire = await Wire.open(join(this.folder, 'socket'));
+      this.#wire = await Wire.open(join(this.directory, 'socket'));
       return this.run(words);
     });
     if (raw.startsWith('-')) throw new Error(`${words[0]}: ${raw}`);

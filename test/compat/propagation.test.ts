@@ -42,8 +42,8 @@ async function startPair(t: TestContext): Promise<Pair> {
 }
 
 /** The commands of a server's incremental file. */
-function commandsOf({ folder }: RunningServer): Words[] {
-  const logs = join(folder, 'appendonlydir');
+function commandsOf({ directory }: RunningServer): Words[] {
+  const logs = join(directory, 'appendonlydir');
   const name = readdirSync(logs).find((file) => file.endsWith('.incr.aof'));
   assert(name !== undefined, 'there is an incremental file');
   const text = readFileSync(join(logs, name), 'latin1');
@@ -86,7 +86,7 @@ function headerAt(text: string, at: number, mark: string): [value: number, after
  * Removes the differences from Redis before 7.2, which logged SELECT before MULTI, always rewrote
  * SET with a TTL, and used some different arguments.
  */
-function withoutNews(commands: readonly Words[]): Words[] {
+function inOldForm(commands: readonly Words[]): Words[] {
   const old = commands.map((words) =>
     withoutOptions(words).map((word) => {
       if (word === 'UNLINK') return 'DEL';
@@ -110,7 +110,7 @@ function withoutOptions(words: Words): Words {
 
 function compareLogs({ own, peer, kind }: Pair): void {
   const logs = [commandsOf(peer), commandsOf(own)];
-  const [peers, owns] = kind.version < redis72 ? logs.map(withoutNews) : logs;
+  const [peers, owns] = kind.version < redis72 ? logs.map(inOldForm) : logs;
   assertSameCommands(peers, owns);
 }
 

@@ -17,12 +17,12 @@ import {
 } from '../../src/persistence/rdb/testing.ts';
 import { rdbVersions } from '../../src/persistence/rdb/types.ts';
 import { encodingNames, encodingOf } from '../../src/values/value.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { Peer } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
 
 const programs = ['redis-server', ...(process.env.COMPAT_REDIS?.split(':') ?? [])];
-const filesFolder = process.env.COMPAT_RDB_FILES ?? '';
+const filesDirectory = process.env.COMPAT_RDB_FILES ?? '';
 
 function loaded(path: string): Keyspace {
   const keyspace = testKeyspace(9, { databases: 16 });
@@ -39,12 +39,12 @@ for (const program of programs) {
     [4, ['--rdbchecksum', 'no', '--maxmemory-policy', 'allkeys-lru']],
   ] as const) {
     test(`data set ${seed} round-trips from ${program}`, async (t) => {
-      const folder = scratchFolder(t);
-      const peer = await Peer.start(t, program, folder, args);
+      const directory = scratchDirectory(t);
+      const peer = await Peer.start(t, program, directory, args);
       await peer.run(...dataSet(seed));
       const digest = await peer.text('DEBUG', 'DIGEST');
       await peer.text('SAVE');
-      const path = join(folder, 'dump.rdb');
+      const path = join(directory, 'dump.rdb');
       const keyspace = loaded(path);
       assert.equal(digestOf(keyspace), digest);
 
@@ -56,12 +56,12 @@ for (const program of programs) {
   }
 
   test(`a file of ${program} loads with the same encodings`, async (t) => {
-    const folder = scratchFolder(t);
-    const peer = await Peer.start(t, program, folder);
+    const directory = scratchDirectory(t);
+    const peer = await Peer.start(t, program, directory);
     if (!(await isOf72(peer))) return;
     await peer.run(...dataSet(5));
     await peer.text('DEBUG', 'RELOAD');
-    const keyspace = loaded(join(folder, 'dump.rdb'));
+    const keyspace = loaded(join(directory, 'dump.rdb'));
     await peer.text('SELECT', '0');
     const db = keyspace.databases[0];
     for (const name of (await peer.run(['KEYS', '*']))[0]
@@ -80,14 +80,14 @@ async function isOf72(peer: Peer): Promise<boolean> {
   return /redis_version:7\.[2-9]/.test(await peer.text('INFO', 'server'));
 }
 
-if (existsSync(filesFolder)) {
-  for (const name of readdirSync(filesFolder).filter((file) => file.endsWith('.rdb'))) {
+if (existsSync(filesDirectory)) {
+  for (const name of readdirSync(filesDirectory).filter((file) => file.endsWith('.rdb'))) {
     test(`the old file ${name} loads the same data as in Redis, or both refuse it`, async (t) => {
-      const folder = scratchFolder(t);
-      const path = join(folder, 'dump.rdb');
-      writeFileSync(path, readFileSync(join(filesFolder, name)));
+      const directory = scratchDirectory(t);
+      const path = join(directory, 'dump.rdb');
+      writeFileSync(path, readFileSync(join(filesDirectory, name)));
       const program = programs[programs.length - 1];
-      const started = await Peer.start(t, program, folder).catch(() => undefined);
+      const started = await Peer.start(t, program, directory).catch(() => undefined);
       if (started === undefined) assert.throws(() => loaded(path));
       else assert.equal(digestOf(loaded(path)), await started.text('DEBUG', 'DIGEST'));
     });

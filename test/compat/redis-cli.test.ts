@@ -7,7 +7,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { nodeOf, until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
@@ -25,11 +25,11 @@ for (const [name, command, ...first] of programs) {
     test(`${name} --rdb saves what a real Redis loads (diskless ${diskless})`, async (t) => {
       const node = await nodeOf(t, starling, ['--repl-diskless-sync', diskless]);
       await node.peer.run(...dataSet(5));
-      const folder = scratchFolder(t);
-      const args = [...first, '-p', `${node.port}`, '--rdb', join(folder, 'dump.rdb')];
+      const directory = scratchDirectory(t);
+      const args = [...first, '-p', `${node.port}`, '--rdb', join(directory, 'dump.rdb')];
       const { status, stderr } = spawnSync(command, args, { timeout: waitMs, encoding: 'utf8' });
       assert.equal(status, 0, stderr);
-      const redis = await Peer.start(t, 'redis-server', folder);
+      const redis = await Peer.start(t, 'redis-server', directory);
       const digest = await node.peer.text('DEBUG', 'DIGEST');
       assert.equal(await redis.text('DEBUG', 'DIGEST'), digest);
     });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freePort } from '../system/program.ts';
 import { fromLog, withLog } from './copies.ts';
-import { follow, type Node, nodeOf, settled, until } from './nodes.ts';
+import { type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { redisLatest, skipWithoutLatest as skip } from './redis-latest.ts';
 
@@ -19,7 +19,7 @@ test('the replicas and AOFs of source and target match those of Redis', { skip }
     nodes.push(await nodeOf(t, redisLatest, [...withLog, ...cluster]));
     await nodes[i].peer.text('CLUSTER', 'ADDSLOTSRANGE', ...range);
     replicas.push(await nodeOf(t, starling, withLog));
-    await follow(replicas[i], nodes[i]);
+    await replicateFrom(replicas[i], nodes[i]);
   }
   const [source, target] = nodes;
   await source.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${target.port}`, busPorts[1]);

@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
-import { follow, info, linked, load, type Node, nodeOf, settled, until } from './nodes.ts';
+import { info, linked, load, type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
 
@@ -44,7 +44,7 @@ for (const [seed, kinds] of [
     const nodes: Node[] = [];
     for (const kind of kinds) nodes.push(await nodeOf(t, kind));
     await nodes[0].peer.run(...dataSet(seed));
-    for (let i = 1; i < nodes.length; i++) await follow(nodes[i], nodes[i - 1]);
+    for (let i = 1; i < nodes.length; i++) await replicateFrom(nodes[i], nodes[i - 1]);
     await settled(nodes);
     await struggle(nodes, random);
     for (const node of nodes.slice(0, -1)) {
@@ -69,14 +69,14 @@ for (const [primary, promoted, third] of [
       await nodeOf(t, third, quiet),
     ];
     await first.peer.run(...dataSet(3));
-    await follow(second, first);
-    await follow(sibling, first);
+    await replicateFrom(second, first);
+    await replicateFrom(sibling, first);
     await first.peer.run(...load(random, commandsPerRound));
     await first.peer.text('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     await settled([first, second, sibling]);
     await second.peer.text('REPLICAOF', 'NO', 'ONE');
-    await follow(sibling, second);
-    await follow(first, second);
+    await replicateFrom(sibling, second);
+    await replicateFrom(first, second);
     await struggle([second, first, sibling], random);
     assert.equal(await info(second, 'sync_full'), '0');
   });
@@ -87,7 +87,7 @@ for (const kind of [starling, redis]) {
     const primary = await nodeOf(t, starling, ['--repl-diskless-sync', 'no']);
     await primary.peer.run(...dataSet(7));
     const replicas = [await nodeOf(t, kind), await nodeOf(t, kind)];
-    await Promise.all(replicas.map((replica) => follow(replica, primary)));
+    await Promise.all(replicas.map((replica) => replicateFrom(replica, primary)));
     await struggle([primary, ...replicas], new Prng(7));
   });
 }
@@ -100,7 +100,7 @@ for (const mode of ['on-empty-db', 'swapdb']) {
       const replica = await nodeOf(t, starling, ['--repl-diskless-load', mode]);
       await replica.peer.text('SET', 'old', 'value');
       if (mode === 'on-empty-db') await replica.peer.text('FLUSHALL');
-      await follow(replica, primary);
+      await replicateFrom(replica, primary);
       await settled([primary, replica]);
       await primary.peer.text('DEBUG', 'CHANGE-REPL-ID');
       await replica.peer.run(['CLIENT', 'KILL', 'TYPE', 'master']);
@@ -120,7 +120,7 @@ for (const kinds of [
   test(`FAILOVER from ${kinds[0]} to ${kinds[1]} and back, without a full sync`, async (t) => {
     const nodes = [await nodeOf(t, kinds[0]), await nodeOf(t, kinds[1])];
     await nodes[0].peer.run(...dataSet(4));
-    await follow(nodes[1], nodes[0]);
+    await replicateFrom(nodes[1], nodes[0]);
     const random = new Prng(4);
     for (let round = 0; round < 4; round++) {
       const [primary, replica] = round % 2 === 0 ? nodes : [...nodes].reverse();
@@ -144,10 +144,10 @@ test('the RDB files of full syncs are deleted if so configured', async (t) => {
     const primary = await nodeOf(t, kind, args);
     const replica = await nodeOf(t, kind, [...args, '--repl-diskless-load', 'disabled']);
     await primary.peer.text('SET', 'key', 'value');
-    await follow(replica, primary);
+    await replicateFrom(replica, primary);
     await settled([primary, replica]);
     for (const { peer } of [primary, replica]) {
-      await until('the file is gone', async () => !existsSync(join(peer.folder, 'dump.rdb')));
+      await until('the file is gone', async () => !existsSync(join(peer.directory, 'dump.rdb')));
     }
   }
 });
@@ -155,20 +155,20 @@ test('the RDB files of full syncs are deleted if so configured', async (t) => {
 test('a Redis replica confirms writes, and writes lost by its promotion are saved', async (t) => {
   const former = await nodeOf(t, starling, ['--repl-sync-replicas', '1']);
   const promoted = await nodeOf(t, redis);
-  await follow(promoted, former);
+  await replicateFrom(promoted, former);
   assert.equal(await former.peer.text('SET', 'kept', '1'), 'OK');
   assert.equal(await promoted.peer.text('GET', 'kept'), '1');
   await promoted.peer.text('REPLICAOF', 'NO', 'ONE');
   await former.peer.text('CONFIG', 'SET', 'repl-sync-replicas', '0');
   await former.peer.run(['SELECT', '3'], ['SET', 'lost', '2'], ['SELECT', '0']);
-  await follow(former, promoted);
+  await replicateFrom(former, promoted);
   assert.equal(await info(former, 'lost_writes_commands'), '1');
   assert.equal(await info(former, 'lost_writes_missing_bytes'), '0');
 });
 
 test('the effect of XNACK replicates to a Redis without that command, and back', async (t) => {
   const [first, second] = [await nodeOf(t, starling), await nodeOf(t, redis)];
-  await follow(second, first);
+  await replicateFrom(second, first);
   await first.peer.run(
     ['XADD', 's', '1-0', 'f', 'v'],
     ['XADD', 's', '2-0', 'f', 'v'],
@@ -181,7 +181,7 @@ test('the effect of XNACK replicates to a Redis without that command, and back',
   assert.match(there.replaceAll('\r\n', ' '), /^\*4 :2 .*\*2 \$0 {2}\$1 1 \*2 \$1 c \$1 1 $/);
   await second.peer.text('REPLICAOF', 'NO', 'ONE');
   const third = await nodeOf(t, starling);
-  await follow(third, second);
+  await replicateFrom(third, second);
   await settled([second, third]);
   for (const { peer } of [first, third]) {
     const [pending] = await peer.run(['XPENDING', 's', 'g', '2', '2', '1']);
@@ -206,7 +206,7 @@ test('stream producer state survives files and full syncs, and Redis accepts it'
   }
   for (const kind of [redis, starling]) {
     const replica = await nodeOf(t, kind);
-    await follow(replica, first);
+    await replicateFrom(replica, first);
     await first.peer.run(['XADD', 's', 'IDMP', 'p', kind, '*', 'f', 'v']);
     await settled([first, replica]);
     if (kind === redis) continue;

@@ -7,8 +7,8 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { freePort, scratchFolder } from '../system/program.ts';
-import { follow, info, type Node, nodeOf, settled, until } from './nodes.ts';
+import { freePort, scratchDirectory } from '../system/program.ts';
+import { info, type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 
 const quorum = 2;
@@ -16,24 +16,24 @@ const quorum = 2;
 /** Starts a Sentinel and connects to it over TCP. */
 async function sentinelOf(t: TestContext, { port: primaryPort }: Node): Promise<Peer> {
   const port = await freePort();
-  const folder = scratchFolder(t);
-  const file = join(folder, 'sentinel.conf');
+  const directory = scratchDirectory(t);
+  const file = join(directory, 'sentinel.conf');
   const lines = [
     `port ${port}`,
     'bind 127.0.0.1',
-    `unixsocket ${join(folder, 'socket')}`,
+    `unixsocket ${join(directory, 'socket')}`,
     `sentinel monitor ours 127.0.0.1 ${primaryPort} ${quorum}`,
     'sentinel down-after-milliseconds ours 1000',
     'sentinel failover-timeout ours 5000',
   ];
   writeFileSync(file, `${lines.join('\n')}\n`);
-  const child = spawn('redis-sentinel', [file], { cwd: folder });
+  const child = spawn('redis-sentinel', [file], { cwd: directory });
   t.after(() => child.kill('SIGKILL'));
-  return Peer.of('redis-sentinel', child, folder);
+  return Peer.of('redis-sentinel', child, directory);
 }
 
 /** Returns the fields of SENTINEL MASTER. */
-async function told(sentinel: Peer): Promise<Map<string, string>> {
+async function reported(sentinel: Peer): Promise<Map<string, string>> {
   const [raw] = await sentinel.run(['SENTINEL', 'MASTER', 'ours']);
   const words = raw.split('\r\n').filter((_, at) => at % 2 === 0);
   return new Map(words.flatMap((word, at) => (at % 2 === 1 ? [[word, words[at + 1]]] : [])));
@@ -43,7 +43,7 @@ async function told(sentinel: Peer): Promise<Map<string, string>> {
 async function watched(sentinels: readonly Peer[], port: number, replicas: number): Promise<void> {
   for (const sentinel of sentinels) {
     await until('the Sentinels know all', async () => {
-      const fields = await told(sentinel);
+      const fields = await reported(sentinel);
       const names = ['port', 'flags', 'num-slaves', 'num-other-sentinels'];
       const found = names.map((name) => fields.get(name)).join(' ');
       return found === `${port} master ${replicas} ${sentinels.length - 1}`;
@@ -61,7 +61,7 @@ test('Sentinels find the replicas, and promote one when asked and when the prima
   const nodes = [await nodeOf(t, starling), await nodeOf(t, starling), await nodeOf(t, starling)];
   const [first, ...others] = nodes;
   await first.peer.text('SET', 'key', 'value');
-  for (const other of others) await follow(other, first);
+  for (const other of others) await replicateFrom(other, first);
   const sentinels = [await sentinelOf(t, first), await sentinelOf(t, first)];
   await watched(sentinels, first.port, 2);
 

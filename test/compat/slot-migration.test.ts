@@ -9,7 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Cluster } from 'ioredis';
 import { freePort } from '../system/program.ts';
-import { follow, type Node, nodeOf, until } from './nodes.ts';
+import { type Node, nodeOf, replicateFrom, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { skipWithoutValkey as skip, valkey } from './valkey.ts';
 
@@ -88,19 +88,19 @@ async function pairOf(t: TestContext, kinds: readonly string[]): Promise<readonl
 /** Migrates slots 3000 to 3400, waits for completion and returns the source's status. */
 async function end(from: Member, to: Member): Promise<{ state: string; told: string }> {
   await from.peer.text('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', '3000', '3400', 'NODE', to.id);
-  let told = '';
+  let reported = '';
   let state = '';
   await until('the migration ends', async () => {
-    [told] = await from.peer.run(['CLUSTER', 'GETSLOTMIGRATIONS']);
-    state = /\r\nstate\r\n\$\d+\r\n(\S+)/.exec(told)?.[1] ?? '';
+    [reported] = await from.peer.run(['CLUSTER', 'GETSLOTMIGRATIONS']);
+    state = /\r\nstate\r\n\$\d+\r\n(\S+)/.exec(reported)?.[1] ?? '';
     return ['success', 'failed', 'cancelled'].includes(state);
   });
-  return { state, told };
+  return { state, told: reported };
 }
 
 async function move(from: Member, to: Member): Promise<void> {
-  const { state, told } = await end(from, to);
-  assert.equal(state, 'success', told);
+  const { state, told: reported } = await end(from, to);
+  assert.equal(state, 'success', reported);
   await until('the source has no key of them', async () => {
     return (await from.peer.text('DBSIZE')) === '0';
   });
@@ -178,9 +178,9 @@ test('slots with arrays are not migrated if the target lacks the type', {
   const [first, second] = await pairOf(t, [starling, valkey]);
   await first.peer.text('SET', '{b}text', 'v');
   await first.peer.text('ARSET', '{b}array', '5', 'v');
-  const { state, told } = await end(first, second);
+  const { state, told: reported } = await end(first, second);
   assert.equal(state, 'failed');
-  assert.match(told, /some keys are arrays \(type array\), which need Starling or Redis 8\.8/);
+  assert.match(reported, /some keys are arrays \(type array\), which need Starling or Redis 8\.8/);
   const place = ['127.0.0.1', `${second.port}`, '{b}array', '0', '5000'];
   const [answer] = await first.peer.run(['MIGRATE', ...place]);
   assert.match(answer, /^-ERR Target instance replied with error: /);
@@ -201,8 +201,8 @@ test('a node imports slots as in Redis 8.4, and both sides use the same job ID',
     [second, 'import'],
   ] as const) {
     await until('the migration is complete', async () => {
-      const [told] = await node.peer.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ID', id]);
-      return told.includes(operation) && told.includes('completed');
+      const [reported] = await node.peer.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ID', id]);
+      return reported.includes(operation) && reported.includes('completed');
     });
   }
   assert.equal(await second.peer.text('GET', '{b}'), 'v');
@@ -227,8 +227,8 @@ test('starling-cli migrates slots atomically if both sides support it', async (t
   const [code] = await once(child, 'exit');
   assert.equal(code, 0);
   assert.equal(await second.peer.text('GET', '{b}'), 'v');
-  const [told] = await second.peer.run(['CLUSTER', 'GETSLOTMIGRATIONS']);
-  assert.match(told, /slot_ranges\r\n\$6\r\n0-3999\r\n[^*]*success/);
+  const [reported] = await second.peer.run(['CLUSTER', 'GETSLOTMIGRATIONS']);
+  assert.match(reported, /slot_ranges\r\n\$6\r\n0-3999\r\n[^*]*success/);
 });
 
 test('a replica of a Valkey gets hashes whose fields expire', { skip }, async (t) => {
@@ -236,7 +236,7 @@ test('a replica of a Valkey gets hashes whose fields expire', { skip }, async (t
   const replica = await nodeOf(t, starling);
   await primary.peer.text('HSET', 'h', 'f', 'v', 'g', 'w');
   await primary.peer.run(['HEXPIRE', 'h', '100000', 'FIELDS', '1', 'g']);
-  await follow(replica, primary);
+  await replicateFrom(replica, primary);
   await primary.peer.text('HSET', 'h', 'late', 'x');
   await until('changes arrive, too', async () => (await replica.peer.text('HLEN', 'h')) === '3');
   const [ttl] = await replica.peer.run(['HTTL', 'h', 'FIELDS', '2', 'f', 'g']);
@@ -254,7 +254,7 @@ test('a Valkey gets hashes whose fields expire from its primary', { skip }, asyn
     ['HPEXPIREAT', 'large', '4000000000000', 'FIELDS', '2', 'field 7', 'field 1999'],
     ['RPUSH', 'list', 'a', 'b'],
   );
-  await follow(replica, primary);
+  await replicateFrom(replica, primary);
   await primary.peer.text('HSET', 'small', 'late', 'x');
   await until('changes arrive, too', async () => {
     return (await replica.peer.text('HLEN', 'small')) === '3';
@@ -269,6 +269,6 @@ test('a Valkey gets hashes whose fields expire from its primary', { skip }, asyn
   assert.deepEqual(await replica.peer.run(...questions), await primary.peer.run(...questions));
   await primary.peer.text('BGSAVE');
   await replica.peer.text('REPLICAOF', 'NO', 'ONE');
-  await follow(primary, replica);
+  await replicateFrom(primary, replica);
   assert.deepEqual(await primary.peer.run(...questions), await replica.peer.run(...questions));
 });

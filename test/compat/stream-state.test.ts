@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { fromLog, fromSnapshot, withLog } from './copies.ts';
-import { follow, info, type Node, nodeOf, settled } from './nodes.ts';
+import { info, type Node, nodeOf, replicateFrom, settled } from './nodes.ts';
 import { type Peer, starling } from './peer.ts';
 import { redisLatest, skipWithoutLatest as skip } from './redis-latest.ts';
 
@@ -57,10 +57,10 @@ async function promoted(primary: Node, replica: Node): Promise<Peer> {
 async function transfers(t: TestContext, from: string, to: string): Promise<void> {
   const source = await nodeOf(t, from, withLog);
   const target = await nodeOf(t, to);
-  await follow(target, source);
+  await replicateFrom(target, source);
   const check = await build(source.peer);
   await check(await promoted(source, target), 'replication stream');
-  await follow(target, source);
+  await replicateFrom(target, source);
   await check(await promoted(source, target), 'full sync');
   await target.peer.text('RESTORE', 'x', '0', await source.peer.text('DUMP', 'x'), 'REPLACE');
   await check(target.peer, 'DUMP');
@@ -95,7 +95,7 @@ test('Redis 8.0, whose handshake looks like that of 8.8, still replicates such s
   const primary = await nodeOf(t, starling);
   const replica = await nodeOf(t, redis80 ?? '');
   await build(primary.peer);
-  await follow(replica, primary);
+  await replicateFrom(replica, primary);
   await primary.peer.run(
     ['XADD', 'x', 'IDMP', 'p', 'later', '*', 'f', 'v'],
     ['XNACK', 'x', 'g', 'FAIL', 'IDS', '1', '2-1'],

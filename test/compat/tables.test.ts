@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Reply } from '../../src/resp/reply.ts';
-import { describedText } from './differential/figures.ts';
+import { describedText } from './differential/introspection.ts';
 import { RunningServer } from './differential/servers.ts';
 import type { Words } from './differential/wire.ts';
 import { redisLatest, skipWithoutLatest as skip } from './redis-latest.ts';

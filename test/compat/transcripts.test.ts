@@ -8,7 +8,7 @@ import { copyFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { freePort, scratchFolder } from '../system/program.ts';
+import { freePort, scratchDirectory } from '../system/program.ts';
 import { Peer, starling } from './peer.ts';
 
 interface Transcript {
@@ -52,10 +52,10 @@ const playerPath = join(directory, 'transcript.mjs');
 
 async function replay(t: TestContext, { agreementMin, file, rdb }: Transcript): Promise<void> {
   const player: Player = await import(pathToFileURL(playerPath).href);
-  const folder = scratchFolder(t);
-  if (rdb !== undefined) copyFileSync(join(directory, rdb), join(folder, 'dump.rdb'));
+  const dir = scratchDirectory(t);
+  if (rdb !== undefined) copyFileSync(join(directory, rdb), join(dir, 'dump.rdb'));
   const port = await freePort();
-  await Peer.start(t, starling, folder, ['--port', `${port}`, '--bind', '127.0.0.1']);
+  await Peer.start(t, starling, dir, ['--port', `${port}`, '--bind', '127.0.0.1']);
   const differences: string[] = [];
   let count = 0;
   for (const { name, steps } of player.read(join(directory, file))) {

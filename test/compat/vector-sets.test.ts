@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { follow, info, linked, type Node, nodeOf, settled, until } from './nodes.ts';
+import { info, linked, type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { skipWithoutValkey, valkey } from './valkey.ts';
 
@@ -38,7 +38,7 @@ test('replicas of both kinds have the same vectors, if the peer supports them', 
   for (const [one, other] of isKnown ? pairs : pairs.slice(2)) {
     const [first, second] = [await nodeOf(t, one), await nodeOf(t, other)];
     await fill(first, 0, 60);
-    await follow(second, first);
+    await replicateFrom(second, first);
     await fill(first, 60, 20);
     await settled([first, second]);
     assert.deepEqual(await digests(second), await digests(first), `${one} to ${other}`);

@@ -118,7 +118,7 @@ function startOn(bytes: Uint8Array, options: readonly string[]): void {
     platform,
     // A daemonized process would not report its errors here.
     args: [path, '--daemonize', 'no', ...options],
-    complain: (text) => {
+    reportError: (text) => {
       complaint += text;
     },
   });

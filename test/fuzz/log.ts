@@ -16,8 +16,8 @@ import { digestOf, putFile, SimServer, someUnit } from '../../src/sim/testing.ts
 import type { Target } from './target.ts';
 
 const on = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];
-const folder = '/appendonlydir';
-const manifestPath = `${folder}/appendonly.aof.manifest`;
+const directory = '/appendonlydir';
+const manifestPath = `${directory}/appendonly.aof.manifest`;
 const incrementName = 'appendonly.aof.1.incr.aof';
 const unitsMax = 30;
 /** The memory allowed per byte of the AOF, and the fixed allowance. */
@@ -36,17 +36,17 @@ export const logs: Target = {
       server.answers(unit.length);
     }
     server.ask('SET', 'last', '1');
-    return server.content(`${folder}/${incrementName}`).slice();
+    return server.content(`${directory}/${incrementName}`).slice();
   },
   read(bytes, random) {
     const server = new SimServer(1);
     server.start(on, (platform) => {
-      putFile(platform, `${folder}/${incrementName}`, bytes);
+      putFile(platform, `${directory}/${incrementName}`, bytes);
       return putFile(platform, manifestPath, latin1Bytes(`file ${incrementName} seq 1 type i\n`));
     });
     if (!server.isReady()) {
       assertRefused(server);
-      assert.deepEqual(server.content(`${folder}/${incrementName}`), bytes);
+      assert.deepEqual(server.content(`${directory}/${incrementName}`), bytes);
       return false;
     }
     const used = /used_memory:(\d+)/.exec(String(server.ask('INFO', 'memory')))?.[1];

@@ -147,8 +147,8 @@ function withProducers(payload: Uint8Array, random: Prng): Uint8Array {
   const messages = () => several(() => [...name(), length(), length()]);
   const producers = several(() => [...name(), ...messages()]);
   const end = payload.length - footBytes;
-  const told = Uint8Array.of(length(), length(), ...producers, length(), length());
-  const made = joined(joined(payload.subarray(0, end), told), payload.subarray(end));
+  const reported = Uint8Array.of(length(), length(), ...producers, length(), length());
+  const made = joined(joined(payload.subarray(0, end), reported), payload.subarray(end));
   made[0] = valueTypes.streamListpacks4;
   return made;
 }

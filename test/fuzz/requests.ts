@@ -58,10 +58,10 @@ class Host {
       link.arrive(bytes.slice(at, at + each));
     }
     settle();
-    const heard = link.read(Number.POSITIVE_INFINITY) + link.read(Number.POSITIVE_INFINITY);
+    const received = link.read(Number.POSITIVE_INFINITY) + link.read(Number.POSITIVE_INFINITY);
     link.hangUp();
     settle();
-    return heard;
+    return received;
   }
 
   /**
@@ -69,8 +69,8 @@ class Host {
    */
   isClean(): boolean {
     if (!this.#server.machine.isRunning || this.clients > clientsEach) return false;
-    const heard = this.ask(['FLUSHALL', 'SCRIPT FLUSH', 'FUNCTION FLUSH'].map(inWords).join(''));
-    if (heard !== '+OK\r\n'.repeat(3)) return false;
+    const received = this.ask(['FLUSHALL', 'SCRIPT FLUSH', 'FUNCTION FLUSH'].map(inWords).join(''));
+    if (received !== '+OK\r\n'.repeat(3)) return false;
     assert.equal(this.#engine.sessions.size, 0);
     assert.ok(this.#engine.keyspace.arena.usedBytes <= this.#usedBytes + growthMax);
     return true;
@@ -99,18 +99,18 @@ export const requests: Target = {
     // A server that has thrown is not reused.
     host = undefined;
     const each = random.chance(0.5) ? bytes.length + 1 : 1 + random.below(bytes.length + 1);
-    const heard = server.ask(latin1(bytes, 0, bytes.length), each);
-    const isRefused = heard.includes('-ERR Protocol error');
-    assertReplies(latin1Bytes(heard));
+    const received = server.ask(latin1(bytes, 0, bytes.length), each);
+    const isRefused = received.includes('-ERR Protocol error');
+    assertReplies(latin1Bytes(received));
     if (server.isClean()) host = server;
     return !isRefused;
   },
 };
 
-function assertReplies(heard: Uint8Array): void {
+function assertReplies(received: Uint8Array): void {
   const parser = new ReplyParser();
-  for (let at = 0; at < heard.length; at = parser.position) {
-    const reply = parser.next(heard, at, heard.length);
+  for (let at = 0; at < received.length; at = parser.position) {
+    const reply = parser.next(received, at, received.length);
     assert.ok(reply !== undefined, 'the last reply is whole');
     assert.ok(reply.is !== 'broken', 'replies follow the protocol');
   }

@@ -42,9 +42,9 @@ test('each command of the README works', { skip: process.platform === 'win32' },
       return clone;
     }
     const project = join(scratch, name, 'project');
-    for (const folder of [clone, project]) {
-      mkdirSync(folder, { recursive: true });
-      copyFileSync(packed, join(folder, basename(packed)));
+    for (const directory of [clone, project]) {
+      mkdirSync(directory, { recursive: true });
+      copyFileSync(packed, join(directory, basename(packed)));
     }
     writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
     return project;
@@ -75,17 +75,17 @@ test('each command of the README works', { skip: process.platform === 'win32' },
     const cwd = await placeFor(note, `line-${i}`);
     const child = spawn('sh', ['-c', command], { cwd, env, detached: true });
     const isServer = command.includes('--port');
-    let said = '';
+    let output = '';
     await new Promise<void>((done) => {
       for (const stream of [child.stdout, child.stderr]) {
         stream.on('data', (bytes) => {
-          said += String(bytes);
-          if (isServer && /Ready to accept connections|cluster is ready/.test(said)) done();
+          output += String(bytes);
+          if (isServer && /Ready to accept connections|cluster is ready/.test(output)) done();
         });
       }
       child.once('close', () => done());
     });
-    assert.equal(child.exitCode, isServer ? null : 0, `${line}\n${said}`);
+    assert.equal(child.exitCode, isServer ? null : 0, `${line}\n${output}`);
     if (isServer) server = child;
     const made = readdirSync(cwd).find((name) => name.endsWith('.tgz'));
     if (packed === '' && made !== undefined) packed = join(cwd, made);

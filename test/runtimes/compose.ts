@@ -19,7 +19,7 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { type ComposeFile, readComposeFile, type Service } from './compose-file.ts';
 
-const [root, folder, name] = process.argv.slice(2);
+const [root, directory, name] = process.argv.slice(2);
 const examples = fileURLToPath(new URL('../../../examples/compose', import.meta.url));
 const dockerfile = readFileSync(new URL('../../../Dockerfile', import.meta.url), 'utf8');
 const environment = {
@@ -58,7 +58,7 @@ async function until(what: string, isTrue: () => Promise<boolean>): Promise<void
 
 class Containers {
   readonly #file: ComposeFile;
-  readonly #hosts = join(folder, 'hosts');
+  readonly #hosts = join(directory, 'hosts');
   readonly #addresses: Map<string, string>;
   readonly #processes = new Map<string, ChildProcess>();
   #links = 0;
@@ -95,12 +95,12 @@ class Containers {
     const { healthCheck, isJob, volumes, words } = this.#file.services.find(
       (service) => service.name === name,
     )!;
-    const folders = volumes.map(([volume, path]) => {
-      mkdirSync(join(folder, volume), { recursive: true });
-      return `${join(folder, volume)}:${path}`;
+    const directories = volumes.map(([volume, path]) => {
+      mkdirSync(join(directory, volume), { recursive: true });
+      return `${join(directory, volume)}:${path}`;
     });
     const child = spawn('unshare', ['--net', '--mount', 'sh', '-c', start, 'sh', ...words], {
-      env: { ...environment, ROOT: root, HOSTS: this.#hosts, VOLUMES: folders.join(' ') },
+      env: { ...environment, ROOT: root, HOSTS: this.#hosts, VOLUMES: directories.join(' ') },
       stdio: ['pipe', 'inherit', 'inherit'],
     });
     const ended = once(child, 'exit');

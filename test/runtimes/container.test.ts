@@ -25,7 +25,7 @@ import { Redis } from 'ioredis';
 import { makeExecutable } from '../../scripts/executables.ts';
 import { blocksFor, commandsOf } from '../compat/manual/blocks.ts';
 import { Terminal } from '../compat/manual/terminal.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { freePort, shortRun, until } from './short-run.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -46,15 +46,15 @@ class Container {
   }
 
   static async build(t: TestContext): Promise<Container> {
-    const folder = scratchFolder(t);
+    const directory = scratchDirectory(t);
     const words = [
       ...['buildah', '--storage-driver', 'vfs'],
-      ...['--root', join(folder, 'root'), '--runroot', join(folder, 'run')],
+      ...['--root', join(directory, 'root'), '--runroot', join(directory, 'run')],
     ];
     const buildah = (...args: readonly string[]): string =>
       execFileSync(words[0], [...words.slice(1), ...args], { cwd: root, encoding: 'utf8' }).trim();
     const empty = buildah('from', 'scratch');
-    buildah('copy', '--quiet', empty, baseIn(join(folder, 'base')), '/');
+    buildah('copy', '--quiet', empty, baseIn(join(directory, 'base')), '/');
     buildah('commit', '--quiet', '--rm', empty, 'base');
     const base = ['--build-arg', 'BASE=localhost/base'];
     buildah('build', '--quiet', '--isolation', 'chroot', ...base, '--tag', 'starling', '.');
@@ -81,41 +81,41 @@ class Container {
   }
 
   /** Returns the output of a command, like `docker exec`. */
-  async run(folder: string, ...args: readonly string[]): Promise<string> {
+  async run(directory: string, ...args: readonly string[]): Promise<string> {
     const [program, ...words] = this.entry(...args);
-    return (await promisify(execFile)(program, words, { cwd: folder })).stdout.trim();
+    return (await promisify(execFile)(program, words, { cwd: directory })).stdout.trim();
   }
 }
 
-function baseIn(folder: string): string {
-  const packages = join(folder, '..', 'packages');
+function baseIn(directory: string): string {
+  const packages = join(directory, '..', 'packages');
   mkdirSync(packages);
-  mkdirSync(folder);
+  mkdirSync(directory);
   // APT's sandbox user cannot write to the test's directory.
   execFileSync('apt-get', ['-o', 'APT::Sandbox::User=root', 'download', ...basePackages], {
     cwd: packages,
     stdio: 'ignore',
   });
   for (const name of readdirSync(packages)) {
-    execFileSync('dpkg-deb', ['--extract', join(packages, name), folder]);
+    execFileSync('dpkg-deb', ['--extract', join(packages, name), directory]);
   }
-  execFileSync('chroot', [folder, '/bin/busybox', '--install', '-s', '/bin']);
-  return folder;
+  execFileSync('chroot', [directory, '/bin/busybox', '--install', '-s', '/bin']);
+  return directory;
 }
 
 async function takesOver(t: TestContext, container: Container): Promise<void> {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const port = String(await freePort());
-  writeFileSync(join(folder, 'redis.conf'), `port ${port}\nrequirepass secret\nsave 3600 1\n`);
+  writeFileSync(join(directory, 'redis.conf'), `port ${port}\nrequirepass secret\nsave 3600 1\n`);
   const [program, ...words] = container.entry('/srv/run/redis.conf', '--loglevel', 'warning');
-  const server = spawn(program, words, { cwd: folder, stdio: 'ignore' });
+  const server = spawn(program, words, { cwd: directory, stdio: 'ignore' });
   const ended = new Promise((done) => server.once('close', done));
   t.after(() => server.kill('SIGKILL'));
   const cli = (...args: readonly string[]): Promise<string> =>
-    container.run(folder, 'redis-cli', '-p', port, '-a', 'secret', '--no-auth-warning', ...args);
+    container.run(directory, 'redis-cli', '-p', port, '-a', 'secret', '--no-auth-warning', ...args);
   await until('a healthy container', async () => {
     const health = `redis-cli -p ${port} -a secret --no-auth-warning ping | grep PONG`;
-    return (await container.run(folder, 'sh', '-c', health).catch(() => '')) === 'PONG';
+    return (await container.run(directory, 'sh', '-c', health).catch(() => '')) === 'PONG';
   });
   assert.equal(await cli('set', 'greeting', 'hello'), 'OK');
   assert.match(await cli('config', 'get', 'protected-mode'), /no$/);
@@ -125,15 +125,15 @@ async function takesOver(t: TestContext, container: Container): Promise<void> {
   assert.match(readFileSync(`/proc/${pid}/status`, 'utf8'), /^Uid:\t999\t999\t999\t999$/m);
   process.kill(Number(pid), 'SIGTERM');
   await ended;
-  const saved = statSync(join(folder, 'dump.rdb'));
+  const saved = statSync(join(directory, 'dump.rdb'));
   assert.deepEqual([saved.uid, saved.gid, saved.mode & 0o777], [redisUser, redisUser, 0o600]);
 }
 
 /** Starts a server, saves, and shuts it down. Returns how it was running. */
-async function inspect(t: TestContext, folder: string, command: readonly string[]) {
+async function inspect(t: TestContext, directory: string, command: readonly string[]) {
   const port = await freePort();
   const args = [...command.slice(1), '--port', String(port), '--bind', '127.0.0.1'];
-  const server = spawn(command[0], args, { cwd: folder });
+  const server = spawn(command[0], args, { cwd: directory });
   t.after(() => server.kill('SIGKILL'));
   const ended = once(server, 'close');
   let output = '';
@@ -166,21 +166,21 @@ async function startsInEveryWay(t: TestContext, container: Container): Promise<v
   const entrypoint = 'docker-entrypoint.sh';
   await t.test('protected mode is off in a shell that bypasses the entrypoint', async (t) => {
     const command = container.command([], 'sh', '-c', 'redis-server "$@"', 'sh');
-    assert.equal((await inspect(t, scratchFolder(t), command)).protectedMode, 'no');
+    assert.equal((await inspect(t, scratchDirectory(t), command)).protectedMode, 'no');
   });
   await t.test('an included file enables protected mode', async (t) => {
-    const folder = scratchFolder(t);
-    writeFileSync(join(folder, 'redis.conf'), 'include included.conf\n');
-    writeFileSync(join(folder, 'included.conf'), 'protected-mode yes\n');
-    assert.equal((await inspect(t, folder, container.entry('redis.conf'))).protectedMode, 'yes');
+    const directory = scratchDirectory(t);
+    writeFileSync(join(directory, 'redis.conf'), 'include included.conf\n');
+    writeFileSync(join(directory, 'included.conf'), 'protected-mode yes\n');
+    assert.equal((await inspect(t, directory, container.entry('redis.conf'))).protectedMode, 'yes');
   });
   await t.test('it starts by its full path with a read-only file in the volume', async (t) => {
-    const folder = scratchFolder(t);
-    writeFileSync(join(folder, 'redis.conf'), '');
-    symlinkSync('/etc/passwd', join(folder, 'link'));
+    const directory = scratchDirectory(t);
+    writeFileSync(join(directory, 'redis.conf'), '');
+    symlinkSync('/etc/passwd', join(directory, 'link'));
     const mount = ['--volume', '"$PWD/redis.conf:/srv/run/redis.conf:ro"'];
     const command = container.command(mount, entrypoint, '/usr/local/bin/redis-server');
-    const { output, protectedMode, uid } = await inspect(t, folder, command);
+    const { output, protectedMode, uid } = await inspect(t, directory, command);
     assert.deepEqual([protectedMode, uid], ['no', redisUser]);
     assert.match(output, /could not change the owner/);
     assert.equal(statSync(join(container.root, 'etc/passwd')).uid, 0);
@@ -188,7 +188,7 @@ async function startsInEveryWay(t: TestContext, container: Container): Promise<v
   await t.test('it starts and saves to /data with all capabilities dropped', async (t) => {
     const dropAll = ['/usr/bin/setpriv', '--bounding-set=-all', '--inh-caps=-all', '--'];
     const command = container.command(['--workingdir', '/data'], ...dropAll, entrypoint);
-    const { hasCapabilities, uid } = await inspect(t, scratchFolder(t), command);
+    const { hasCapabilities, uid } = await inspect(t, scratchDirectory(t), command);
     assert.deepEqual([uid, hasCapabilities], [0, false]);
   });
 }
@@ -197,7 +197,7 @@ async function startsInEveryWay(t: TestContext, container: Container): Promise<v
 async function composes(t: TestContext, root: string, file: string): Promise<void> {
   const script = fileURLToPath(new URL('compose.js', import.meta.url));
   const alone = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
-  const words = [...alone, process.execPath, script, root, scratchFolder(t), file];
+  const words = [...alone, process.execPath, script, root, scratchDirectory(t), file];
   await promisify(execFile)('unshare', words, { maxBuffer: Number.POSITIVE_INFINITY }).catch(
     ({ stderr, stdout }) => assert.fail(`${stdout}\n${stderr}`),
   );

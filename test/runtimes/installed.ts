@@ -37,14 +37,14 @@ const packages = [
 ];
 
 export async function installRuntimes(): Promise<readonly Installed[]> {
-  const folder = join(tmpdir(), 'starling-runtimes');
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'package.json'), '{ "private": true }\n');
+  const directory = join(tmpdir(), 'starling-runtimes');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, 'package.json'), '{ "private": true }\n');
   const quiet = ['--no-audit', '--no-fund', '--prefer-offline', '--loglevel=error'];
   const args = ['install', '--ignore-scripts', '--no-save', ...quiet, ...packages];
-  await promisify(execFile)('npm', args, { cwd: folder, shell: platform === 'win32' });
+  await promisify(execFile)('npm', args, { cwd: directory, shell: platform === 'win32' });
   const file = (...names: readonly string[]): string => {
-    const path = join(folder, 'node_modules', ...names);
+    const path = join(directory, 'node_modules', ...names);
     return platform === 'win32' ? `${path}.exe` : path;
   };
   return [

@@ -4,7 +4,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 
 const isolated = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
 const isPossible = spawnSync('unshare', [...isolated, 'ip', 'link']).status === 0;
@@ -13,7 +13,7 @@ test('the StatefulSet becomes ready, and again after all pods restart at new add
   skip: !isPossible && 'namespaces are not available',
 }, async (t) => {
   const script = fileURLToPath(new URL('kubernetes.js', import.meta.url));
-  const words = [...isolated, process.execPath, script, scratchFolder(t)];
+  const words = [...isolated, process.execPath, script, scratchDirectory(t)];
   await promisify(execFile)('unshare', words, { maxBuffer: Number.POSITIVE_INFINITY }).catch(
     ({ stderr, stdout }) => assert.fail(`${stdout}\n${stderr}`),
   );

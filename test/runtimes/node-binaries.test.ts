@@ -4,10 +4,10 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { NodeBinaries } from '../../scripts/node-binaries.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 
 test('an archive that does not match its pinned hash is not extracted', (t) => {
-  const [directory, cache] = [scratchFolder(t), scratchFolder(t)];
+  const [directory, cache] = [scratchDirectory(t), scratchDirectory(t)];
   mkdirSync(join(cache, 'package', 'bin'), { recursive: true });
   writeFileSync(join(cache, 'package', 'bin', 'node'), 'another binary');
   execFileSync('tar', ['-czf', 'node-linux-x64-26.10.0.tgz', 'package'], { cwd: cache });
@@ -17,6 +17,6 @@ test('an archive that does not match its pinned hash is not extracted', (t) => {
 });
 
 test('a version without a pinned hash is refused', (t) => {
-  const nodes = new NodeBinaries(scratchFolder(t), scratchFolder(t));
+  const nodes = new NodeBinaries(scratchDirectory(t), scratchDirectory(t));
   assert.throws(() => nodes.binary({ package: 'node-linux-x64', version: '20.0.0' }), /no hash/);
 });

@@ -15,7 +15,15 @@ const limit = { timeout: 240_000 };
  * Tests of plain JavaScript that does not depend on the Node version. Only the oldest and newest
  * versions run them.
  */
-const plain = ['addresses', 'folder', 'held-files', 'log', 'pipe-name', 'quota', 'read-window'];
+const plain = [
+  'addresses',
+  'working-directory',
+  'held-files',
+  'log',
+  'pipe-name',
+  'quota',
+  'read-window',
+];
 const between = ['Node 22', 'Node 24'];
 
 /** Other runtimes lack Node's internal socket API, and use the documented sockets instead. */

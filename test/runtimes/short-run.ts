@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import { certificate } from '../../src/node/tls.testing.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { startStore } from '../system/s3-store.ts';
 
 /** How to start servers on a runtime. */
@@ -73,7 +73,7 @@ export async function until(what: string, isTrue: () => Promise<boolean>): Promi
 }
 
 class Server {
-  readonly folder: string;
+  readonly directory: string;
   readonly port: number;
   readonly client: Redis;
   readonly #run: Run;
@@ -84,7 +84,7 @@ class Server {
   private constructor(run: Run, port: number, args: readonly string[]) {
     const { t } = run;
     t.after(() => this.kill());
-    this.folder = scratchFolder(t);
+    this.directory = scratchDirectory(t);
     this.port = port;
     this.#run = run;
     const address = ['--port', String(port), '--bind', '127.0.0.1'];
@@ -98,16 +98,17 @@ class Server {
     { args = [], files = [] }: { args?: readonly string[]; files?: readonly string[] } = {},
   ): Promise<Server> {
     const server = new Server(run, await freePort(), args);
-    for (const path of files) copyFileSync(path, join(server.folder, path.replace(/.*[\\/]/, '')));
+    for (const path of files)
+      copyFileSync(path, join(server.directory, path.replace(/.*[\\/]/, '')));
     await server.start();
     return server;
   }
 
   async start(): Promise<void> {
     const { environment, server } = this.#run.runtime;
-    const output = openSync(join(this.folder, 'output.txt'), 'a');
+    const output = openSync(join(this.directory, 'output.txt'), 'a');
     const child = spawn(server[0], [...server.slice(1), ...this.#args], {
-      cwd: this.folder,
+      cwd: this.directory,
       env: { ...process.env, ...environment },
       stdio: ['ignore', output, output],
       detached: process.platform !== 'win32',
@@ -124,7 +125,7 @@ class Server {
   }
 
   get output(): string {
-    return readFileSync(join(this.folder, 'output.txt'), 'latin1');
+    return readFileSync(join(this.directory, 'output.txt'), 'latin1');
   }
 
   async #ended(child: ChildProcess): Promise<number | null> {
@@ -224,7 +225,7 @@ async function useServer(run: Run): Promise<void> {
   const isSaving = async () => (await server.info('rdb_bgsave_in_progress')) !== '0';
   await until('the end of the save', async () => !(await isSaving()));
   assert.equal(await server.info('rdb_last_bgsave_status'), 'ok', server.output);
-  const files = [join(server.folder, 'dump.rdb')];
+  const files = [join(server.directory, 'dump.rdb')];
   const replica = await Server.start(run, { args: ['--save', ''], files });
   await assertFilled(replica.client);
 
@@ -267,7 +268,7 @@ async function backUpAndRestore(run: Run): Promise<void> {
   await until('a backup', async () => Number(await server.info('backup_last_size')) > 0);
   await server.shutDown();
 
-  const keyFile = join(scratchFolder(run.t), 'key.txt');
+  const keyFile = join(scratchDirectory(run.t), 'key.txt');
   writeFileSync(keyFile, `${secretKey}\n`);
   const restored = await Server.start(run, {
     args: ['--save', '', '--restore-from', bucket, '--restore-identity', 'key.txt'],

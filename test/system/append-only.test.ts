@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
-import { Client, scratchFolder, startServer } from './program.ts';
+import { Client, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_KILLS sets the number of kills. The default keeps the test short. */
 const kills = Number(process.env.STARLING_KILLS ?? 4);
@@ -23,11 +23,11 @@ async function countUp(t: TestContext, port: number, key: string): Promise<numbe
 }
 
 test('a server that is killed under load has lost nothing that it acknowledged', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const random = new Prng(1);
   let last: number[] = Array.from({ length: clients }, () => 0);
   for (let life = 0; life <= kills; life++) {
-    const { port, program } = await startServer(t, always, { folder });
+    const { port, program } = await startServer(t, always, { directory });
     const client = await Client.connect(t, port);
     for (const [i, acknowledged] of last.entries()) {
       const found = Number(await client.run('GET', `k${i}`)) || 0;
@@ -46,8 +46,8 @@ test('a server that is killed under load has lost nothing that it acknowledged',
 });
 
 test('a rewrite leaves a base, an increment and the manifest, and nothing else', async (t) => {
-  const folder = scratchFolder(t);
-  const { port, program } = await startServer(t, ['--save', ''], { folder });
+  const directory = scratchDirectory(t);
+  const { port, program } = await startServer(t, ['--save', ''], { directory });
   const client = await Client.connect(t, port);
   await client.run('SET', 'a', '1');
   assert.equal(await client.run('CONFIG', 'SET', 'appendonly', 'yes'), 'OK');
@@ -60,34 +60,37 @@ test('a rewrite leaves a base, an increment and the manifest, and nothing else',
     'appendonly.aof.2.incr.aof',
     'appendonly.aof.manifest',
   ];
-  while (readdirSync(join(folder, 'appendonlydir')).length > names.length) {
+  while (readdirSync(join(directory, 'appendonlydir')).length > names.length) {
     await client.run('PING');
   }
-  assert.deepEqual(readdirSync(join(folder, 'appendonlydir')).sort(), names);
-  assert.deepEqual(readdirSync(folder), ['appendonlydir']);
+  assert.deepEqual(readdirSync(join(directory, 'appendonlydir')).sort(), names);
+  assert.deepEqual(readdirSync(directory), ['appendonlydir']);
   program.signal('SIGKILL');
   await program.end();
-  const again = await startServer(t, always, { folder });
+  const again = await startServer(t, always, { directory });
   const other = await Client.connect(t, again.port);
   assert.deepEqual([await other.run('GET', 'a'), await other.run('GET', 'b')], ['1', '2']);
 });
 
 test('automatic rewrites back off after three failures', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const growing = ['--appendonly', 'yes', '--auto-aof-rewrite-min-size', '1kb'];
-  const { port, program } = await startServer(t, growing, { folder });
+  const { port, program } = await startServer(t, growing, { directory });
   const client = await Client.connect(t, port);
-  const inTheWay = join(folder, `temp-rewriteaof-bg-${program.pid}.aof`);
-  mkdirSync(inTheWay);
+  const conflicting = join(directory, `temp-rewriteaof-bg-${program.pid}.aof`);
+  mkdirSync(conflicting);
   for (let failed = 1; failed <= 3; failed++) {
     assert.match(await client.run('BGREWRITEAOF'), /rewriting started$/);
     await program.line('Background AOF rewrite terminated with error', failed);
   }
-  const manifest = readFileSync(join(folder, 'appendonlydir', 'appendonly.aof.manifest'), 'utf8');
+  const manifest = readFileSync(
+    join(directory, 'appendonlydir', 'appendonly.aof.manifest'),
+    'utf8',
+  );
   assert.equal(manifest.split('\n').length, 6, 'a base, four increments and a last line end');
   await client.run('SET', 'large', 'x'.repeat(10_000));
   await program.line('has repeatedly failed and triggered the limit, will retry in 1 minutes');
-  rmdirSync(inTheWay);
+  rmdirSync(conflicting);
   assert.match(await client.run('BGREWRITEAOF'), /rewriting started$/);
   await program.line('Background AOF rewrite finished successfully');
 });

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
-import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');
 /** Not a literal, or the compiler would look for type declarations that are not built yet. */
@@ -16,7 +16,7 @@ const { startCluster } = (await import(packageName)) as typeof import('../../src
 const run = promisify(execFile);
 
 test('all shards are restored to the same second, into a cluster of another size', async (t) => {
-  const place = join(scratchFolder(t), 'backups');
+  const place = join(scratchDirectory(t), 'backups');
   mkdirSync(place);
   const directives = { 'backup-to': place, 'backup-changes-every': 1 };
   const cluster = await startCluster({ primaries: 3, replicas: 0, directives });
@@ -66,13 +66,13 @@ const tlsFiles = {
 };
 
 test('a backup is restored into a server and a cluster that use TLS', async (t) => {
-  const folder = scratchFolder(t);
-  const backed = await startServer(t, ['--backup-to', folder, '--backup-name', 'one']);
+  const directory = scratchDirectory(t);
+  const backed = await startServer(t, ['--backup-to', directory, '--backup-name', 'one']);
   const writer = await Client.connect(t, backed.port);
   for (let i = 0; i < 100; i++) await writer.run('RPUSH', `key:${i}`, 'a', String(i));
   await writer.run('SET', 'soon', 'x', 'PXAT', '4102444800000');
   await writer.run('CONFIG', 'SET', 'backup-schedule', '10s');
-  const made = join(folder, 'one');
+  const made = join(directory, 'one');
   const isMade = (): boolean =>
     existsSync(made) && readdirSync(made).some((name) => name.endsWith('-101.rdb'));
   while (!isMade()) await writer.run('PING');
@@ -108,7 +108,7 @@ test('a backup is restored into a server and a cluster that use TLS', async (t) 
   const files = ['--cacert', 'authority.crt', '--cert', 'client.crt', '--key', 'client.key'];
   const tls = ['--tls', ...files.map((word) => (word.startsWith('-') ? word : certificate(word)))];
   for (const { port } of [single, first]) {
-    const args = [program, 'restore', folder, '--into', `127.0.0.1:${port}`];
+    const args = [program, 'restore', directory, '--into', `127.0.0.1:${port}`];
     await assert.rejects(run(process.execPath, args), 'without TLS');
     const { stdout } = await run(process.execPath, [...args, ...tls]);
     assert.match(stdout, /^one: 101 keys as of /);

@@ -16,7 +16,7 @@ import { parseOptions } from '../../src/tools/backup/options.ts';
 import { Report } from '../../src/tools/backup/report.ts';
 import { restore } from '../../src/tools/backup/restore.ts';
 import { Link, textsOf } from '../../src/tools/cluster/link.ts';
-import { Client, scratchFolder } from './program.ts';
+import { Client, scratchDirectory } from './program.ts';
 
 const platform = nodePlatform();
 
@@ -52,7 +52,7 @@ async function makeBackup(t: TestContext, destination: string): Promise<readonly
   mkdirSync(destination);
   const directives = { 'backup-name': 'one', 'backup-changes-every': 2, 'backup-schedule': '10s' };
   const server = await startServer({
-    directives: { ...directives, 'enable-protected-configs': 'yes', dir: scratchFolder(t) },
+    directives: { ...directives, 'enable-protected-configs': 'yes', dir: scratchDirectory(t) },
   });
   t.after(() => server.close());
   const client = await Client.connect(t, server.port);
@@ -137,7 +137,7 @@ function damagesOf(original: string): Damage[] {
 }
 
 test('with any file removed, truncated or swapped, a restore fails or gives the right data', async (t) => {
-  const scratch = scratchFolder(t);
+  const scratch = scratchDirectory(t);
   const original = join(scratch, 'original');
   const seconds = await makeBackup(t, original);
   const copy = join(scratch, 'copy');
@@ -180,7 +180,7 @@ test('with any file removed, truncated or swapped, a restore fails or gives the 
 });
 
 test('a gap is an error that names the missing file, unless it is accepted', async (t) => {
-  const scratch = scratchFolder(t);
+  const scratch = scratchDirectory(t);
   const destination = join(scratch, 'backups');
   const seconds = await makeBackup(t, destination);
   const directory = join(destination, 'one');

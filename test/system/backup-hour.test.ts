@@ -18,7 +18,7 @@ import type { Reply } from '../../src/resp/reply.ts';
 import { Connection, ConnectionLost } from '../../src/tools/cli/connection.ts';
 import { replyText } from '../../src/tools/cli/format.ts';
 import { contentsOf, History, numberKey } from './history.ts';
-import { freePort, isFreePort, Program, scratchFolder, startServer } from './program.ts';
+import { freePort, isFreePort, Program, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_MINUTES sets the duration and STARLING_SEED the seed. The default run is short. */
 const minutes = Number(process.env.STARLING_MINUTES ?? 0.5);
@@ -69,13 +69,13 @@ function connect(port: number): Promise<Connection> {
 }
 
 /** Starts the S3 server in its own process, so that it does not delay the clients here. */
-async function startBucket(t: TestContext, folder: string): Promise<Record<string, string>> {
+async function startBucket(t: TestContext, directory: string): Promise<Record<string, string>> {
   const path = createRequire(import.meta.url).resolve('@20minutes/s3rver');
   const options = {
     address: '127.0.0.1',
     port: await freePort(),
     silent: true,
-    directory: folder,
+    directory,
     configureBuckets: [{ name: 'backups' }],
   };
   const code = `const S3rver = require(${JSON.stringify(path)});
@@ -97,7 +97,7 @@ async function startBucket(t: TestContext, folder: string): Promise<Record<strin
 class Member {
   readonly port: number;
   readonly #t: TestContext;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #args: readonly string[];
   readonly #environment: Readonly<Record<string, string>>;
   #program: Program | undefined;
@@ -118,15 +118,15 @@ class Member {
   ) {
     this.#t = t;
     this.port = port;
-    this.#folder = scratchFolder(t);
+    this.#directory = scratchDirectory(t);
     this.#args = ['own.conf', ...args];
     this.#environment = environment;
     const common = [`port ${port}`, 'bind 127.0.0.1', 'logfile own.log'];
-    writeFileSync(join(this.#folder, 'own.conf'), [...common, ...lines, ''].join('\n'));
+    writeFileSync(join(this.#directory, 'own.conf'), [...common, ...lines, ''].join('\n'));
   }
 
   start(): void {
-    const options = { folder: this.#folder, environment: this.#environment };
+    const options = { directory: this.#directory, environment: this.#environment };
     this.#program = new Program(this.#t, this.#args, options);
   }
 
@@ -201,13 +201,13 @@ class Group {
 
   /** Returns the primary according to most of the reachable Sentinels. */
   async primary(): Promise<Member> {
-    const said = new Map<string, number>();
+    const output = new Map<string, number>();
     for (const sentinel of this.sentinels) {
       const info = await sentinel.ask('INFO', 'sentinel').catch(() => '');
       const [, port = ''] = /address=127\.0\.0\.1:(\d+)/.exec(info) ?? [];
-      said.set(port, (said.get(port) ?? 0) + 1);
+      output.set(port, (output.get(port) ?? 0) + 1);
     }
-    const found = this.servers.find(({ port }) => (said.get(String(port)) ?? 0) >= 2);
+    const found = this.servers.find(({ port }) => (output.get(String(port)) ?? 0) >= 2);
     if (found === undefined) throw new ConnectionLost('the Sentinels name no primary', true);
     return found;
   }
@@ -492,8 +492,8 @@ function gapsOf(
 }
 
 test('points in time across kills and failovers are restored exactly', async (t) => {
-  const folder = scratchFolder(t);
-  const environment = await startBucket(t, join(folder, 'bucket'));
+  const directory = scratchDirectory(t);
+  const environment = await startBucket(t, join(directory, 'bucket'));
   const env = { ...process.env, ...environment };
   const group = await Group.start(t, environment);
   const writers = Array.from({ length: clientCount }, (_, client) => new Writer(group, client));
@@ -519,7 +519,7 @@ test('points in time across kills and failovers are restored exactly', async (t)
     words: readonly string[],
     unitOf: (history: History, last: string | undefined) => number,
   ): Promise<void> => {
-    const target = join(folder, `restored${words.join('')}`);
+    const target = join(directory, `restored${words.join('')}`);
     await restore(target, ...words);
     const server = await startServer(t, ['--dir', target, '--appendonly', 'yes']);
     const connection = await connect(server.port);
@@ -550,6 +550,6 @@ test('points in time across kills and failovers are restored exactly', async (t)
   if (isFlushPromised) await compare(['--before', 'FLUSHALL'], ({ beforeFlush }) => beforeFlush);
   // If a fault left a gap, a restore to that time must report it.
   if (gap === undefined) return;
-  const said = restore(join(folder, 'gap'), '--to', String(gap));
-  await assert.rejects(said, /The backup does not cover /);
+  const output = restore(join(directory, 'gap'), '--to', String(gap));
+  await assert.rejects(output, /The backup does not cover /);
 });

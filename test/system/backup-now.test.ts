@@ -5,7 +5,7 @@ import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 const tool = await shippedProgram('starling-backup');
 
@@ -19,7 +19,7 @@ function now(port: number): Promise<string> {
 }
 
 test('now finds the replica that makes the backups, and reports the result', async (t) => {
-  const destination = scratchFolder(t);
+  const destination = scratchDirectory(t);
   const primary = await startServer(t, ['--repl-diskless-sync-delay', '0']);
   assert.match(await now(primary.port), /^1 Neither 127\.0\.0\.1:\d+ nor a server/);
   const follows = ['--replicaof', `127.0.0.1 ${primary.port}`];
@@ -35,15 +35,15 @@ test('now finds the replica that makes the backups, and reports the result', asy
     names.map((name) => name.split('-').at(-1)),
     ['0.rdb', '1.rdb'],
   );
-  renameSync(destination, join(scratchFolder(t), 'unmounted'));
+  renameSync(destination, join(scratchDirectory(t), 'unmounted'));
   assert.match(await now(primary.port), /^1 The backup on \S+ failed: .*No such file/);
-  const nobody = await freePort();
-  assert.match(await now(nobody), new RegExp(`^1 .*127.0.0.1:${nobody}`));
+  const unusedPort = await freePort();
+  assert.match(await now(unusedPort), new RegExp(`^1 .*127.0.0.1:${unusedPort}`));
 });
 
 test('SIGUSR2 makes starling-backup run store a snapshot', async (t) => {
   const { port } = await startServer(t, ['--repl-diskless-sync-delay', '0']);
-  const args = ['run', '--from', `127.0.0.1:${port}`, '--to', scratchFolder(t)];
+  const args = ['run', '--from', `127.0.0.1:${port}`, '--to', scratchDirectory(t)];
   const run = new Program(t, [tool, ...args], { peer: process.execPath });
   await run.line('Backup done');
   run.signal('SIGUSR2');

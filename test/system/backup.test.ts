@@ -7,19 +7,19 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Client, scratchFolder, startServer } from './program.ts';
+import { Client, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');
 const run = promisify(execFile);
 
-interface Said {
+interface ToolResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly code?: number;
 }
 
-function backup(...args: string[]): Promise<Said> {
-  return run(process.execPath, [program, ...args]).catch((error: Said) => error);
+function backup(...args: string[]): Promise<ToolResult> {
+  return run(process.execPath, [program, ...args]).catch((error: ToolResult) => error);
 }
 
 async function sent(client: Client): Promise<void> {
@@ -29,8 +29,8 @@ async function sent(client: Client): Promise<void> {
 }
 
 test('a FLUSHALL is undone by restoring to just before it', async (t) => {
-  const folder = scratchFolder(t);
-  const place = join(folder, 'backups');
+  const directory = scratchDirectory(t);
+  const place = join(directory, 'backups');
   mkdirSync(place);
   const args = ['--backup-to', place, '--backup-name', 'one', '--backup-changes-every', '1'];
   const server = await startServer(t, [...args, '--save', '']);
@@ -48,11 +48,11 @@ test('a FLUSHALL is undone by restoring to just before it', async (t) => {
     /^Backups of one, in UTC:\n {2}\S+Z {2}\d keys/,
   );
   assert.match((await backup('check', place)).stdout, /^good {2}\S+\.rdb\n$/);
-  const target = join(folder, 'restored');
+  const target = join(directory, 'restored');
   const none = await backup('restore', place, target, '--before', 'HSET');
   assert.match(none.stderr, /^No HSET command was found after the snapshot of /);
-  const said = await backup('restore', place, target, '--before', 'flushall');
-  assert.match(said.stdout, /--appendonly yes\n$/, said.stderr);
+  const result = await backup('restore', place, target, '--before', 'flushall');
+  assert.match(result.stdout, /--appendonly yes\n$/, result.stderr);
   const again = await startServer(t, ['--dir', target, '--appendonly', 'yes']);
   const reader = await Client.connect(t, again.port);
   assert.equal(await reader.run('DBSIZE'), '3');
@@ -72,10 +72,10 @@ const publicKey = 'age1qladms6xhqqycurm8aw9j6uulmksdd2z3me6zvyzqw4w4s7cdyrs78033
 const secretKey = 'AGE-SECRET-KEY-15NG0CW4K5CGXA6GQQKST0TCDVRAXMA5XRR6AVYY90M5GW7K9E8SS03X406';
 
 test('an encrypted backup is restored with its secret key, and with no other', async (t) => {
-  const folder = scratchFolder(t);
-  const place = join(folder, 'backups');
+  const directory = scratchDirectory(t);
+  const place = join(directory, 'backups');
   mkdirSync(place);
-  const keyFile = join(folder, 'key.txt');
+  const keyFile = join(directory, 'key.txt');
   writeFileSync(keyFile, `# a comment\n${secretKey}\n`);
   const debug = ['--enable-debug-command', 'yes', '--save', ''];
   const args = ['--backup-to', place, '--backup-name', 'one', '--backup-recipients', publicKey];
@@ -99,7 +99,7 @@ test('an encrypted backup is restored with its secret key, and with no other', a
   }
   assert.match((await backup('check', place, '--identity', keyFile)).stdout, /^good/);
   assert.equal((await backup('check', place)).code, 1);
-  const keyless = await backup('restore', place, join(folder, 'keyless'));
+  const keyless = await backup('restore', place, join(directory, 'keyless'));
   assert.match(keyless.stderr, /^The backup is encrypted\. Specify .* --identity/);
   const from = ['--restore-from', place, '--restore-identity', keyFile];
   const again = await startServer(t, [...debug, ...from]);
@@ -113,7 +113,7 @@ const golden = fileURLToPath(new URL('../../../test/golden/backup/', import.meta
 test('a version 1 backup is restored, whichever key it was encrypted for', async (t) => {
   const ring = join(golden, 'key-ring.txt');
   const place = join(golden, 'files');
-  const keyFile = join(scratchFolder(t), 'key.txt');
+  const keyFile = join(scratchDirectory(t), 'key.txt');
   writeFileSync(keyFile, readFileSync(ring, 'latin1').trim().split('\n').at(-1) ?? '');
   for (const line of readFileSync(join(golden, 'seconds.txt'), 'latin1').trim().split('\n')) {
     const [time, key, digest] = line.split(' ');
@@ -129,7 +129,7 @@ test('a version 1 backup is restored, whichever key it was encrypted for', async
 });
 
 test('a key change starts a snapshot, and leaves no gap', async (t) => {
-  const place = scratchFolder(t);
+  const place = scratchDirectory(t);
   const args = ['--backup-to', place, '--backup-name', 'one', '--backup-changes-every', '60'];
   const server = await startServer(t, [...args, '--save', '']);
   const client = await Client.connect(t, server.port);
@@ -148,26 +148,26 @@ test('a key change starts a snapshot, and leaves no gap', async (t) => {
 });
 
 test('with backup-by replica the primary takes backups only while it has no replica', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const args = ['--backup-by', 'replica', '--save', '', '--enable-protected-configs', 'yes'];
   const { port } = await startServer(t, args);
   const primary = await Client.connect(t, port);
   await primary.run('SET', 'a', '1');
   const more = ['--replicaof', '127.0.0.1', String(port), '--repl-diskless-sync-delay', '0'];
-  const replica = await startServer(t, [...args, ...more, '--backup-to', folder]);
+  const replica = await startServer(t, [...args, ...more, '--backup-to', directory]);
   const other = await Client.connect(t, replica.port);
   const made = async (client: Client): Promise<boolean> =>
     /backup_last_time:[1-9]/.test(await client.run('INFO', 'persistence'));
   while (!/state=online/.test(await primary.run('INFO', 'replication')));
-  await primary.run('CONFIG', 'SET', 'backup-to', folder);
+  await primary.run('CONFIG', 'SET', 'backup-to', directory);
   while (!(await made(other)));
-  const [name] = readdirSync(folder);
-  const files = readdirSync(join(folder, name)).filter((file) => file.endsWith('.rdb'));
+  const [name] = readdirSync(directory);
+  const files = readdirSync(join(directory, name)).filter((file) => file.endsWith('.rdb'));
   assert.match(files.join(), /-1\.rdb$/, 'it had the data of its primary');
   assert.equal(files.length, 1);
   assert(!(await made(primary)));
   other.send('SHUTDOWN');
   await replica.program.end();
   while (!(await made(primary)));
-  assert.equal(readdirSync(folder).length, 2);
+  assert.equal(readdirSync(directory).length, 2);
 });

@@ -10,7 +10,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { bundleIfOld } from '../../scripts/bundle.ts';
-import { scratchFolder } from './program.ts';
+import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 const shipped = dirname(fileURLToPath(import.meta.resolve('starling')));
@@ -40,17 +40,17 @@ const program = `
     });
   });`;
 
-async function linesOf(folder: string, ...flags: readonly string[]): Promise<string[]> {
-  const args = [...flags, '--eval', program, join(folder, 'index.js')];
+async function linesOf(directory: string, ...flags: readonly string[]): Promise<string[]> {
+  const args = [...flags, '--eval', program, join(directory, 'index.js')];
   const env = { ...process.env, NODE_OPTIONS: '' };
   const { stdout } = await promisify(execFile)(process.execPath, args, { env });
   return stdout.trimEnd().split('\n');
 }
 
 function copyOfPackage(t: TestContext): string {
-  const folder = scratchFolder(t);
-  cpSync(shipped, folder, { recursive: true });
-  return folder;
+  const directory = scratchDirectory(t);
+  cpSync(shipped, directory, { recursive: true });
+  return directory;
 }
 
 test('the package has a cache that V8 accepts', async () => {
@@ -66,9 +66,9 @@ test('stack traces point to the sources if Node reads source maps', async () => 
 test('a cache that V8 rejects is ignored', async (t) => {
   const [cache, reply] = await linesOf(shipped, '--no-opt');
   assert.deepEqual([cache, reply], ['rejected', '+PONG'], 'made with other flags');
-  const folder = copyOfPackage(t);
-  writeFileSync(join(folder, String(cacheName)), 'no cache at all');
-  assert.deepEqual((await linesOf(folder)).slice(0, 2), ['rejected', '+PONG'], 'not a cache');
+  const directory = copyOfPackage(t);
+  writeFileSync(join(directory, String(cacheName)), 'no cache at all');
+  assert.deepEqual((await linesOf(directory)).slice(0, 2), ['rejected', '+PONG'], 'not a cache');
 });
 
 test('the engine is not wrapped for lazy loading, which would hide its constants from V8', () => {
@@ -84,8 +84,8 @@ test('the package stays small', () => {
 });
 
 test('the package works without a cache', async (t) => {
-  const folder = copyOfPackage(t);
-  rmSync(join(folder, String(cacheName)));
-  const [reply] = await linesOf(folder);
+  const directory = copyOfPackage(t);
+  rmSync(join(directory, String(cacheName)));
+  const [reply] = await linesOf(directory);
   assert.equal(reply, '+PONG');
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 test('CONFIG SET changes the port, and keeps the old one if that fails', async (t) => {
   const { port, program } = await startServer(t, []);
@@ -37,11 +37,11 @@ test('CONFIG SET adds and removes bind addresses of one port', async (t) => {
 });
 
 test('CONFIG REWRITE writes the file that the server was started with', async (t) => {
-  const folder = scratchFolder(t);
-  const path = join(folder, 'a.conf');
+  const directory = scratchDirectory(t);
+  const path = join(directory, 'a.conf');
   writeFileSync(path, '# mine\nbind 127.0.0.1\nhz 20\n');
   const port = await freePort();
-  const program = new Program(t, ['a.conf', '--port', String(port)], { folder });
+  const program = new Program(t, ['a.conf', '--port', String(port)], { directory });
   await program.line('Ready to accept connections');
   const client = await Client.connect(t, port);
   assert.equal(await client.run('CONFIG', 'SET', 'hz', '30', 'timeout', '9'), 'OK');

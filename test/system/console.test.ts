@@ -187,8 +187,8 @@ test('the topology has every replica, seen from each, and commands reach it', as
     commands: [['CLIENT', 'INFO']],
   });
   assert.match((again.body.replies as readonly string[])[0], / db=0 /);
-  const nobody = await replica.browser.ask('/api/commands', { node: '127.0.0.1:1', commands });
-  assert.equal(nobody.status, 404);
+  const unreachable = await replica.browser.ask('/api/commands', { node: '127.0.0.1:1', commands });
+  assert.equal(unreachable.status, 404);
 });
 
 test('there is a row of history for each second', async (t) => {

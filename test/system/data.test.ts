@@ -8,7 +8,7 @@ import { Cluster, Redis } from 'ioredis';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { RunningServer, StartServerOptions } from '../../src/api/index.ts';
 import { type After, testBoth, type World } from './both-worlds.ts';
-import { scratchFolder } from './program.ts';
+import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 /** Not a literal, or the compiler would look for type declarations that are not built yet. */
@@ -123,15 +123,15 @@ testBoth(
 );
 
 test('an RDB file is loaded, and a corrupt one changes nothing', async (t) => {
-  const folder = scratchFolder(t);
-  const saved = await started(t, { dir: folder });
+  const directory = scratchDirectory(t);
+  const saved = await started(t, { dir: directory });
   await saved.load(fixtures);
   await saved.load({ elsewhere: 1 }, { database: 3 });
   const source = clientOf(t, saved);
   const library = "#!lua name=lib\nredis.register_function('f', function() return 7 end)";
   await source.function('LOAD', library);
   await source.save();
-  const path = join(folder, 'dump.rdb');
+  const path = join(directory, 'dump.rdb');
   const server = await started(t);
   const client = clientOf(t, server);
   await server.load(path);
@@ -144,7 +144,7 @@ test('an RDB file is loaded, and a corrupt one changes nothing', async (t) => {
   writeFileSync(path, 'REDIS0011 and rubbish');
   const digest = await client.debug('DIGEST');
   await assert.rejects(server.load(path), /load: .*dump\.rdb: .*/);
-  await assert.rejects(server.load(join(folder, 'none.rdb')), /no such file/);
+  await assert.rejects(server.load(join(directory, 'none.rdb')), /no such file/);
   assert.equal(await client.debug('DIGEST'), digest);
 });
 
@@ -194,35 +194,32 @@ testBoth('a fork has all data and settings, and is independent', async (t, world
   assert.equal(await clientOf(t, grandchild).get('greeting'), 'changed');
 });
 
-testBoth(
-  'a snapshot can be restored repeatedly, and a reset leaves nothing',
-  async (t, world) => {
-    const server = await started(t, {}, world);
-    const client = clientOf(t, server);
-    await server.load(fixtures);
-    const snapshot = await server.snapshot();
-    assert.equal(snapshot.keys, 9);
-    const digest = await client.debug('DIGEST');
-    for (let i = 0; i < 3; i++) {
-      await client.flushall();
-      await client.config('SET', 'hz', '50');
-      await server.restore(snapshot);
-      assert.equal(await client.debug('DIGEST'), digest);
-      assert.deepEqual(await client.config('GET', 'hz'), ['hz', '10']);
-    }
-    const sha = String(await client.script('LOAD', 'return 5'));
-    await client.acl('SETUSER', 'ada', 'on', '>secret', '+@all', '~*');
-    await client.config('SET', 'maxmemory', '100mb');
-    await client.client('PAUSE', 100_000, 'WRITE');
-    await server.reset();
-    assert.equal(await client.dbsize(), 0);
-    assert.deepEqual(await client.acl('USERS'), ['default']);
-    assert.deepEqual(await client.config('GET', 'maxmemory'), ['maxmemory', '0']);
-    assert.equal(await client.set('free', 1), 'OK');
-    assert.equal(await client.evalsha(sha, 0), 5);
-    await assert.rejects(server.restore({ keys: 1 }), /expected a value returned by snapshot/);
-  },
-);
+testBoth('a snapshot can be restored repeatedly, and a reset leaves nothing', async (t, world) => {
+  const server = await started(t, {}, world);
+  const client = clientOf(t, server);
+  await server.load(fixtures);
+  const snapshot = await server.snapshot();
+  assert.equal(snapshot.keys, 9);
+  const digest = await client.debug('DIGEST');
+  for (let i = 0; i < 3; i++) {
+    await client.flushall();
+    await client.config('SET', 'hz', '50');
+    await server.restore(snapshot);
+    assert.equal(await client.debug('DIGEST'), digest);
+    assert.deepEqual(await client.config('GET', 'hz'), ['hz', '10']);
+  }
+  const sha = String(await client.script('LOAD', 'return 5'));
+  await client.acl('SETUSER', 'ada', 'on', '>secret', '+@all', '~*');
+  await client.config('SET', 'maxmemory', '100mb');
+  await client.client('PAUSE', 100_000, 'WRITE');
+  await server.reset();
+  assert.equal(await client.dbsize(), 0);
+  assert.deepEqual(await client.acl('USERS'), ['default']);
+  assert.deepEqual(await client.config('GET', 'maxmemory'), ['maxmemory', '0']);
+  assert.equal(await client.set('free', 1), 'OK');
+  assert.equal(await client.evalsha(sha, 0), 5);
+  await assert.rejects(server.restore({ keys: 1 }), /expected a value returned by snapshot/);
+});
 
 testBoth(
   'load, restore and reset resolve only when replicas have the change too',

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { RunningServer, StartServerOptions } from '../../src/api/index.ts';
-import { freePort, scratchFolder } from './program.ts';
+import { freePort, scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 /** Not a literal, or the compiler would look for type declarations that are not built yet. */
@@ -210,19 +210,19 @@ test('a blocked client is woken by another, or times out', async (t) => {
 
 test('each server keeps its files in its own directory', async (t) => {
   const before = readdirSync('.');
-  const folders = [scratchFolder(t), scratchFolder(t)];
+  const directories = [scratchDirectory(t), scratchDirectory(t)];
   const settings = { appendonly: 'yes', logfile: 'log', pidfile: 'pid', unixsocket: 'socket' };
   const start = (dir: string): Promise<RunningServer> =>
     started(t, { directives: { ...settings, dir } });
-  const [one, two] = [await start(folders[0]), await start(folders[1])];
+  const [one, two] = [await start(directories[0]), await start(directories[1])];
   await new Plain(t, one).expect('SET k 1', '+OK\r\n');
   await new Plain(t, two).expect('EXISTS k', ':0\r\n');
   await new Plain(t, two).expect('SET k 2', '+OK\r\n');
-  for (const [i, folder] of folders.entries()) {
-    assert.deepEqual(readdirSync(folder).sort(), ['appendonlydir', 'log', 'pid', 'socket']);
-    const log = readFileSync(join(folder, 'appendonlydir/appendonly.aof.1.incr.aof'), 'latin1');
+  for (const [i, directory] of directories.entries()) {
+    assert.deepEqual(readdirSync(directory).sort(), ['appendonlydir', 'log', 'pid', 'socket']);
+    const log = readFileSync(join(directory, 'appendonlydir/appendonly.aof.1.incr.aof'), 'latin1');
     assert.ok(log.endsWith(`$1\r\nk\r\n$1\r\n${i + 1}\r\n`), log);
-    const path = connect(join(folder, 'socket'));
+    const path = connect(join(directory, 'socket'));
     t.after(() => path.destroy());
     path.write('GET k\r\n');
     const [answer] = await once(path, 'data');
@@ -230,12 +230,12 @@ test('each server keeps its files in its own directory', async (t) => {
   }
   assert.deepEqual(readdirSync('.'), before);
   await one.close();
-  const again = await start(folders[0]);
+  const again = await start(directories[0]);
   await new Plain(t, again).expect('GET k', '$1\r\n1\r\n');
 });
 
 test('a server with save points and a directory saves when it is closed', async (t) => {
-  const dir = scratchFolder(t);
+  const dir = scratchDirectory(t);
   const options = { directives: { dir, save: [3600, 1] } };
   const first = await started(t, options);
   await new Plain(t, first).expect('SET k 1', '+OK\r\n');
@@ -269,19 +269,19 @@ test('a server that cannot save reports it at start, on SAVE and on close', {
   assert.match(lines.join('\n'), warning);
   const socket = connect(server.port, server.host);
   socket.write('SET k 1\r\nSAVE\r\n');
-  let heard = '';
+  let received = '';
   for await (const bytes of socket) {
-    heard += String(bytes);
-    if (heard.endsWith('\r\n') && heard.includes('-')) break;
+    received += String(bytes);
+    if (received.endsWith('\r\n') && received.includes('-')) break;
   }
-  assert.match(heard, /-ERR Failed opening the .*No such file or directory\r\n/);
+  assert.match(received, /-ERR Failed opening the .*No such file or directory\r\n/);
   await assert.rejects(server.close(), /was closed, but saving failed: Failed opening/);
   await server.close();
 });
 
 test("a file outside the server's directory is written at its own path", async (t) => {
-  const folder = scratchFolder(t);
-  const [file, pidfile] = [join(folder, 'pid'), join(folder, 'link')];
+  const directory = scratchDirectory(t);
+  const [file, pidfile] = [join(directory, 'pid'), join(directory, 'link')];
   writeFileSync(file, 'a longer text than the number of a process');
   symlinkSync(file, pidfile);
   const server = await startServer({ directives: { pidfile } });
@@ -296,14 +296,14 @@ test('a server without a configured directory leaves no files', async (t) => {
   const client = new Plain(t, server);
   client.socket.write('CONFIG GET dir\r\n');
   const path = /\r\n(\/.*)\r\n$/;
-  const folder = path.exec(await client.text(path))?.[1];
-  assert(folder !== undefined);
-  assert.equal(existsSync(folder), false, 'made before it is needed');
+  const directory = path.exec(await client.text(path))?.[1];
+  assert(directory !== undefined);
+  assert.equal(existsSync(directory), false, 'made before it is needed');
   await client.expect('SET k v', '+OK\r\n');
   await client.expect('SAVE', '+OK\r\n');
-  assert.deepEqual(readdirSync(folder), ['dump.rdb']);
+  assert.deepEqual(readdirSync(directory), ['dump.rdb']);
   await server.close();
-  assert.equal(existsSync(folder), false);
+  assert.equal(existsSync(directory), false);
   assert.deepEqual(readdirSync('.'), before);
 });
 
@@ -340,9 +340,9 @@ test("the process exits without `close`, and the server's files are removed", as
       socket.unref();
     });`,
   );
-  const folder = /\r\n(\/.*)\r\n$/.exec(output)?.[1];
-  assert(folder !== undefined, output);
-  assert.equal(existsSync(folder), false);
+  const directory = /\r\n(\/.*)\r\n$/.exec(output)?.[1];
+  assert(directory !== undefined, output);
+  assert.equal(existsSync(directory), false);
 });
 
 test('a server with a fixed port keeps the process alive until it is closed', async (t) => {
@@ -395,7 +395,7 @@ test('a full sync in a test does not wait for more replicas', async (t) => {
 test('servers that share a directory save concurrently, each to its own file', {
   timeout: 20_000,
 }, async (t) => {
-  const dir = scratchFolder(t);
+  const dir = scratchDirectory(t);
   const names = ['a.rdb', 'b.rdb'];
   const start = (dbfilename: string): Promise<RunningServer> =>
     started(t, { directives: { dir, dbfilename, 'rdb-key-save-delay': '200000' } });

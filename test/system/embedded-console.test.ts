@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { bundleIfOld } from '../../scripts/bundle.ts';
-import { scratchFolder } from './program.ts';
+import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 
@@ -102,7 +102,7 @@ for (const [format, entry] of [
 ] as const) {
   test(`an application bundled into one file serves the console, as ${format}`, async (t) => {
     const path = fileURLToPath(new URL(`../../package/${entry}`, import.meta.url));
-    const outfile = join(scratchFolder(t), `application.${format === 'cjs' ? 'cjs' : 'mjs'}`);
+    const outfile = join(scratchDirectory(t), `application.${format === 'cjs' ? 'cjs' : 'mjs'}`);
     const contents = `
       import { startServer } from ${JSON.stringify(path)};
       void startServer({ console: true, keepsProcess: true });`;

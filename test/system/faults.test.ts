@@ -220,17 +220,14 @@ testBoth(
   },
 );
 
-testBoth(
-  'a wait that times out reports the state of all nodes',
-  async (_, { startReplicas }) => {
-    await using set = await startReplicas();
-    await set.replicas[0].pause();
-    await set.primary.kill();
-    const waiting = set.waitForPrimary({ timeout: '1 s' });
-    await assert.rejects(waiting, /no primary is available after 1000 ms[\s\S]*killed\n.*paused/);
-    await assert.rejects(set.cut('clients', 'clients'), TypeError);
-  },
-);
+testBoth('a wait that times out reports the state of all nodes', async (_, { startReplicas }) => {
+  await using set = await startReplicas();
+  await set.replicas[0].pause();
+  await set.primary.kill();
+  const waiting = set.waitForPrimary({ timeout: '1 s' });
+  await assert.rejects(waiting, /no primary is available after 1000 ms[\s\S]*killed\n.*paused/);
+  await assert.rejects(set.cut('clients', 'clients'), TypeError);
+});
 
 testBoth(
   'commonly guessed method names throw an error with the correct name',

@@ -15,14 +15,14 @@ const certificates = fileURLToPath(new URL('../../../test/certificates/', import
 const threads = ['--io-threads', '2'];
 
 /** Returns everything received until the connection closes. */
-async function heardBy(socket: Socket): Promise<string> {
-  let heard = '';
+async function receivedBy(socket: Socket): Promise<string> {
+  let received = '';
   socket.on('error', () => {});
   socket.on('data', (bytes) => {
-    heard += String(bytes);
+    received += String(bytes);
   });
   await once(socket, 'close');
-  return heard;
+  return received;
 }
 
 for (const [name, args] of Object.entries({ 'one thread': [], 'I/O threads': threads })) {
@@ -44,9 +44,9 @@ for (const [name, args] of Object.entries({ 'one thread': [], 'I/O threads': thr
         await once(socket, isTls ? 'secureConnect' : 'connect');
         // One request runs on arrival; a long pipeline waits for the end of the event loop turn.
         const requests = i % 2 === 0 ? 1 : 1000;
-        const heard = heardBy(socket);
+        const received = receivedBy(socket);
         socket.end('PING\r\n'.repeat(requests));
-        assert.equal(await heard, '+PONG\r\n'.repeat(requests));
+        assert.equal(await received, '+PONG\r\n'.repeat(requests));
       }
     });
   }

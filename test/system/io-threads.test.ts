@@ -25,13 +25,13 @@ function rawClient(t: TestContext, port: number): Socket {
 }
 
 /** Returns everything received until the connection closes. */
-async function heardBy(socket: Socket): Promise<string> {
-  let heard = '';
+async function receivedBy(socket: Socket): Promise<string> {
+  let received = '';
   socket.on('data', (bytes) => {
-    heard += String(bytes);
+    received += String(bytes);
   });
   await once(socket, 'close');
-  return heard;
+  return received;
 }
 
 test('INFO and CLIENT LIST show which thread serves a client', async (t) => {
@@ -90,11 +90,11 @@ test('many clients get their replies in order, however their requests are split'
     const expected = Array.from({ length: requests }, (_, n) =>
       n % 50 === 0 ? `$${pad.length}\r\n${pad}\r\n` : `:${n - Math.floor(n / 50)}\r\n`,
     ).join('');
-    let heard = '';
+    let received = '';
     const isAllHeard = new Promise<void>((done) => {
       socket.on('data', (bytes) => {
-        heard += String(bytes);
-        if (heard.length >= expected.length) done();
+        received += String(bytes);
+        if (received.length >= expected.length) done();
       });
     });
     for (let at = 0; at < all.length; ) {
@@ -104,7 +104,7 @@ test('many clients get their replies in order, however their requests are split'
       if (random.chance(0.2)) await new Promise((done) => setImmediate(done));
     }
     await isAllHeard;
-    assert.ok(heard === expected, `client ${i}`);
+    assert.ok(received === expected, `client ${i}`);
   };
   await Promise.all(Array.from({ length: 20 }, (_, i) => talk(i)));
 });
@@ -138,13 +138,13 @@ test('maxclients, CLIENT KILL and the idle timeout close connections', async (t)
   const id = await killed.run('CLIENT', 'ID');
   while (!(await client.run('INFO', 'clients')).includes('connected_clients:3\r'));
   for (let i = 0; i < 20; i++) {
-    const heard = await heardBy(rawClient(t, port));
-    assert.equal(heard, '-ERR max number of clients reached\r\n');
+    const received = await receivedBy(rawClient(t, port));
+    assert.equal(received, '-ERR max number of clients reached\r\n');
   }
   assert.equal(await client.run('CLIENT', 'KILL', 'ID', id), '1');
   await assert.rejects(killed.next());
   assert.equal(await client.run('CONFIG', 'SET', 'timeout', '1'), 'OK');
-  const ended = heardBy(idle);
+  const ended = receivedBy(idle);
   while (!idle.closed) assert.equal(await client.run('PING'), 'PONG');
   assert.equal(await ended, '');
 });
@@ -174,12 +174,12 @@ test('replies written before shutdown still arrive', async (t) => {
   const { port, program } = await start(t);
   const sockets = Array.from({ length: 8 }, () => rawClient(t, port));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));
-  const heard = Promise.all(sockets.map(heardBy));
+  const received = Promise.all(sockets.map(receivedBy));
   for (const socket of sockets.slice(1)) socket.write('PING\r\n');
   await Promise.all(sockets.slice(1).map((socket) => once(socket, 'data')));
   for (const socket of sockets.slice(1)) socket.write('ECHO last\r\n');
   sockets[0].write('SHUTDOWN NOSAVE\r\n');
-  const replies = await heard;
+  const replies = await received;
   assert.equal((await program.end()).code, 0);
   for (const reply of replies.slice(1)) {
     assert.match(reply, /^\+PONG\r\n(?:\$4\r\nlast\r\n)?$/);

@@ -9,7 +9,7 @@ import { createServer, connect as openSocket, type Server, type Socket } from 'n
 import { type TestContext, test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
 import type { Reply } from '../../src/resp/reply.ts';
-import { Client, freePort, type Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, type Program, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_KILLS sets the number of kills and STARLING_SEED the seed. The default is short. */
 const kills = Number(process.env.STARLING_KILLS ?? 2);
@@ -67,18 +67,18 @@ class Cable {
 }
 
 interface Node {
-  readonly folder: string;
+  readonly directory: string;
   port: number;
   program: Program;
   client: Client;
 }
 
-async function start(t: TestContext, folder: string, args: readonly string[]): Promise<Node> {
+async function start(t: TestContext, directory: string, args: readonly string[]): Promise<Node> {
   // With `everysec`, an acknowledged write may not be in the file yet while an fsync is running.
   const log = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
   const all = [...log, '--repl-diskless-sync-delay', '0', ...args];
-  const { port, program } = await startServer(t, all, { folder });
-  return { folder, port, program, client: await Client.connect(t, port) };
+  const { port, program } = await startServer(t, all, { directory });
+  return { directory, port, program, client: await Client.connect(t, port) };
 }
 
 async function info({ client }: Node, field: string): Promise<string> {
@@ -99,14 +99,16 @@ async function follow(replica: Node, port: number): Promise<void> {
   await until('the link is up', async () => (await info(replica, 'master_link_status')) === 'up');
 }
 
-/** Adds unique members to a set until the server dies. `told` collects the acknowledged ones. */
-async function write(t: TestContext, to: Node, key: string, told: string[]): Promise<void> {
-  const name = told.push('') - 1;
+/**
+ * Adds unique members to a set until the server dies. `reported` collects the acknowledged ones.
+ */
+async function write(t: TestContext, to: Node, key: string, reported: string[]): Promise<void> {
+  const name = reported.push('') - 1;
   try {
     const client = await Client.connect(t, to.port);
     for (let next = 0; ; next++) {
       const member = `${name}:${next}`;
-      if ((await client.run('SADD', key, member)) === '1') told.push(member);
+      if ((await client.run('SADD', key, member)) === '1') reported.push(member);
     }
   } catch {
     // The server was killed.
@@ -145,10 +147,10 @@ async function kill(t: TestContext, nodes: Node[], random: Prng, key: string): P
   const [primary, ...replicas] = nodes;
   const cable = await Cable.lay(t, primary.port);
   for (const replica of replicas) await follow(replica, cable.port);
-  const told: string[] = [];
-  const writing = Array.from({ length: writers }, () => write(t, primary, key, told));
+  const reported: string[] = [];
+  const writing = Array.from({ length: writers }, () => write(t, primary, key, reported));
   const enough = writesMin + random.below(writesMin);
-  await until('enough is written', async () => told.length > enough);
+  await until('enough is written', async () => reported.length > enough);
   cable.die();
   await new Promise((done) => setTimeout(done, random.below(30)));
   primary.program.signal('SIGKILL');
@@ -160,9 +162,9 @@ async function kill(t: TestContext, nodes: Node[], random: Prng, key: string): P
   const [promoted] = replicas;
   assert.equal(await promoted.client.run('REPLICAOF', 'NO', 'ONE'), 'OK');
   const kept = new Set(await ask(promoted, 'SMEMBERS', key));
-  const lost = told.filter((member) => member !== '' && !kept.has(member));
+  const lost = reported.filter((member) => member !== '' && !kept.has(member));
 
-  const former = await start(t, primary.folder, await settings(promoted));
+  const former = await start(t, primary.directory, await settings(promoted));
   const had = await ask(former, 'SMEMBERS', key);
   await follow(former, promoted.port);
   const given = await ledgerOf(former, key);
@@ -173,7 +175,7 @@ async function kill(t: TestContext, nodes: Node[], random: Prng, key: string): P
   );
   for (const member of lost) assert.ok(given.has(member), `${member} is in the ledger`);
   nodes.splice(0, nodes.length, ...replicas, former);
-  return { told: told.length, lost: lost.length, given: given.size };
+  return { told: reported.length, lost: lost.length, given: given.size };
 }
 
 async function settings({ client }: Node): Promise<string[]> {
@@ -186,22 +188,22 @@ async function struggle(t: TestContext, replicas: number): Promise<Outcome> {
   const random = new Prng(seed);
   const args = ['--repl-sync-replicas', `${replicas}`];
   const nodes: Node[] = [];
-  for (let i = 0; i < 3; i++) nodes.push(await start(t, scratchFolder(t), args));
+  for (let i = 0; i < 3; i++) nodes.push(await start(t, scratchDirectory(t), args));
   const sum: Outcome = { told: 0, lost: 0, given: 0 };
   for (let i = 0; i < kills; i++) {
-    const { given, lost, told } = await kill(t, nodes, random, `log:${i}`);
-    sum.told += told;
+    const { given, lost, told: reported } = await kill(t, nodes, random, `log:${i}`);
+    sum.told += reported;
     sum.lost += lost;
     sum.given += given;
   }
-  const { given, lost, told } = sum;
-  t.diagnostic(`${kills} kills: ${told} writes confirmed, ${lost} lost, ${given} in ledgers`);
+  const { given, lost, told: reported } = sum;
+  t.diagnostic(`${kills} kills: ${reported} writes confirmed, ${lost} lost, ${given} in ledgers`);
   return sum;
 }
 
 test('no acknowledged write is lost with repl-sync-replicas', async (t) => {
-  const { lost, told } = await struggle(t, 1);
-  assert.ok(told > writesMin * kills, `${told} writes`);
+  const { lost, told: reported } = await struggle(t, 1);
+  assert.ok(reported > writesMin * kills, `${reported} writes`);
   assert.equal(lost, 0);
 });
 

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 /** The metrics in its dashboards and alerts, except the obsolete `redis_command_calls_total`. */
 const dashboardMetrics = `
@@ -47,11 +47,11 @@ test('scrapers find the usual metrics, with the values of INFO', async (t) => {
 
 test('a replica is ready once it is connected to its primary', async (t) => {
   const port = await freePort();
-  const nobody = await freePort();
+  const unusedPort = await freePort();
   const server = await startServer(t, ['--http-port', String(port)]);
   const client = await Client.connect(t, server.port);
   assert.deepEqual(await get(port, '/readyz'), [200, 'ready\n']);
-  await client.run('REPLICAOF', '127.0.0.1', String(nobody));
+  await client.run('REPLICAOF', '127.0.0.1', String(unusedPort));
   assert.deepEqual(await get(port, '/readyz'), [
     503,
     'not ready: there is no link to the primary\n',
@@ -109,7 +109,7 @@ test('idle keep-alive connections do not lock out a probe', async (t) => {
   assert.deepEqual(await get(port, '/healthz'), [200, 'ok\n']);
 });
 
-const folder = new URL('../../../docs/monitoring/', import.meta.url);
+const directory = new URL('../../../docs/monitoring/', import.meta.url);
 /** Matches metric names. `up` comes from Prometheus itself. */
 const metricPattern = /\b(?:redis|starling)_[a-z_]+\b/g;
 
@@ -131,7 +131,7 @@ async function metricsWith(t: TestContext, ...args: readonly string[]): Promise<
 
 async function sentinelMetrics(t: TestContext): Promise<readonly string[]> {
   const port = await freePort();
-  const file = join(scratchFolder(t), 'sentinel.conf');
+  const file = join(scratchDirectory(t), 'sentinel.conf');
   const own = `port ${await freePort()}\nbind 127.0.0.1\nhttp-port ${port}\n`;
   writeFileSync(file, `${own}sentinel monitor group 127.0.0.1 ${await freePort()} 1\n`);
   await new Program(t, [file, '--sentinel']).line('+monitor');
@@ -142,14 +142,14 @@ test('the shipped alerts and dashboard use only existing metrics', async (t) => 
   const primaryAt = await freePort();
   const primary = await startServer(t, ['--http-port', String(primaryAt)]);
   const groups = await Promise.all([
-    metricsWith(t, '--backup-to', scratchFolder(t), '--backup-changes-every', '1'),
+    metricsWith(t, '--backup-to', scratchDirectory(t), '--backup-changes-every', '1'),
     metricsWith(t, '--replicaof', `127.0.0.1 ${primary.port}`),
     metricsWith(t, '--cluster-enabled', 'yes', '--cluster-port', String(await freePort())),
     sentinelMetrics(t),
   ]);
   const there = new Set([...groups, await metricsOf(primaryAt)].flat());
   for (const name of ['alerts.yaml', 'grafana.json']) {
-    const wanted = new Set(readFileSync(new URL(name, folder), 'utf8').match(metricPattern));
+    const wanted = new Set(readFileSync(new URL(name, directory), 'utf8').match(metricPattern));
     assert.ok(wanted.size > 10);
     assert.deepEqual(
       [...wanted].filter((metric) => !there.has(metric)),

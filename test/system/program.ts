@@ -23,20 +23,20 @@ const ioThreads = process.env.STARLING_IO_THREADS ?? '';
 const threadArgs = ioThreads === '' ? [] : ['--io-threads', ioThreads];
 
 /** Creates a directory that is removed after the test. */
-export function scratchFolder(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'starling-'));
+export function scratchDirectory(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), 'starling-'));
   t.after(() => {
     // Servers are stopped by later hooks, so one may create a file during the removal.
     for (let attempt = 1; ; attempt++) {
       try {
-        rmSync(folder, { recursive: true, force: true });
+        rmSync(directory, { recursive: true, force: true });
         return;
       } catch (error) {
         if (attempt === 5) throw error;
       }
     }
   });
-  return folder;
+  return directory;
 }
 
 /** Returns a free local port. */
@@ -58,7 +58,7 @@ export function isFreePort(port: number): Promise<boolean> {
 }
 
 export interface ProgramOptions {
-  readonly folder?: string;
+  readonly directory?: string;
   readonly input?: string;
   /** A server program to run instead of the bundled one. */
   readonly peer?: string | undefined;
@@ -83,7 +83,7 @@ export class Program {
   readonly #waiting = new Set<() => void>();
 
   constructor(t: TestContext, args: readonly string[], options: ProgramOptions = {}) {
-    const folder = options.folder ?? scratchFolder(t);
+    const directory = options.directory ?? scratchDirectory(t);
     const env = { ...process.env, ...options.environment };
     const { filesMax, peer } = options;
     const limit = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`];
@@ -96,7 +96,7 @@ export class Program {
     const isQuestion = at === 0 && args.length === 1;
     const more = isQuestion ? [] : threadArgs;
     const all = [...command.slice(1), ...args.slice(0, at), ...more, ...args.slice(at)];
-    this.#child = spawn(command[0], all, { cwd: folder, env });
+    this.#child = spawn(command[0], all, { cwd: directory, env });
     assert(this.#child.pid !== undefined);
     this.pid = this.#child.pid;
     this.#child.stdin?.end(options.input ?? '');

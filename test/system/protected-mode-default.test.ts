@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Client, freePort, Program, scratchFolder } from './program.ts';
+import { Client, freePort, Program, scratchDirectory } from './program.ts';
 
-async function start(t: TestContext, folder: string, value: string): Promise<Client> {
+async function start(t: TestContext, directory: string, value: string): Promise<Client> {
   const port = await freePort();
   const args = ['redis.conf', '--port', String(port), '--bind', '127.0.0.1'];
   const environment = { STARLING_PROTECTED_MODE_DEFAULT: value };
-  await new Program(t, args, { folder, environment }).line('Ready to accept connections');
+  await new Program(t, args, { directory, environment }).line('Ready to accept connections');
   return Client.connect(t, port);
 }
 
@@ -21,17 +21,17 @@ async function protectedMode(client: Client): Promise<string> {
 }
 
 test('CONFIG REWRITE persists protected mode when it is off by default', async (t) => {
-  const folder = scratchFolder(t);
-  writeFileSync(join(folder, 'redis.conf'), '');
-  const client = await start(t, folder, 'no');
+  const directory = scratchDirectory(t);
+  writeFileSync(join(directory, 'redis.conf'), '');
+  const client = await start(t, directory, 'no');
   assert.equal(await protectedMode(client), 'no');
   assert.equal(await client.run('CONFIG', 'SET', 'protected-mode', 'yes'), 'OK');
   assert.equal(await client.run('CONFIG', 'REWRITE'), 'OK');
-  assert.equal(await protectedMode(await start(t, folder, 'no')), 'yes');
+  assert.equal(await protectedMode(await start(t, directory, 'no')), 'yes');
 });
 
 test('any value other than "no" leaves protected mode on', async (t) => {
-  const folder = scratchFolder(t);
-  writeFileSync(join(folder, 'redis.conf'), '');
-  assert.equal(await protectedMode(await start(t, folder, '')), 'yes');
+  const directory = scratchDirectory(t);
+  writeFileSync(join(directory, 'redis.conf'), '');
+  assert.equal(await protectedMode(await start(t, directory, '')), 'yes');
 });

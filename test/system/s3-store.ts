@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { scratchFolder } from './program.ts';
+import { scratchDirectory } from './program.ts';
 
 interface S3Server {
   readonly httpServer: Server;
@@ -25,7 +25,7 @@ export async function startStore(t: TestContext): Promise<Store> {
     address: '127.0.0.1',
     port: 0,
     silent: true,
-    directory: join(scratchFolder(t), 'buckets'),
+    directory: join(scratchDirectory(t), 'buckets'),
     configureBuckets: [{ name: 'backups' }],
   });
   const { port } = await store.run();

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 const debug = ['--enable-debug-command', 'yes'];
 
@@ -26,8 +26,8 @@ async function saved(client: Client): Promise<void> {
 }
 
 test('saved data survives a restart', async (t) => {
-  const folder = scratchFolder(t);
-  const first = await startServer(t, debug, { folder });
+  const directory = scratchDirectory(t);
+  const first = await startServer(t, debug, { directory });
   const client = await Client.connect(t, first.port);
   await client.run('DEBUG', 'POPULATE', '10000');
   await client.run('RPUSH', 'list', 'a', 'b', '3');
@@ -43,8 +43,8 @@ test('saved data survives a restart', async (t) => {
   const digest = await client.run('DEBUG', 'DIGEST');
   client.send('SHUTDOWN');
   assert.equal((await first.program.end()).code, 0);
-  assert.deepEqual(readdirSync(folder), ['dump.rdb']);
-  const second = await startServer(t, debug, { folder });
+  assert.deepEqual(readdirSync(directory), ['dump.rdb']);
+  const second = await startServer(t, debug, { directory });
   const again = await Client.connect(t, second.port);
   assert.equal(await again.run('DEBUG', 'DIGEST'), digest);
   assert.equal(await info(again, 'rdb_last_load_keys_loaded'), '10004');
@@ -53,9 +53,9 @@ test('saved data survives a restart', async (t) => {
 });
 
 test('SHUTDOWN and FLUSHALL abort a running save', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const delay = ['--rdb-key-save-delay', '100000', '--save', ''];
-  const { port, program } = await startServer(t, [...debug, ...delay], { folder });
+  const { port, program } = await startServer(t, [...debug, ...delay], { directory });
   const client = await Client.connect(t, port);
   await client.run('DEBUG', 'POPULATE', '1000');
   await client.run('SET', 'a', 'b');
@@ -68,30 +68,30 @@ test('SHUTDOWN and FLUSHALL abort a running save', async (t) => {
   await client.run('DEBUG', 'POPULATE', '1000');
   await client.run('BGSAVE');
   while ((await info(client, 'current_save_keys_processed')) === '0');
-  assert.notDeepEqual(readdirSync(folder), []);
+  assert.notDeepEqual(readdirSync(directory), []);
   client.send('SHUTDOWN', 'NOSAVE');
   assert.equal((await program.end()).code, 0);
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });
 
 test('a second SIGINT stops a saving server, and leaves no partial file', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const delay = ['--rdb-key-save-delay', '100000', '--save', '900 1'];
-  const { port, program } = await startServer(t, [...debug, ...delay], { folder });
+  const { port, program } = await startServer(t, [...debug, ...delay], { directory });
   const client = await Client.connect(t, port);
   await client.run('DEBUG', 'POPULATE', '1000');
   program.signal('SIGINT');
   await program.line('Saving the final RDB snapshot before exiting.');
   program.signal('SIGINT');
   assert.equal((await program.end()).code, 1);
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });
 
 test('write commands are refused after a failed save', async (t) => {
-  const folder = scratchFolder(t);
-  const { port } = await startServer(t, ['--save', '900 1'], { folder });
+  const directory = scratchDirectory(t);
+  const { port } = await startServer(t, ['--save', '900 1'], { directory });
   const client = await Client.connect(t, port);
-  mkdirSync(join(folder, 'dump.rdb'));
+  mkdirSync(join(directory, 'dump.rdb'));
   await client.run('SET', 'a', 'b');
   await client.run('BGSAVE');
   await saved(client);
@@ -104,15 +104,15 @@ test('write commands are refused after a failed save', async (t) => {
   await client.run('CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'yes');
   assert.match(await client.run('SET', 'a', 'd'), /^-MISCONF /);
   assert.match(await client.run('SAVE'), /^-ERR Error moving temp DB file .*: Is a directory$/);
-  rmdirSync(join(folder, 'dump.rdb'));
+  rmdirSync(join(directory, 'dump.rdb'));
   assert.equal(await client.run('SAVE'), 'OK');
   assert.equal(await client.run('SET', 'a', 'd'), 'OK');
 });
 
 test('a server that cannot read its file does not start', async (t) => {
-  const folder = scratchFolder(t);
-  const path = join(folder, 'dump.rdb');
-  const first = await startServer(t, debug, { folder });
+  const directory = scratchDirectory(t);
+  const path = join(directory, 'dump.rdb');
+  const first = await startServer(t, debug, { directory });
   const client = await Client.connect(t, first.port);
   await client.run('DEBUG', 'POPULATE', '1000');
   await client.run('SAVE');
@@ -121,7 +121,7 @@ test('a server that cannot read its file does not start', async (t) => {
   const whole = readFileSync(path);
   const args = ['--port', String(await freePort()), '--bind', '127.0.0.1'];
   const ends = async (log: RegExp): Promise<void> => {
-    const program = new Program(t, args, { folder });
+    const program = new Program(t, args, { directory });
     assert.equal((await program.end()).code, 1);
     assert.match(program.output, log);
     assert.ok(existsSync(path));
@@ -139,8 +139,8 @@ test('a server that cannot read its file does not start', async (t) => {
 });
 
 test('while a file is loaded only some commands are answered', async (t) => {
-  const folder = scratchFolder(t);
-  const first = await startServer(t, debug, { folder });
+  const directory = scratchDirectory(t);
+  const first = await startServer(t, debug, { directory });
   const client = await Client.connect(t, first.port);
   await client.run('DEBUG', 'POPULATE', '20000', 'key', '100');
   client.send('SHUTDOWN');
@@ -148,7 +148,7 @@ test('while a file is loaded only some commands are answered', async (t) => {
   const port = await freePort();
   const slow = ['--key-load-delay', '1000', '--loading-process-events-interval-bytes', '1024'];
   const args = ['--port', String(port), '--bind', '127.0.0.1', ...slow];
-  const program = new Program(t, args, { folder });
+  const program = new Program(t, args, { directory });
   await program.line('Loading RDB produced by version');
   const early = await Client.connectSoon(t, port);
   assert.equal(await info(early, 'loading'), '1');

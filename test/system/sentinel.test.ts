@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Client, freePort, Program, scratchFolder } from './program.ts';
+import { Client, freePort, Program, scratchDirectory } from './program.ts';
 
 const name = 'mymaster';
 
@@ -22,13 +22,13 @@ interface Group {
   readonly replica: Program;
   readonly sentinels: readonly { readonly host: string; readonly port: number }[];
   /** The directory of the first Sentinel. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /** Creates a script that appends its arguments to a file in the same directory. */
-function script(folder: string): string {
-  const path = join(folder, 'tell.sh');
-  writeFileSync(path, `#!/bin/sh\necho "$@" >> ${folder}/told\n`);
+function script(directory: string): string {
+  const path = join(directory, 'tell.sh');
+  writeFileSync(path, `#!/bin/sh\necho "$@" >> ${directory}/told\n`);
   chmodSync(path, 0o755);
   return path;
 }
@@ -41,10 +41,10 @@ async function groupOf(t: TestContext): Promise<Group> {
   const follows = ['--replicaof', `127.0.0.1 ${ports[0]}`];
   const replica = new Program(t, ['--port', `${ports[1]}`, ...follows, ...common]);
   await replica.line('Finished with success');
-  const folders = [scratchFolder(t), scratchFolder(t), scratchFolder(t)];
+  const directories = [scratchDirectory(t), scratchDirectory(t), scratchDirectory(t)];
   const programs: Program[] = [];
   const sentinels: { host: string; port: number }[] = [];
-  for (const folder of folders) {
+  for (const directory of directories) {
     const port = await freePort();
     const lines = [
       `port ${port}`,
@@ -52,21 +52,21 @@ async function groupOf(t: TestContext): Promise<Group> {
       `sentinel monitor ${name} 127.0.0.1 ${ports[0]} 2`,
       `sentinel down-after-milliseconds ${name} 1000`,
       `sentinel failover-timeout ${name} 5000`,
-      `sentinel client-reconfig-script ${name} ${script(folder)}`,
+      `sentinel client-reconfig-script ${name} ${script(directory)}`,
     ];
-    writeFileSync(join(folder, 'sentinel.conf'), lines.join('\n'));
-    programs.push(new Program(t, ['sentinel.conf', '--sentinel'], { folder }));
+    writeFileSync(join(directory, 'sentinel.conf'), lines.join('\n'));
+    programs.push(new Program(t, ['sentinel.conf', '--sentinel'], { directory }));
     sentinels.push({ host: '127.0.0.1', port });
   }
   for (const program of programs) {
     await program.line('+slave slave');
     await program.line('+sentinel sentinel', 2);
   }
-  return { ports, primary, replica, sentinels, folder: folders[0] };
+  return { ports, primary, replica, sentinels, directory: directories[0] };
 }
 
 test('ioredis and node-redis follow a failover, and the script is notified', async (t) => {
-  const { folder, ports, primary, sentinels } = await groupOf(t);
+  const { directory, ports, primary, sentinels } = await groupOf(t);
   const io = new Redis({ sentinels: [...sentinels], name, retryStrategy: () => 50 });
   const node = createSentinel({ name, sentinelRootNodes: [...sentinels] });
   t.after(() => {
@@ -84,14 +84,14 @@ test('ioredis and node-redis follow a failover, and the script is notified', asy
   const client = await Client.connect(t, ports[1]);
   assert.equal(await client.run('GET', 'one'), '3');
   assert.equal(await client.run('GET', 'two'), '4');
-  const told = await untilDone(async () => readFileSync(join(folder, 'told'), 'latin1'));
-  const words = told.trim().split(' ');
+  const reported = await untilDone(async () => readFileSync(join(directory, 'told'), 'latin1'));
+  const words = reported.trim().split(' ');
   assert.ok(['leader', 'observer'].includes(words[1]));
   const places = ['start', '127.0.0.1', `${ports[0]}`, '127.0.0.1', `${ports[1]}`];
   assert.deepEqual([words[0], ...words.slice(2)], [name, ...places]);
-  const story = await toldBy(sentinels[2].port);
-  assert.match(story, / IS MARKED AS FAILED \(\d agree, the quorum is 2\)\n/);
-  assert.ok(story.includes(`${name} MOVES 127.0.0.1:${ports[0]} -> 127.0.0.1:${ports[1]}`));
+  const timeline = await journalOf(sentinels[2].port);
+  assert.match(timeline, / IS MARKED AS FAILED \(\d agree, the quorum is 2\)\n/);
+  assert.ok(timeline.includes(`${name} MOVES 127.0.0.1:${ports[0]} -> 127.0.0.1:${ports[1]}`));
 });
 
 test('a manual failover succeeds while the primary hangs, which later becomes a replica', {
@@ -104,14 +104,14 @@ test('a manual failover succeeds while the primary hangs, which later becomes a 
   await replica.line('MASTER MODE enabled');
   primary.signal('SIGCONT');
   await primary.line(`REPLICAOF 127.0.0.1:${ports[1]} enabled`);
-  const story = await toldBy(sentinels[0].port);
-  assert.match(story, / asks .* for a failover of mymaster /);
-  assert.match(story, / DID NOT HAND OVER: no answer within 750 ms; /);
-  assert.doesNotMatch(story, /ELECTION/);
+  const timeline = await journalOf(sentinels[0].port);
+  assert.match(timeline, / asks .* for a failover of mymaster /);
+  assert.match(timeline, / DID NOT HAND OVER: no answer within 750 ms; /);
+  assert.doesNotMatch(timeline, /ELECTION/);
 });
 
 /** Returns the merged journals, as the CLI prints them. */
-async function toldBy(port: number): Promise<string> {
+async function journalOf(port: number): Promise<string> {
   const args = [await shippedProgram('starling-cli'), '--cluster', 'journal', `127.0.0.1:${port}`];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   return stdout;
@@ -133,10 +133,10 @@ async function untilDone<Result>(work: () => Promise<Result>): Promise<Result> {
 test('signals neither end a Sentinel nor open a debugger', {
   skip: process.platform === 'win32',
 }, async (t) => {
-  const [folder, port] = [scratchFolder(t), await freePort()];
-  writeFileSync(join(folder, 'sentinel.conf'), `port ${port}\nbind 127.0.0.1\n`);
+  const [directory, port] = [scratchDirectory(t), await freePort()];
+  writeFileSync(join(directory, 'sentinel.conf'), `port ${port}\nbind 127.0.0.1\n`);
   const program = await shippedProgram('starling-sentinel');
-  const child = spawn(process.execPath, [program, 'sentinel.conf'], { cwd: folder });
+  const child = spawn(process.execPath, [program, 'sentinel.conf'], { cwd: directory });
   t.after(() => child.kill('SIGKILL'));
   let complaints = '';
   child.stderr.on('data', (text) => (complaints += text));

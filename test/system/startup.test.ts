@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchFolder, startServer } from './program.ts';
+import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 test('the program prints its version and usage without starting', async (t) => {
   const version = new Program(t, ['--version']);
@@ -27,20 +27,20 @@ test('the program prints its version and usage without starting', async (t) => {
 });
 
 test('an invalid directive stops start-up with its line and exit code 1', async (t) => {
-  const folder = scratchFolder(t);
-  writeFileSync(join(folder, 'a.conf'), 'hz 20\nport much\n');
-  const program = new Program(t, ['a.conf'], { folder });
+  const directory = scratchDirectory(t);
+  writeFileSync(join(directory, 'a.conf'), 'hz 20\nport much\n');
+  const program = new Program(t, ['a.conf'], { directory });
   assert.equal((await program.end()).code, 1);
   assert.match(program.complaints, /\*\*\* FATAL CONFIG FILE ERROR \(Redis 8\.8\.0\) \*\*\*/);
   assert.match(program.complaints, /at line 2\n>>> 'port much'\n/);
-  const missing = new Program(t, ['none.conf'], { folder });
+  const missing = new Program(t, ['none.conf'], { directory });
   assert.equal((await missing.end()).code, 1);
-  const path = join(folder, 'none.conf');
+  const path = join(directory, 'none.conf');
   assert.ok(missing.output.includes(`Fatal error, can't open config file '${path}': No such file`));
 });
 
 test('unsupported settings are not silently ignored', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const cases = {
     'loadmodule m.so': /Can't load module from m\.so: server aborting/,
     'user guest on +nosuch': /Error loading ACL rule '\+nosuch' for the user named 'guest'/,
@@ -49,12 +49,12 @@ test('unsupported settings are not silently ignored', async (t) => {
     'user default on nopass sanitize-payload ~* &* +@all\nport 0': /Configured to not listen/,
   };
   for (const [lines, complaint] of Object.entries(cases)) {
-    writeFileSync(join(folder, 'a.conf'), lines);
-    const program = new Program(t, ['a.conf'], { folder });
+    writeFileSync(join(directory, 'a.conf'), lines);
+    const program = new Program(t, ['a.conf'], { directory });
     assert.equal((await program.end()).code, 1);
     assert.match(program.output, complaint);
   }
-  const sentinel = new Program(t, ['--sentinel'], { folder });
+  const sentinel = new Program(t, ['--sentinel'], { directory });
   assert.equal((await sentinel.end()).code, 1);
   assert.match(sentinel.output, /Sentinel needs config file on disk to save state\. Exiting/);
 });
@@ -70,11 +70,11 @@ test('a port in use stops start-up with exit code 1', async (t) => {
 });
 
 test('file, standard input and command line are read in this order', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const port = await freePort();
-  writeFileSync(join(folder, 'a.conf'), `bind 127.0.0.1\nport ${port}\nhz 20\ntimeout 1\n`);
+  writeFileSync(join(directory, 'a.conf'), `bind 127.0.0.1\nport ${port}\nhz 20\ntimeout 1\n`);
   const program = new Program(t, ['a.conf', '--timeout', '3', '-'], {
-    folder,
+    directory,
     input: 'timeout 2\nmaxclients 50\n',
   });
   await program.line('Ready to accept connections tcp');
@@ -89,13 +89,13 @@ test('file, standard input and command line are read in this order', async (t) =
 });
 
 test('SIGTERM shuts down cleanly, and removes the PID file and the socket', async (t) => {
-  const folder = scratchFolder(t);
-  const socket = join(folder, 's');
-  const pidFile = join(folder, 'pid');
+  const directory = scratchDirectory(t);
+  const socket = join(directory, 's');
+  const pidFile = join(directory, 'pid');
   const { program } = await startServer(
     t,
     ['--unixsocket', socket, '--unixsocketperm', '700', '--pidfile', pidFile, '--save', ''],
-    { folder },
+    { directory },
   );
   await program.line('Ready to accept connections unix');
   assert.equal(readFileSync(pidFile, 'latin1'), `${program.pid}\n`);
@@ -109,9 +109,9 @@ test('SIGTERM shuts down cleanly, and removes the PID file and the socket', asyn
 });
 
 test('INFO lists the open listeners, and no TCP listener if the port is 0', async (t) => {
-  const folder = scratchFolder(t);
-  const socket = join(folder, 's');
-  const { program } = await startServer(t, ['--port', '0', '--unixsocket', socket], { folder });
+  const directory = scratchDirectory(t);
+  const socket = join(directory, 's');
+  const { program } = await startServer(t, ['--port', '0', '--unixsocket', socket], { directory });
   await program.line('Ready to accept connections unix');
   const info = await (await Client.connect(t, socket)).run('INFO', 'server');
   assert.deepEqual(info.match(/^listener.*$/gm), [`listener1:name=unix,bind=${socket}`]);
@@ -134,10 +134,10 @@ test('a shutdown by signal can be aborted, and a second SIGINT forces it', async
 });
 
 test('SHUTDOWN exits the process, unless the save fails', async (t) => {
-  const folder = scratchFolder(t);
-  const { port, program } = await startServer(t, ['--save', ''], { folder });
+  const directory = scratchDirectory(t);
+  const { port, program } = await startServer(t, ['--save', ''], { directory });
   const client = await Client.connect(t, port);
-  mkdirSync(join(folder, 'dump.rdb'));
+  mkdirSync(join(directory, 'dump.rdb'));
   assert.match(await client.run('SHUTDOWN', 'SAVE'), /^-ERR Errors trying to SHUTDOWN/);
   await program.line("Error trying to save the DB, can't exit.");
   assert.equal(await client.run('PING'), 'PONG');
@@ -157,13 +157,13 @@ test('a failed assertion leaves a report and ends the process', async (t) => {
 });
 
 test('a daemon keeps running in the background, under the PID in its PID file', async (t) => {
-  const folder = scratchFolder(t);
+  const directory = scratchDirectory(t);
   const port = await freePort();
-  const pidFile = join(folder, 'pid');
+  const pidFile = join(directory, 'pid');
   const program = new Program(
     t,
-    ['-', '--logfile', 'log', '--daemonize', 'yes', '--pidfile', pidFile, '--dir', folder],
-    { folder, input: `port ${port}\nbind 127.0.0.1\n` },
+    ['-', '--logfile', 'log', '--daemonize', 'yes', '--pidfile', pidFile, '--dir', directory],
+    { directory, input: `port ${port}\nbind 127.0.0.1\n` },
   );
   assert.equal((await program.end()).code, 0);
   const client = await Client.connectSoon(t, port);
@@ -177,38 +177,41 @@ test('a daemon keeps running in the background, under the PID in its PID file', 
     }
   });
   assert.notEqual(pid, program.pid);
-  assert.match(readFileSync(join(folder, 'log'), 'latin1'), /Ready to accept connections tcp/);
+  assert.match(readFileSync(join(directory, 'log'), 'latin1'), /Ready to accept connections tcp/);
   client.send('SHUTDOWN', 'NOSAVE');
   await assert.rejects(client.next());
 });
 
 test('non-ASCII names are the same on the command line, in files and in replies', async (t) => {
-  const folder = scratchFolder(t);
-  mkdirSync(join(folder, 'données'));
-  writeFileSync(join(folder, 'réglages.conf'), 'databases 3\ninclude "noms.conf"\n');
-  writeFileSync(join(folder, 'noms.conf'), 'dbfilename été.rdb\nproc-title-template "é {port}"\n');
+  const directory = scratchDirectory(t);
+  mkdirSync(join(directory, 'données'));
+  writeFileSync(join(directory, 'réglages.conf'), 'databases 3\ninclude "noms.conf"\n');
+  writeFileSync(
+    join(directory, 'noms.conf'),
+    'dbfilename été.rdb\nproc-title-template "é {port}"\n',
+  );
   const files = ['--include', 'réglages.conf', '--dir', 'données'];
   const args = [...files, '--enable-protected-configs', 'yes'];
-  const first = await startServer(t, args, { folder });
+  const first = await startServer(t, args, { directory });
   const client = await Client.connect(t, first.port);
   const bytes = (text: string): string => Buffer.from(text).toString('latin1');
   await client.run('SET', 'k', 'v');
   assert.equal(await client.run('SAVE'), 'OK');
-  assert.deepEqual(readdirSync(join(folder, 'données')), ['été.rdb']);
+  assert.deepEqual(readdirSync(join(directory, 'données')), ['été.rdb']);
   client.send('CONFIG', 'GET', 'dir');
   const reply = await client.next();
   assert(reply.is === 'array');
   const [, dir] = reply.items;
   assert(dir.is === 'bulk');
-  assert.equal(Buffer.from(dir.bytes).toString(), join(realpathSync(folder), 'données'));
+  assert.equal(Buffer.from(dir.bytes).toString(), join(realpathSync(directory), 'données'));
   await client.run('SHUTDOWN', 'NOSAVE').catch(() => {});
   await first.program.end();
-  const second = await startServer(t, args, { folder });
+  const second = await startServer(t, args, { directory });
   const again = await Client.connect(t, second.port);
   assert.equal(await again.run('GET', 'k'), 'v');
   assert.equal(await again.run('CONFIG', 'SET', 'dbfilename', bytes('hiver ❄.rdb')), 'OK');
   assert.equal(await again.run('SAVE'), 'OK');
-  assert.deepEqual(readdirSync(join(folder, 'données')).sort(), ['hiver ❄.rdb', 'été.rdb']);
+  assert.deepEqual(readdirSync(join(directory, 'données')).sort(), ['hiver ❄.rdb', 'été.rdb']);
 });
 
 test("a server starts when Node's deprecation warnings are disabled", async (t) => {

@@ -49,13 +49,13 @@ function ping(port: number, options: object): Promise<string> {
     const socket: TLSSocket = connect({ ...at, ...options }, () => {
       socket.write('PING\r\n');
     });
-    let heard = '';
+    let received = '';
     socket.on('data', (bytes) => {
-      heard += String(bytes);
+      received += String(bytes);
       socket.end();
     });
     socket.on('error', () => {});
-    socket.on('close', () => done(heard));
+    socket.on('close', () => done(received));
   });
 }
 
@@ -86,17 +86,17 @@ test('a client certificate is needed if required, and must always be valid', asy
   const { port, program } = await startTls(t);
   const redis = ioredis(t, port);
   const stranger = clientOptions('stranger');
-  const heard = async (): Promise<string[]> => [
+  const received = async (): Promise<string[]> => [
     await ping(port, own),
     await ping(port, {}),
     await ping(port, { ...stranger, ca }),
   ];
-  assert.deepEqual(await heard(), ['+PONG\r\n', '', '']);
+  assert.deepEqual(await received(), ['+PONG\r\n', '', '']);
   await program.line('Error accepting a client connection: ');
   await redis.config('SET', 'tls-auth-clients', 'optional');
-  assert.deepEqual(await heard(), ['+PONG\r\n', '+PONG\r\n', '']);
+  assert.deepEqual(await received(), ['+PONG\r\n', '+PONG\r\n', '']);
   await redis.config('SET', 'tls-auth-clients', 'no');
-  assert.deepEqual(await heard(), ['+PONG\r\n', '+PONG\r\n', '+PONG\r\n']);
+  assert.deepEqual(await received(), ['+PONG\r\n', '+PONG\r\n', '+PONG\r\n']);
 });
 
 test('a client is the user that its certificate names, with I/O threads too', async (t) => {
@@ -143,8 +143,8 @@ test('I/O threads serve clients over TLS, under old settings and new ones', asyn
   assert.deepEqual(await redis.getBuffer('long'), long);
   assert.equal(await ping(port, {}), '');
   await redis.config('SET', 'tls-auth-clients', 'no');
-  const heard = await Promise.all(Array.from({ length: 20 }, () => ping(port, {})));
-  assert.deepEqual(new Set(heard), new Set(['+PONG\r\n']));
+  const received = await Promise.all(Array.from({ length: 20 }, () => ping(port, {})));
+  assert.deepEqual(new Set(received), new Set(['+PONG\r\n']));
 });
 
 test('invalid settings change nothing, and the log gives the reason', async (t) => {

@@ -30,7 +30,7 @@ function sockets(): string[] {
   return process.getActiveResourcesInfo().filter((name) => name.startsWith('TCP'));
 }
 
-function isFolderOfServers(name: string): boolean {
+function isServerDirectory(name: string): boolean {
   return name.startsWith(`starling-${process.pid}-`);
 }
 
@@ -98,7 +98,7 @@ for (const start of [startServer, startReplicas, startSentinel, startCluster]) {
     await setImmediate();
     assert.ok(descriptors() <= before, `${descriptors()} descriptors, ${before} before`);
     assert.deepEqual(sockets(), []);
-    assert.deepEqual(readdirSync(tmpdir()).filter(isFolderOfServers), []);
+    assert.deepEqual(readdirSync(tmpdir()).filter(isServerDirectory), []);
     // Something may still refer to the last one.
     const left = nodesInMemory() - nodesBefore;
     assert.ok(left <= nodesLeftMax, `${left} nodes are left`);

@@ -25,17 +25,17 @@ const [role, host, port] = process.argv.slice(2);
 if (role === 'client') {
   console.log(JSON.stringify(await addressesFor(host, Number(port))));
 } else {
-  const folder = mkdtempSync(join(tmpdir(), 'starling-'));
+  const directory = mkdtempSync(join(tmpdir(), 'starling-'));
   try {
-    await main(folder);
+    await main(directory);
   } finally {
     for (const child of children) child.kill('SIGKILL');
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
   process.exit();
 }
 
-async function main(folder: string): Promise<void> {
+async function main(directory: string): Promise<void> {
   const containers = await network();
   const within = (command: string, args: readonly string[]): [string, string[]] => [
     'nsenter',
@@ -43,7 +43,7 @@ async function main(folder: string): Promise<void> {
   ];
   const server = await shippedProgram('starling-server');
   for (const { host, published } of nodes) {
-    const cwd = mkdtempSync(join(folder, 'node-'));
+    const cwd = mkdtempSync(join(directory, 'node-'));
     const args = [
       ...[server, '--bind', host, '--bind-source-addr', host, '--protected-mode', 'no'],
       ...['--cluster-enabled', 'yes'],

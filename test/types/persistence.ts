@@ -1,7 +1,7 @@
 /** Type conformance: DUMP, RDB files and the AOF. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { type Fixture, keys } from './fixture.ts';
 
 export function persistenceTests(fixture: Fixture): void {
@@ -21,7 +21,7 @@ export function persistenceTests(fixture: Fixture): void {
   });
 
   test('a background save holds the data of its start, despite concurrent writes', async (t) => {
-    const directives = { dir: scratchFolder(t), 'rdb-key-save-delay': 20_000 };
+    const directives = { dir: scratchDirectory(t), 'rdb-key-save-delay': 20_000 };
     const { client, digest } = await fixture.filled(t, directives);
     await client.run('BGSAVE');
     for (let step = 1; step <= 20; step++) {
@@ -36,7 +36,7 @@ export function persistenceTests(fixture: Fixture): void {
   for (const preamble of ['yes', 'no']) {
     test(`the AOF, before and after a rewrite with aof-use-rdb-preamble ${preamble}`, async (t) => {
       const directives = {
-        dir: scratchFolder(t),
+        dir: scratchDirectory(t),
         appendonly: 'yes',
         'aof-use-rdb-preamble': preamble,
       };

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type StartServerOptions, startServer } from '../../src/api/index.ts';
 import type { Reply } from '../../src/resp/reply.ts';
-import { Asker, textOf } from '../../src/sim/cluster/asker.ts';
 import type { ClusterMember } from '../../src/sim/cluster/member.ts';
+import { RequestClient, textOf } from '../../src/sim/cluster/request-client.ts';
 import { TestCluster } from '../../src/sim/cluster/testing.ts';
 import { Client, debugging, type Started } from './fixture.ts';
 
@@ -96,10 +96,12 @@ test('key patterns apply to label queries, and read access does not allow writes
 test('label queries in a cluster cover all shards, or fail', () => {
   const cluster = new TestCluster(0);
   const [first, second, third] = cluster.members;
-  const asker = new Asker(cluster.world.addMachine('reader').boot());
+  const requestClient = new RequestClient(cluster.world.addMachine('reader').boot());
   const on = ({ machine }: ClusterMember, line: string): string => {
     const replies: string[] = [];
-    asker.ask(machine.address, line.split(' '), (reply) => replies.push(wordsOf(reply).join(' ')));
+    requestClient.ask(machine.address, line.split(' '), (reply) =>
+      replies.push(wordsOf(reply).join(' ')),
+    );
     cluster.until(() => replies.length > 0);
     return replies[0];
   };

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { containers } from '../../src/console/model/containers.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { type Fixture, keys, until } from './fixture.ts';
 
 /** Runs a compiled program with the modules that this process has preloaded. */
@@ -20,7 +20,7 @@ export function toolTests(fixture: Fixture): void {
   const { name, size } = fixture.type;
 
   test('backup and restore, from a snapshot and the change log', async (t) => {
-    const backups = scratchFolder(t);
+    const backups = scratchDirectory(t);
     const { client } = await fixture.filled(t, { 'enable-protected-configs': 'yes' });
     const settings = ['backup-to', backups, 'backup-name', 'test', 'backup-changes-every', 1];
     await client.run('CONFIG', 'SET', ...settings);
@@ -28,14 +28,14 @@ export function toolTests(fixture: Fixture): void {
     await until(t, async () => (await client.info('backup_last_time')) !== '0');
     const digest = await fixture.change(client, 1);
     await client.waitFor('backup_changes_unsent_bytes', '0');
-    const dir = join(scratchFolder(t), 'restored');
+    const dir = join(scratchDirectory(t), 'restored');
     await run('backup', 'restore', backups, dir);
     const restored = await fixture.empty(t, { dir, appendonly: 'yes' });
     assert.equal(await restored.client.digest(), digest);
   });
 
   test('starling-check-rdb and starling-cli --bigkeys', async (t) => {
-    const dir = scratchFolder(t);
+    const dir = scratchDirectory(t);
     const { client, server } = await fixture.filled(t, { dir });
     await client.run('SAVE');
     const checked = await run('check-rdb', join(dir, 'dump.rdb'));

@@ -4,4 +4,4 @@ import { start } from '../../src/server/startup.ts';
 
 const platform = nodePlatform();
 const [service, ...args] = platform.host.args;
-start({ platform, args, service, complain: (text) => process.stderr.write(text, 'latin1') });
+start({ platform, args, service, reportError: (text) => process.stderr.write(text, 'latin1') });

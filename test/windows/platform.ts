@@ -8,7 +8,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { platformDirectory, platformTestFiles } from '../runtimes/platform-files.ts';
-import { scratchFolder } from '../system/program.ts';
+import { scratchDirectory } from '../system/program.ts';
 import type { Wine } from './wine.ts';
 
 /** Wine is slow to load modules, and each worker thread loads its own. */
@@ -21,7 +21,7 @@ export async function platformTests(t: TestContext, wine: Wine): Promise<void> {
 }
 
 async function runFile(t: TestContext, wine: Wine, name: string): Promise<void> {
-  const path = join(scratchFolder(t), 'output.txt');
+  const path = join(scratchDirectory(t), 'output.txt');
   const output = openSync(path, 'w');
   const [program, ...words] = wine.words;
   const child = spawn(program, [...words, '--test-reporter=tap', join(platformDirectory, name)], {

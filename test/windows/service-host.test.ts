@@ -11,7 +11,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { hostSource } from '../../src/services/windows-service/service-host.ts';
-import { freePort, scratchFolder } from '../system/program.ts';
+import { freePort, scratchDirectory } from '../system/program.ts';
 
 const server = fileURLToPath(new URL('hosted-server.js', import.meta.url));
 const manager = fileURLToPath(new URL('../../../test/windows/service-manager.cs', import.meta.url));
@@ -19,43 +19,43 @@ const password = 'a "b\\';
 
 /** An installed service. */
 class Service {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #port: number;
 
-  private constructor(folder: string, port: number) {
-    this.#folder = folder;
+  private constructor(directory: string, port: number) {
+    this.#directory = directory;
     this.#port = port;
   }
 
   static async install(t: TestContext): Promise<Service> {
-    const folder = join(scratchFolder(t), 'my data "1"');
-    mkdirSync(folder);
+    const directory = join(scratchDirectory(t), 'my data "1"');
+    mkdirSync(directory);
     const port = await freePort();
     const args = ['redis.conf', '--port', String(port), '--requirepass', password];
     const words = [process.execPath, server, 'my cache', ...args];
-    writeFileSync(join(folder, 'host.cs'), hostSource({ name: 'my cache', folder, words }));
+    writeFileSync(join(directory, 'host.cs'), hostSource({ name: 'my cache', directory, words }));
     const options = ['-nologo', '-langversion:5', '-r:System.ServiceProcess.dll', 'host.cs'];
     const compile = (...more: readonly string[]): void => {
-      execFileSync('mcs', [...options, ...more], { cwd: folder, stdio: 'pipe' });
+      execFileSync('mcs', [...options, ...more], { cwd: directory, stdio: 'pipe' });
     };
     compile('-out:unused.exe', '-warnaserror');
     compile('-out:host.exe', manager);
-    const service = new Service(folder, port);
+    const service = new Service(directory, port);
     service.configure('save 60 1');
     return service;
   }
 
   configure(text: string): void {
-    writeFileSync(join(this.#folder, 'redis.conf'), text);
+    writeFileSync(join(this.#directory, 'redis.conf'), text);
   }
 
   start(t: TestContext): Host {
-    rmSync(join(this.#folder, 'dump.rdb'), { force: true });
-    return new Host(t, this.#folder);
+    rmSync(join(this.#directory, 'dump.rdb'), { force: true });
+    return new Host(t, this.#directory);
   }
 
   get hasSaved(): boolean {
-    return existsSync(join(this.#folder, 'dump.rdb'));
+    return existsSync(join(this.#directory, 'dump.rdb'));
   }
 
   client(t: TestContext): Redis {
@@ -72,8 +72,11 @@ class Host {
   readonly #process: ChildProcess;
   readonly #lines: AsyncIterator<string>;
 
-  constructor(t: TestContext, folder: string) {
-    const child = spawn('mono', ['host.exe'], { cwd: folder, stdio: ['pipe', 'pipe', 'inherit'] });
+  constructor(t: TestContext, directory: string) {
+    const child = spawn('mono', ['host.exe'], {
+      cwd: directory,
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     t.after(() => child.kill('SIGKILL'));
     this.#process = child;
     this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();

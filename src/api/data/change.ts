@@ -28,7 +28,7 @@ export interface Holder {
 }
 
 /** Limits the wait for replicas that do not acknowledge, for example during a partition. */
-const followedMsMax = 1000;
+const syncWaitMsMax = 1000;
 
 /** Creates an empty keyspace with the same layout as the server's. */
 export function keyspaceFor(
@@ -60,7 +60,7 @@ export async function changed(holder: Holder, change: () => void): Promise<void>
   const { offset, replicas } = replication;
   if (replicas.count === 0) return;
   server.event(() => replication.askForAcks());
-  const untilMs = turns.nowMs + followedMsMax;
+  const untilMs = turns.nowMs + syncWaitMsMax;
   while (replicas.countAt(offset) < replicas.count && turns.nowMs < untilMs) {
     await turns.next();
   }

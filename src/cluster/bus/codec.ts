@@ -53,7 +53,7 @@ const extensionTypes = {
 } as const;
 
 const slabBytes = 65_536;
-let shelf = new Uint8Array(0);
+let slab = new Uint8Array(0);
 let slabEnd = slabBytes;
 
 const nodeIds = new TextCache(idLength, isNodeId);
@@ -343,9 +343,9 @@ function rowsOf(extensions: Extensions): ExtensionRow[] {
 function packetBytes(length: number): Uint8Array {
   if (length > slabBytes / 8) return new Uint8Array(length);
   if (slabEnd + length > slabBytes) {
-    shelf = new Uint8Array(slabBytes);
+    slab = new Uint8Array(slabBytes);
     slabEnd = 0;
   }
   slabEnd += length;
-  return shelf.subarray(slabEnd - length, slabEnd);
+  return slab.subarray(slabEnd - length, slabEnd);
 }

@@ -74,7 +74,7 @@ export class ShardLinks {
         answered(refusal);
         return;
       }
-      shard.link.together(() => {
+      shard.link.batchWrites(() => {
         shard.link.send(['SHARDSCOPE', protocolVersion, encodePlain(request)]);
         shard.link.send(words, replied);
       });

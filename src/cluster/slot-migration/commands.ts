@@ -182,7 +182,7 @@ export function syncSlots(ctx: Context, service: ClusterService): void {
 function establish(ctx: Context, service: ClusterService): void {
   const { args, reply, session } = ctx;
   const { cluster } = service;
-  const { holdings, members, slotMigrations } = cluster;
+  const { dataState, members, slotMigrations } = cluster;
   const { imports, refusal } = slotMigrations;
   const isTold = session.repeats;
   if (!isTold && refusal !== undefined) fail(refusal);
@@ -205,7 +205,7 @@ function establish(ctx: Context, service: ClusterService): void {
   if (read === undefined || name === '') fail(replyErrors.syntax);
   const { owner, ranges } = read;
   if (isTold) {
-    service.run(() => imports.told({ name, ranges }));
+    service.run(() => imports.onAnnouncement({ name, ranges }));
     propagate(ctx);
     return;
   }
@@ -222,10 +222,10 @@ function establish(ctx: Context, service: ClusterService): void {
     ctx.engine.blocking.postpone(session, ctx.command, args);
     return;
   }
-  if (slotsOfRanges(ranges).some((slot) => holdings.keysInSlot(slot) > 0)) {
+  if (slotsOfRanges(ranges).some((slot) => dataState.keysInSlot(slot) > 0)) {
     fail('ERR Target node has keys in these slots already');
   }
-  if (!holdings.replicasKnowMigrations) {
+  if (!dataState.replicasKnowMigrations) {
     fail('ERR A replica of the target node does not know slot migrations');
   }
   service.run(() => service.ends.attach(imports.establish({ name, ranges, sourceId }), session));

@@ -184,7 +184,7 @@ export class Exports {
   // Cluster events and timers.
 
   /** Ends the jobs whose slots have changed owner. */
-  look(): void {
+  check(): void {
     const { myself, slots } = this.#cluster;
     for (const job of this.running) {
       const owners = new Set(job.slots.map((slot) => slots.owners[slot]));
@@ -244,7 +244,7 @@ export class Exports {
     const mayProbe = nowMs > job.decidedMs + 2 * grantMsMax && target?.pingSentMs === 0;
     if (job.probedMs > 0 || !mayProbe || target.link?.isOpen !== true) return;
     job.probedMs = nowMs;
-    gossip.greet(target.link, 'ping');
+    gossip.sendHeartbeat(target.link, 'ping');
   }
 
   /** Cancels a migration. Returns false if it has ended or has already been granted. */

@@ -59,7 +59,7 @@ export class Imports {
   }
 
   /** Records an import reported by our primary, the AOF or an RDB file. */
-  told({ name, ranges }: Omit<ImportOrder, 'sourceId'>): void {
+  onAnnouncement({ name, ranges }: Omit<ImportOrder, 'sourceId'>): void {
     if (this.#find(name) !== undefined) return;
     this.#add({ name, ranges, sourceId: '' }, 'occurring-on-primary');
   }
@@ -97,9 +97,9 @@ export class Imports {
   /** Deletes the keys of slots that another node has taken, in the background if there are many. */
   leave(slots: readonly number[]): void {
     const cluster = this.#cluster;
-    const { holdings } = cluster;
-    const count = slots.reduce((sum, slot) => sum + holdings.keysInSlot(slot), 0);
-    if (count <= keysAtOnceMax || !holdings.replicasKnowMigrations) {
+    const { dataState } = cluster;
+    const count = slots.reduce((sum, slot) => sum + dataState.keysInSlot(slot), 0);
+    if (count <= keysAtOnceMax || !dataState.replicasKnowMigrations) {
       cluster.effect({ do: 'deleteKeys', slots });
       return;
     }
@@ -107,8 +107,8 @@ export class Imports {
     const job = this.#plan({ name: cluster.randomId(), ranges, sourceId: '' }, 'cleaning-up');
     job.isCleanupOnly = true;
     const words = ranges.flatMap((range) => range.map(String));
-    const told = syncSlots('ESTABLISH', 'NAME', job.name, 'SLOTSRANGE', ...words);
-    cluster.migrate({ is: 'tell', words: told });
+    const announcement = syncSlots('ESTABLISH', 'NAME', job.name, 'SLOTSRANGE', ...words);
+    cluster.migrate({ is: 'propagate', words: announcement });
     this.#begin(job);
     this.#clean(job, 'success');
   }
@@ -187,8 +187,8 @@ export class Imports {
   // Cluster events and timers.
 
   /** Updates the jobs after a change of role or slot ownership. */
-  look(): void {
-    const { holdings, members, myself, slots } = this.#cluster;
+  check(): void {
+    const { dataState, members, myself, slots } = this.#cluster;
     for (const job of this.open) {
       if (myself.isReplica) {
         if (job.isTold && job.state !== 'cleaning-up') continue;
@@ -197,7 +197,7 @@ export class Imports {
         this.#become(job, 'occurring-on-primary');
         this.#cluster.migrate({ is: 'close', job });
       } else if (job.state === 'occurring-on-primary') {
-        if (holdings.isLoading) continue;
+        if (dataState.isLoading) continue;
         job.message = 'A failover or a restart occurred during slot import';
         this.#clean(job, 'failed');
       } else if (job.isRunning) {
@@ -219,12 +219,12 @@ export class Imports {
   }
 
   tick(): void {
-    const { holdings, settings, wallMs } = this.#cluster;
+    const { dataState, settings, wallMs } = this.#cluster;
     for (const job of this.open) {
       if (job.isTold || !job.isRunning) continue;
       if (wallMs - job.heardMs > settings.replicationTimeoutMs) {
         this.fail(job, 'Timed out after too long with no interaction');
-      } else if (!holdings.replicasKnowMigrations) {
+      } else if (!dataState.replicasKnowMigrations) {
         this.fail(job, 'A replica has come that does not know slot migrations');
       }
     }
@@ -253,10 +253,16 @@ export class Imports {
     }
     cluster.migrate({ is: 'close', job });
     cluster.migrate({ is: 'hide' });
-    if (cluster.myself.isReplica || cluster.holdings.isLoading) return;
+    if (cluster.myself.isReplica || cluster.dataState.isLoading) return;
     const message = job.message === '' ? [] : ['MESSAGE', job.message];
-    const told = ['FINISH', 'STATE', state === 'success' ? state : 'failed', 'NAME', job.name];
-    cluster.migrate({ is: 'tell', words: syncSlots(...told, ...message) });
+    const announcement = [
+      'FINISH',
+      'STATE',
+      state === 'success' ? state : 'failed',
+      'NAME',
+      job.name,
+    ];
+    cluster.migrate({ is: 'propagate', words: syncSlots(...announcement, ...message) });
   }
 
   #say(job: SlotJob, ...words: string[]): void {

@@ -13,7 +13,7 @@ interface Pair {
   readonly sent: SlotJob;
   readonly taken: SlotJob;
   /** Delivers messages to one end as if from the other. */
-  tell(node: LabNode, ...words: string[]): void;
+  deliver(node: LabNode, ...words: string[]): void;
 }
 
 /** Slots 3 to 5 are migrating from `a` to `b`, and `b` has all of their keys. */
@@ -45,7 +45,7 @@ function begin(lab: Lab, source: LabNode, target: LabNode): Pair {
   const order = { name: sent.name, ranges, sourceId: source.cluster.myself.id };
   lab.input(target, () => imports.establish(order));
   const [taken] = target.cluster.slotMigrations.jobs;
-  const tell = (node: LabNode, ...words: string[]): void => {
+  const deliver = (node: LabNode, ...words: string[]): void => {
     const job = node === source ? sent : taken;
     for (const word of words) {
       lab.input(node, () => node.cluster.slotMigrations.heard(job, word));
@@ -57,18 +57,18 @@ function begin(lab: Lab, source: LabNode, target: LabNode): Pair {
     exports.snapshotStarted(sent);
     exports.copied(sent);
   });
-  tell(target, 'ack', 'snapshot-eof');
-  tell(source, 'request-pause');
-  return { lab, source, target, sent, taken, tell };
+  deliver(target, 'ack', 'snapshot-eof');
+  deliver(source, 'request-pause');
+  return { lab, source, target, sent, taken, deliver };
 }
 
 /** The source has granted the slots, but the target has not received the grant yet. */
 function granted(): Pair {
   const ends = pair();
-  const { lab, sent, source, target, tell } = ends;
+  const { lab, sent, source, target, deliver } = ends;
   lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
-  tell(target, 'paused');
-  tell(source, 'request-failover');
+  deliver(target, 'paused');
+  deliver(source, 'request-failover');
   return ends;
 }
 
@@ -82,7 +82,7 @@ function holdsOf({ cluster }: LabNode): string | undefined {
 }
 
 test('writes pause once the target has caught up, and reads from the grant until the end', () => {
-  const { lab, sent, source, taken, target, tell } = pair();
+  const { lab, sent, source, taken, target, deliver } = pair();
   assert.equal(holdsOf(source), undefined);
   lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
   assert.equal(holdsOf(source), 'writes');
@@ -90,17 +90,19 @@ test('writes pause once the target has caught up, and reads from the grant until
     source.steps.slice(-2).map((step) => (step.is === 'say' ? step.words[2] : step.is)),
     ['cut', 'PAUSED'],
   );
-  tell(target, 'paused');
-  tell(source, 'request-failover');
+  deliver(target, 'paused');
+  deliver(source, 'request-failover');
   assert.equal(holdsOf(source), 'all');
   assert.deepEqual([ownerOf(source), ownerOf(target)], ['a', 'a']);
-  tell(target, 'failover-granted');
+  deliver(target, 'failover-granted');
   lab.deliver();
   assert.deepEqual([ownerOf(source), ownerOf(target)], ['b', 'b']);
   assert.equal(holdsOf(source), undefined);
   assert.deepEqual([sent.state, taken.state], ['success', 'success']);
-  const told = target.steps.flatMap((step) => (step.is === 'tell' ? [step.words[4]] : []));
-  assert.deepEqual(told, ['success'], 'replicas hear that the keys count');
+  const propagated = target.steps.flatMap((step) =>
+    step.is === 'propagate' ? [step.words[4]] : [],
+  );
+  assert.deepEqual(propagated, ['success'], 'replicas hear that the keys count');
 });
 
 test('slots that were just imported can migrate back immediately', () => {
@@ -108,21 +110,21 @@ test('slots that were just imported can migrate back immediately', () => {
   const { lab, source, target } = there;
   for (const isBack of [false, true]) {
     const [from, to] = isBack ? [target, source] : [source, target];
-    const { sent, tell } = isBack ? begin(lab, from, to) : there;
+    const { sent, deliver } = isBack ? begin(lab, from, to) : there;
     lab.input(from, () => from.cluster.slotMigrations.exports.caughtUp(sent));
-    tell(to, 'paused');
-    tell(from, 'request-failover');
-    tell(to, 'failover-granted');
+    deliver(to, 'paused');
+    deliver(from, 'request-failover');
+    deliver(to, 'failover-granted');
     lab.run(1000);
     assert.deepEqual([ownerOf(source), ownerOf(target)], Array(2).fill(to.name));
   }
 });
 
 test('a late grant is refused, and the source keeps its slots', () => {
-  const { lab, sent, source, taken, target, tell } = granted();
+  const { lab, sent, source, taken, target, deliver } = granted();
   lab.run(1100);
   assert.equal(holdsOf(source), 'all', 'it may still have happened');
-  tell(target, 'failover-granted');
+  deliver(target, 'failover-granted');
   assert.equal(taken.state, 'cleaning-up');
   lab.run(3000);
   assert.equal(holdsOf(source), undefined);
@@ -132,8 +134,8 @@ test('a late grant is refused, and the source keeps its slots', () => {
 });
 
 test('a source suspended after the grant first learns who owns its slots', () => {
-  const { lab, sent, source, target, tell } = granted();
-  tell(target, 'failover-granted');
+  const { lab, sent, source, target, deliver } = granted();
+  deliver(target, 'failover-granted');
   lab.pause(source, 8000);
   lab.run(1000);
   assert.equal(sent.state, 'success');
@@ -141,9 +143,9 @@ test('a source suspended after the grant first learns who owns its slots', () =>
 });
 
 test('a source that takes a new epoch after the grant does not claim the slots with it', () => {
-  const { lab, sent, source, target, tell } = granted();
+  const { lab, sent, source, target, deliver } = granted();
   lab.cuts.add('ba');
-  tell(target, 'failover-granted');
+  deliver(target, 'failover-granted');
   lab.run(500);
   // The target restarts, and no longer knows which node the slots came from.
   lab.kill(target);
@@ -186,12 +188,12 @@ test('a failure before the grant only makes the target delete the imported keys'
 test('a node promoted after an unfinished migration deletes its keys', () => {
   const { lab, source } = pair();
   const { imports } = source.cluster.slotMigrations;
-  lab.input(source, () => imports.told({ name: 'f'.repeat(40), ranges: [[9000, 9001]] }));
+  lab.input(source, () => imports.onAnnouncement({ name: 'f'.repeat(40), ranges: [[9000, 9001]] }));
   lab.input(source, () => source.cluster.operator.verify());
   const [job] = source.cluster.slotMigrations.jobs;
   assert.equal(job.state, 'cleaning-up');
   lab.input(source, () => imports.cleaned(job));
   const step = source.steps.at(-1);
-  assert.ok(step?.is === 'tell');
+  assert.ok(step?.is === 'propagate');
   assert.deepEqual(step.words.slice(2, 7), ['FINISH', 'STATE', 'failed', 'NAME', 'f'.repeat(40)]);
 });

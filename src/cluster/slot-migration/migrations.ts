@@ -67,10 +67,10 @@ export class SlotMigrations {
   }
 
   /** Called after the cluster view has changed. */
-  look(): void {
+  check(): void {
     if (this.jobs.length === 0) return;
-    this.exports.look();
-    this.imports.look();
+    this.exports.check();
+    this.imports.check();
   }
 
   tick(): void {

@@ -16,7 +16,7 @@ export type MigrationStep =
   | { readonly is: 'release' }
   | { readonly is: 'close'; readonly job: SlotJob }
   /** Propagates this request to our replicas and the AOF. */
-  | { readonly is: 'tell'; readonly words: readonly string[] }
+  | { readonly is: 'propagate'; readonly words: readonly string[] }
   /** Deletes the keys in the job's slots that we do not own. */
   | { readonly is: 'clean'; readonly job: SlotJob }
   /** Refreshes the set of slots whose keys are hidden. */

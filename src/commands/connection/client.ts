@@ -26,7 +26,7 @@ function getname({ reply, session }: Context): void {
 
 /** CLIENT SETNAME connection-name */
 function setname({ args, engine, reply, session }: Context): void {
-  session.tell(engine.heapUse, 'name', checkClientName(args.text(2)));
+  session.setClientInfo(engine.heapUse, 'name', checkClientName(args.text(2)));
   reply.ok();
 }
 
@@ -39,7 +39,7 @@ function setinfo({ args, engine, reply, session }: Context): void {
   if (!isClientWord(value)) {
     fail(`ERR ${attribute} cannot contain spaces, newlines or special characters.`);
   }
-  session.tell(engine.heapUse, isName ? 'libName' : 'libVersion', value);
+  session.setClientInfo(engine.heapUse, isName ? 'libName' : 'libVersion', value);
   reply.ok();
 }
 

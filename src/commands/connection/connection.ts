@@ -34,19 +34,19 @@ function ping(ctx: Context): void {
   } else if (args.count === 1) {
     reply.simple('PONG');
   } else {
-    if (session.repeats) hear(ctx);
+    if (session.repeats) passAnnotations(ctx);
     reply.bulk(args.bytes, args.start(1), args.end(1));
   }
 }
 
 /** Handles the metadata that Starling propagates as PING messages, which other servers ignore. */
-function hear(ctx: Context): void {
+function passAnnotations(ctx: Context): void {
   const { args, engine } = ctx;
   const text = args.longText(1);
   if (!text.startsWith('starling:')) return;
   if (text.startsWith(producedMark)) {
     takeProduced(ctx.keyspace, ctx.db, text.slice(producedMark.length));
-  } else if (engine.hear?.(text) === false) return;
+  } else if (engine.onAnnotation?.(text) === false) return;
   ctx.propagateAs('PING', text);
 }
 
@@ -99,7 +99,7 @@ function hello(ctx: Context): void {
     if (!authenticate(engine, session, args.text(userAt), password)) fail(wrongPassword);
   }
   if (!session.isAuthenticated) fail(helloNeedsAuth);
-  if (name !== undefined) session.tell(engine.heapUse, 'name', name);
+  if (name !== undefined) session.setClientInfo(engine.heapUse, 'name', name);
   session.reply.resp = protocol;
   ctx.reply.resp = protocol;
   replyHello(ctx);

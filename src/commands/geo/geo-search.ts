@@ -86,15 +86,15 @@ export function geosearchstore(ctx: Context): void {
 
 /** GEORADIUS key longitude latitude radius unit [options] [STORE key | STOREDIST key] */
 export function georadius(ctx: Context): void {
-  aroundPlace(ctx, radius);
+  aroundCoordinates(ctx, radius);
 }
 
 /** GEORADIUS_RO key longitude latitude radius unit [options] */
 export function georadiusRo(ctx: Context): void {
-  aroundPlace(ctx, radiusRo);
+  aroundCoordinates(ctx, radiusRo);
 }
 
-function aroundPlace(ctx: Context, form: Form): void {
+function aroundCoordinates(ctx: Context, form: Form): void {
   const ref = ctx.readType(1, types.zset);
   const query = new Query();
   readPoint(ctx.args, 2, center);

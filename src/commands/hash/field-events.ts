@@ -3,15 +3,15 @@ import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';
 
 /** Notifies for the fields at arguments `first`, `first + step`, and so on. */
-export function tellFieldsFrom(ctx: Context, event: string, first: number, step: number): void {
+export function notifyFieldsFrom(ctx: Context, event: string, first: number, step: number): void {
   if (!ctx.engine.notifiesFieldEvents) return;
   const fields: number[] = [];
   for (let i = first; i < ctx.args.count; i += step) fields.push(i);
-  tellFields(ctx, event, fields);
+  notifyFields(ctx, event, fields);
 }
 
 /** Notifies for the fields at these argument indexes, without duplicates. */
-export function tellFields(ctx: Context, event: string, fields: readonly number[]): void {
+export function notifyFields(ctx: Context, event: string, fields: readonly number[]): void {
   const { args, db, engine } = ctx;
   if (!engine.notifiesFieldEvents || fields.length === 0) return;
   const names = new Set(fields.map((i) => latin1(args.bytes, args.start(i), args.end(i))));

@@ -22,7 +22,7 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { noTime } from '../../values/hash.ts';
 import { encodings, types } from '../../values/value.ts';
-import { tellFields } from './field-events.ts';
+import { notifyFields } from './field-events.ts';
 import { liveFields } from './hash-fields.ts';
 import { propagateTime } from './hash-times.ts';
 
@@ -109,5 +109,5 @@ function store(
       : had;
   hashes.set(ref, bytes, args.start(2), args.end(2), text, 0, length, true);
   ctx.changed(1, eventClasses.hash, event);
-  tellFields(ctx, event, [2]);
+  notifyFields(ctx, event, [2]);
 }

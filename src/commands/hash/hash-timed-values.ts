@@ -6,7 +6,7 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { noTime } from '../../values/hash.ts';
 import { types } from '../../values/value.ts';
-import { tellFields } from './field-events.ts';
+import { notifyFields } from './field-events.ts';
 import {
   type FieldRange,
   fieldsAt,
@@ -47,7 +47,7 @@ export function hgetdel(ctx: Context): void {
   if (isEmpty) db.delete(ref);
   else db.fieldsChanged(ref);
   ctx.changed(1, eventClasses.hash, 'hdel');
-  tellFields(ctx, 'hdel', deleted);
+  notifyFields(ctx, 'hdel', deleted);
   ctx.dirty(deleted.length - 1);
   if (isEmpty) ctx.notify(1, eventClasses.generic, 'del');
   if (ctx.isFed) ctx.propagateAs('HDEL', args.copy(1), ...deleted.map((i) => args.copy(i)));
@@ -75,7 +75,7 @@ export function hgetex(ctx: Context): void {
   ctx.db.fieldsChanged(ref);
   const event = isPersist ? 'hpersist' : 'hexpire';
   ctx.changed(1, eventClasses.hash, event);
-  tellFields(ctx, event, found);
+  notifyFields(ctx, event, found);
   ctx.dirty(found.length - 1);
   if (!isPersist) {
     propagateTime(ctx, atMs, found);
@@ -156,7 +156,7 @@ export function hsetex(ctx: Context): void {
   }
   reply.integer(1);
   ctx.changed(1, eventClasses.hash, 'hset');
-  tellFields(ctx, 'hset', fields);
+  notifyFields(ctx, 'hset', fields);
   ctx.dirty(fields.length - 1);
   if (isDeletion) {
     for (const i of fields) hashes.delete(ref, bytes, args.start(i), args.end(i));
@@ -166,7 +166,7 @@ export function hsetex(ctx: Context): void {
   ctx.db.fieldsChanged(ref);
   if (atMs !== noTime) {
     ctx.notify(1, eventClasses.hash, 'hexpire');
-    tellFields(ctx, 'hexpire', fields);
+    notifyFields(ctx, 'hexpire', fields);
   }
   if (!ctx.isFed) return;
   if (isKept) propagateKeeping(ctx, options);

@@ -12,7 +12,7 @@ import { fail } from '../../engine/reply-error.ts';
 import { eventClasses } from '../../keyspace/events.ts';
 import { noField, noTime } from '../../values/hash.ts';
 import { types } from '../../values/value.ts';
-import { tellFields } from './field-events.ts';
+import { notifyFields } from './field-events.ts';
 import {
   type FieldRange,
   fieldsAt,
@@ -95,7 +95,7 @@ export function hpersist(ctx: Context): void {
   if (changed.length === 0) return;
   db.fieldsChanged(ref);
   ctx.changed(1, eventClasses.hash, 'hpersist');
-  tellFields(ctx, 'hpersist', changed);
+  notifyFields(ctx, 'hpersist', changed);
 }
 
 /** Parses the time at argument `index` and returns it in Unix milliseconds. */
@@ -150,7 +150,7 @@ function setTimes(ctx: Context, baseMs: number, unitMs: number): void {
   }
   ctx.db.fieldsChanged(ref);
   ctx.changed(1, eventClasses.hash, 'hexpire');
-  tellFields(ctx, 'hexpire', done);
+  notifyFields(ctx, 'hexpire', done);
   ctx.dirty(done.length - 1);
   propagateTime(ctx, atMs, done);
 }
@@ -202,7 +202,7 @@ export function fieldsDeleted(ctx: Context, ref: number, deleted: readonly numbe
   else db.fieldsChanged(ref);
   keyspace.fieldExpiry.expired += deleted.length;
   ctx.changed(1, eventClasses.hash, 'hdel');
-  tellFields(ctx, 'hdel', deleted);
+  notifyFields(ctx, 'hdel', deleted);
   ctx.dirty(deleted.length - 1);
   if (isEmpty) ctx.notify(1, eventClasses.generic, 'del');
   if (!ctx.isFed) return;

@@ -13,7 +13,7 @@ import { encodingOf, encodings, rootOf, types } from '../../values/value.ts';
 import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
 import { replyElement } from '../reply-element.ts';
 import { replyEntries, replyFilled } from '../reply-elements.ts';
-import { tellFields, tellFieldsFrom } from './field-events.ts';
+import { notifyFields, notifyFieldsFrom } from './field-events.ts';
 import { filledHash, hashToFill, liveFields, replyValue } from './hash-fields.ts';
 import { hincrby, hincrbyfloat } from './hash-number.ts';
 import { hrandfield } from './hash-random.ts';
@@ -69,7 +69,7 @@ function setPairs(ctx: Context): number {
   if (added === 1 && count === 4) hashes.grew(ref);
   ctx.db.fieldsChanged(ref);
   ctx.changed(1, eventClasses.hash, 'hset');
-  tellFieldsFrom(ctx, 'hset', 2, 2);
+  notifyFieldsFrom(ctx, 'hset', 2, 2);
   ctx.dirty((count >> 1) - 2);
   return added;
 }
@@ -87,7 +87,7 @@ function hsetnx(ctx: Context): void {
   const ref = hashToFill(ctx, had, 2);
   hashes.set(ref, bytes, args.start(2), args.end(2), bytes, args.start(3), args.end(3));
   ctx.changed(1, eventClasses.hash, 'hset');
-  tellFields(ctx, 'hset', [2]);
+  notifyFields(ctx, 'hset', [2]);
   reply.integer(1);
 }
 
@@ -96,20 +96,20 @@ function hdel(ctx: Context): void {
   const { args, db, keyspace, reply } = ctx;
   const { hashes } = keyspace.values;
   const ref = ctx.writeType(1, types.hash);
-  const told: number[] = [];
+  const notified: number[] = [];
   let deleted = 0;
   let left = ref === 0 ? 0 : hashes.count(ref);
   for (let i = 2; i < args.count && left > 0; i++) {
     if (!hashes.delete(ref, args.bytes, args.start(i), args.end(i))) continue;
     deleted++;
     left--;
-    if (ctx.engine.notifiesFieldEvents) told.push(i);
+    if (ctx.engine.notifiesFieldEvents) notified.push(i);
   }
   if (deleted > 0) {
     if (left === 0) db.delete(ref);
     else db.fieldsChanged(ref);
     ctx.changed(1, eventClasses.hash, 'hdel');
-    tellFields(ctx, 'hdel', told);
+    notifyFields(ctx, 'hdel', notified);
     if (left === 0) ctx.notify(1, eventClasses.generic, 'del');
     ctx.dirty(deleted - 1);
   }

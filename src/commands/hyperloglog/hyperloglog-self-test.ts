@@ -8,10 +8,10 @@ import { fail } from '../../engine/reply-error.ts';
 import {
   denseRegister,
   estimate,
-  indexOfPlace,
-  placeOfElement,
+  hashElement,
   registerCount,
-  valueOfPlace,
+  registerIndexOf,
+  registerValueOf,
 } from '../../values/hyperloglog.ts';
 import { HllEditor, setDense } from '../../values/hyperloglog-editor.ts';
 
@@ -58,9 +58,9 @@ function testCounts(random: Prng, sparseBytesMax: number): void {
   let checkedAt = 1;
   for (let count = 1; count <= elements; count++) {
     element.setUint32(0, count ^ seed);
-    const place = placeOfElement(bytes, 0, bytes.length);
-    dense.raise(indexOfPlace(place), valueOfPlace(place));
-    sparse.raise(indexOfPlace(place), valueOfPlace(place));
+    const place = hashElement(bytes, 0, bytes.length);
+    dense.raise(registerIndexOf(place), registerValueOf(place));
+    sparse.raise(registerIndexOf(place), registerValueOf(place));
     if (count !== checkedAt) continue;
     if (count < sparseBytesMax / 2 && sparse.isDense) {
       fail('ERR TESTFAILED sparse encoding not used');

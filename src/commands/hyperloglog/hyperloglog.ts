@@ -19,16 +19,16 @@ import {
   estimate,
   type HllEncoding,
   HllUnion,
+  hashElement,
   headBytes,
   hllEncoding,
   hllEncodings,
-  indexOfPlace,
   keptCount,
-  placeOfElement,
   registerCount,
+  registerIndexOf,
+  registerValueOf,
   staleAt,
   staleFlag,
-  valueOfPlace,
 } from '../../values/hyperloglog.ts';
 import { densePair } from '../../values/hyperloglog-editor.ts';
 import { encodingOf, encodings, types } from '../../values/value.ts';
@@ -77,12 +77,12 @@ function addToDense({ args, keyspace }: Context, ref: number): number {
   const stringAt = records.stringAt(ref);
   let raised = 0;
   for (let i = 2; i < args.count; i++) {
-    const place = placeOfElement(args.bytes, args.start(i), args.end(i));
-    const index = indexOfPlace(place);
-    if (denseRegister(bytes, start, index) >= valueOfPlace(place)) continue;
+    const place = hashElement(args.bytes, args.start(i), args.end(i));
+    const index = registerIndexOf(place);
+    if (denseRegister(bytes, start, index) >= registerValueOf(place)) continue;
     const at = headBytes + ((index * 6) >>> 3);
     const had = bytes[start + at] | (bytes[start + at + 1] << 8);
-    const pair = densePair(had, index, valueOfPlace(place));
+    const pair = densePair(had, index, registerValueOf(place));
     arena.setU8(block, stringAt + at, pair & 255);
     // Write the second byte only if the register extends into it; the last one does not.
     if (((index * 6) & 7) > 2) arena.setU8(block, stringAt + at + 1, pair >>> 8);
@@ -101,8 +101,8 @@ function addToSparse(ctx: Context, ref: number): number {
   const stored = ref === 0 ? 0 : unshare(ctx, ref);
   let raised = ref === 0 ? 1 : 0;
   for (let i = 2; i < args.count; i++) {
-    const place = placeOfElement(args.bytes, args.start(i), args.end(i));
-    const outcome = editor.raise(indexOfPlace(place), valueOfPlace(place));
+    const place = hashElement(args.bytes, args.start(i), args.end(i));
+    const outcome = editor.raise(registerIndexOf(place), registerValueOf(place));
     if (outcome === 'corrupt') fail(corrupt);
     if (outcome === 'raised') raised++;
   }

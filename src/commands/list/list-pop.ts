@@ -50,17 +50,17 @@ export function popOne(ctx: Context, index: number, ref: number, isHead: boolean
 }
 
 /** Batch handler for repeated LPOP key. */
-export function lpopAlike(ctx: Context, _: RequestBatch, __: number, count: number): number {
-  return popAlike(ctx, count, true);
+export function lpopBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
+  return popBatch(ctx, count, true);
 }
 
 /** Batch handler for repeated RPOP key. */
-export function rpopAlike(ctx: Context, _: RequestBatch, __: number, count: number): number {
-  return popAlike(ctx, count, false);
+export function rpopBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
+  return popBatch(ctx, count, false);
 }
 
 /** Never pops the last element, because that would delete the key. */
-function popAlike(ctx: Context, count: number, isHead: boolean): number {
+function popBatch(ctx: Context, count: number, isHead: boolean): number {
   const { arena, values } = ctx.keyspace;
   const ref = ctx.args.count === 2 ? ctx.write(1) : 0;
   if (ref === 0 || typeOf(arena, ref) !== types.list) return 0;

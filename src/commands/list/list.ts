@@ -17,7 +17,7 @@ import { typeOf, types } from '../../values/value.ts';
 import { blmove, blmpop, blpop, brpop, brpoplpush } from './list-blocking.ts';
 import { addList, shortened, touched } from './list-changes.ts';
 import { lmove, rpoplpush } from './list-move.ts';
-import { lmpop, lpop, lpopAlike, rpop, rpopAlike } from './list-pop.ts';
+import { lmpop, lpop, lpopBatch, rpop, rpopBatch } from './list-pop.ts';
 import { lpos } from './list-position.ts';
 import { replyRange } from './list-range.ts';
 import { listRows } from './rows.ts';
@@ -69,16 +69,16 @@ function push(ctx: Context, isHead: boolean, needsList: boolean): void {
 }
 
 /** Batch handler for repeated LPUSH key element. */
-function lpushAlike(ctx: Context, batch: RequestBatch, first: number, count: number): number {
-  return pushAlike(ctx, batch, first, count, true);
+function lpushBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
+  return pushBatch(ctx, batch, first, count, true);
 }
 
 /** Batch handler for repeated RPUSH key element. */
-function rpushAlike(ctx: Context, batch: RequestBatch, first: number, count: number): number {
-  return pushAlike(ctx, batch, first, count, false);
+function rpushBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
+  return pushBatch(ctx, batch, first, count, false);
 }
 
-function pushAlike(
+function pushBatch(
   ctx: Context,
   batch: RequestBatch,
   first: number,
@@ -259,5 +259,5 @@ export const listCommands: readonly CommandDefinition[] = family(
     rpush,
     rpushx,
   },
-  { lpop: lpopAlike, lpush: lpushAlike, rpop: rpopAlike, rpush: rpushAlike },
+  { lpop: lpopBatch, lpush: lpushBatch, rpop: rpopBatch, rpush: rpushBatch },
 );

@@ -12,7 +12,7 @@ function made() {
 }
 
 /** Sends each line as a request and returns all replies. */
-function told(session: TestSession, ...lines: string[]): Plain[] {
+function reported(session: TestSession, ...lines: string[]): Plain[] {
   for (const line of lines) session.send(...line.split(' '));
   return session.received();
 }
@@ -35,12 +35,12 @@ for (const { subscribe, unsubscribe } of kinds) {
 
     test('without names is confirmed for each subscription, counting down to zero', () => {
       const session = made().session();
-      assert.deepEqual(told(session, `${subscribe} a b c`), [
+      assert.deepEqual(reported(session, `${subscribe} a b c`), [
         [subscribe, 'a', 1],
         [subscribe, 'b', 2],
         [subscribe, 'c', 3],
       ]);
-      assert.deepEqual(told(session, unsubscribe, 'PING', 'PING x', 'GET k'), [
+      assert.deepEqual(reported(session, unsubscribe, 'PING', 'PING x', 'GET k'), [
         [unsubscribe, 'a', 2],
         [unsubscribe, 'b', 1],
         [unsubscribe, 'c', 0],
@@ -52,8 +52,8 @@ for (const { subscribe, unsubscribe } of kinds) {
 
     test('with names is confirmed for each, even if it was not subscribed', () => {
       const session = made().session();
-      told(session, `${subscribe} a b`);
-      assert.deepEqual(told(session, `${unsubscribe} a x b a`, 'PING'), [
+      reported(session, `${subscribe} a b`);
+      assert.deepEqual(reported(session, `${unsubscribe} a x b a`, 'PING'), [
         [unsubscribe, 'a', 1],
         [unsubscribe, 'x', 1],
         [unsubscribe, 'b', 0],
@@ -67,7 +67,7 @@ for (const { subscribe, unsubscribe } of kinds) {
 test('channels and patterns are counted together, and shard channels separately', () => {
   const session = made().session();
   assert.deepEqual(
-    told(session, 'SUBSCRIBE a a', 'PSUBSCRIBE a', 'SSUBSCRIBE a b', 'SUBSCRIBE b'),
+    reported(session, 'SUBSCRIBE a a', 'PSUBSCRIBE a', 'SSUBSCRIBE a b', 'SUBSCRIBE b'),
     [
       ['subscribe', 'a', 1],
       ['subscribe', 'a', 1],
@@ -77,25 +77,28 @@ test('channels and patterns are counted together, and shard channels separately'
       ['subscribe', 'b', 3],
     ],
   );
-  assert.deepEqual(told(session, 'UNSUBSCRIBE', 'PUNSUBSCRIBE', 'PUNSUBSCRIBE', 'SUNSUBSCRIBE a'), [
-    ['unsubscribe', 'a', 2],
-    ['unsubscribe', 'b', 1],
-    ['punsubscribe', 'a', 0],
-    ['punsubscribe', null, 0],
-    ['sunsubscribe', 'a', 1],
-  ]);
+  assert.deepEqual(
+    reported(session, 'UNSUBSCRIBE', 'PUNSUBSCRIBE', 'PUNSUBSCRIBE', 'SUNSUBSCRIBE a'),
+    [
+      ['unsubscribe', 'a', 2],
+      ['unsubscribe', 'b', 1],
+      ['punsubscribe', 'a', 0],
+      ['punsubscribe', null, 0],
+      ['sunsubscribe', 'a', 1],
+    ],
+  );
 });
 
 test('a RESP2 client is a subscriber until its last subscription of any kind ends', () => {
   const session = made().session();
-  told(session, 'SUBSCRIBE a', 'PSUBSCRIBE b', 'SSUBSCRIBE c');
+  reported(session, 'SUBSCRIBE a', 'PSUBSCRIBE b', 'SSUBSCRIBE c');
   for (const leave of ['UNSUBSCRIBE', 'PUNSUBSCRIBE']) {
-    const [, pong, echo, refused] = told(session, leave, 'PING', 'PING x', 'GET k');
+    const [, pong, echo, refused] = reported(session, leave, 'PING', 'PING x', 'GET k');
     assert.deepEqual(pong, ['pong', '']);
     assert.deepEqual(echo, ['pong', 'x']);
     assert.match(JSON.stringify(refused), /Can't execute 'get': only/);
   }
-  assert.deepEqual(told(session, 'SUNSUBSCRIBE', 'PING', 'PING x', 'GET k'), [
+  assert.deepEqual(reported(session, 'SUNSUBSCRIBE', 'PING', 'PING x', 'GET k'), [
     ['sunsubscribe', 'c', 0],
     'PONG',
     'x',
@@ -105,20 +108,16 @@ test('a RESP2 client is a subscriber until its last subscription of any kind end
 
 test('a RESP3 subscriber gets normal replies, and may run any command', () => {
   const session = made().session(3);
-  assert.deepEqual(told(session, 'SUBSCRIBE a', 'PING', 'PING x', 'GET k', 'UNSUBSCRIBE', 'PING'), [
-    { push: ['subscribe', 'a', 1] },
-    'PONG',
-    'x',
-    null,
-    { push: ['unsubscribe', 'a', 0] },
-    'PONG',
-  ]);
+  assert.deepEqual(
+    reported(session, 'SUBSCRIBE a', 'PING', 'PING x', 'GET k', 'UNSUBSCRIBE', 'PING'),
+    [{ push: ['subscribe', 'a', 1] }, 'PONG', 'x', null, { push: ['unsubscribe', 'a', 0] }, 'PONG'],
+  );
 });
 
 test('confirmations within a transaction are part of its reply', () => {
   const session = made().session();
   const lines = ['MULTI', 'SUBSCRIBE a', 'PING', 'UNSUBSCRIBE', 'PING'];
-  told(session, ...lines);
+  reported(session, ...lines);
   const confirmed = (word: string, count: number): string =>
     `*3\r\n$${word.length}\r\n${word}\r\n$1\r\na\r\n:${count}\r\n`;
   assert.equal(
@@ -130,8 +129,8 @@ test('confirmations within a transaction are part of its reply', () => {
 
 test('a message to oneself comes after the reply that counts it', () => {
   const session = made().session(3);
-  told(session, 'SUBSCRIBE a', 'PSUBSCRIBE ?');
-  assert.deepEqual(told(session, 'PUBLISH a m'), [
+  reported(session, 'SUBSCRIBE a', 'PSUBSCRIBE ?');
+  assert.deepEqual(reported(session, 'PUBLISH a m'), [
     2,
     { push: ['message', 'a', 'm'] },
     { push: ['pmessage', '?', 'a', 'm'] },
@@ -140,8 +139,8 @@ test('a message to oneself comes after the reply that counts it', () => {
 
 test('RESET ends all subscriptions without confirmations', () => {
   const session = made().session();
-  told(session, 'SUBSCRIBE a', 'PSUBSCRIBE b', 'SSUBSCRIBE c');
-  assert.deepEqual(told(session, 'RESET', 'PING', 'UNSUBSCRIBE', 'PUBSUB CHANNELS'), [
+  reported(session, 'SUBSCRIBE a', 'PSUBSCRIBE b', 'SSUBSCRIBE c');
+  assert.deepEqual(reported(session, 'RESET', 'PING', 'UNSUBSCRIBE', 'PUBSUB CHANNELS'), [
     'RESET',
     'PONG',
     ['unsubscribe', null, 0],
@@ -152,11 +151,11 @@ test('RESET ends all subscriptions without confirmations', () => {
 test('channels named like JavaScript object properties are ordinary names', () => {
   const test = made();
   const session = test.session();
-  told(session, 'SUBSCRIBE __proto__', 'PSUBSCRIBE constructor', 'SSUBSCRIBE __proto__');
+  reported(session, 'SUBSCRIBE __proto__', 'PSUBSCRIBE constructor', 'SSUBSCRIBE __proto__');
   const other = test.session();
-  assert.deepEqual(told(other, 'PUBLISH __proto__ m', 'PUBLISH constructor m'), [1, 1]);
-  assert.deepEqual(told(other, 'SPUBLISH __proto__ m', 'PUBLISH toString m'), [1, 0]);
-  assert.deepEqual(told(other, 'PUBSUB NUMSUB __proto__ valueOf'), [
+  assert.deepEqual(reported(other, 'PUBLISH __proto__ m', 'PUBLISH constructor m'), [1, 1]);
+  assert.deepEqual(reported(other, 'SPUBLISH __proto__ m', 'PUBLISH toString m'), [1, 0]);
+  assert.deepEqual(reported(other, 'PUBSUB NUMSUB __proto__ valueOf'), [
     ['__proto__', 1, 'valueOf', 0],
   ]);
   assert.deepEqual(session.received(), [

@@ -1,6 +1,6 @@
 /**
  * Builds the entries of COMMAND INFO from a command's row, and of COMMAND DOCS from its row and
- * documentation. An entry is a small tree of values that `writeTold` encodes.
+ * documentation. An entry is a small tree of values that `writeTree` encodes.
  */
 
 import { type Command, categoryWords, commandFlags, shownFlagWords } from '../../engine/command.ts';
@@ -16,36 +16,36 @@ import {
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 
 /** A reply tree. Strings are bulk strings; simple strings are wrapped as `status`. */
-export type Told =
+export type ReplyTree =
   | string
   | number
   | { readonly status: string }
-  | readonly Told[]
-  | ReadonlySet<Told>
-  | ReadonlyMap<string, Told>;
+  | readonly ReplyTree[]
+  | ReadonlySet<ReplyTree>
+  | ReadonlyMap<string, ReplyTree>;
 
-export function writeTold(reply: ReplyWriter, told: Told): void {
-  if (typeof told === 'string') reply.bulkText(told);
-  else if (typeof told === 'number') reply.integer(told);
-  else if (told instanceof Map) {
-    reply.map(told.size);
-    for (const [name, value] of told) {
+export function writeTree(reply: ReplyWriter, tree: ReplyTree): void {
+  if (typeof tree === 'string') reply.bulkText(tree);
+  else if (typeof tree === 'number') reply.integer(tree);
+  else if (tree instanceof Map) {
+    reply.map(tree.size);
+    for (const [name, value] of tree) {
       reply.bulkText(name);
-      writeTold(reply, value);
+      writeTree(reply, value);
     }
-  } else if (told instanceof Set) {
-    reply.set(told.size);
-    for (const value of told) writeTold(reply, value);
-  } else if ('status' in told) reply.simple(told.status);
+  } else if (tree instanceof Set) {
+    reply.set(tree.size);
+    for (const value of tree) writeTree(reply, value);
+  } else if ('status' in tree) reply.simple(tree.status);
   else {
-    const values = [...(told as readonly Told[])];
+    const values = [...(tree as readonly ReplyTree[])];
     reply.array(values.length);
-    for (const value of values) writeTold(reply, value);
+    for (const value of values) writeTree(reply, value);
   }
 }
 
 /** An entry of COMMAND INFO: ten elements, the last of which lists the subcommands. */
-export function commandInfo(command: Command): Told {
+export function commandInfo(command: Command): ReplyTree {
   return [
     command.name,
     command.arity,
@@ -61,16 +61,16 @@ export function commandInfo(command: Command): Told {
   ];
 }
 
-export function flagSet(mask: number, table: FlagTable): Told {
+export function flagSet(mask: number, table: FlagTable): ReplyTree {
   return statusSet(wordsOf(mask, table));
 }
 
-function statusSet(words: readonly string[]): Told {
+function statusSet(words: readonly string[]): ReplyTree {
   return new Set(words.map((status) => ({ status })));
 }
 
-function keySpecInfo({ notes, flags, begin, find }: KeySpec): Told {
-  return tell([
+function keySpecInfo({ notes, flags, begin, find }: KeySpec): ReplyTree {
+  return toTree([
     ['notes', notes],
     ['flags', flagSet(flags, keyFlagWords)],
     ['begin_search', beginSearchInfo(begin)],
@@ -78,7 +78,7 @@ function keySpecInfo({ notes, flags, begin, find }: KeySpec): Told {
   ]);
 }
 
-function beginSearchInfo(begin: BeginSearch): Told {
+function beginSearchInfo(begin: BeginSearch): ReplyTree {
   switch (begin.by) {
     case 'index':
       return searchInfo('index', [['index', begin.index]]);
@@ -92,7 +92,7 @@ function beginSearchInfo(begin: BeginSearch): Told {
   }
 }
 
-function findKeysInfo(find: FindKeys): Told {
+function findKeysInfo(find: FindKeys): ReplyTree {
   switch (find.by) {
     case 'range':
       return searchInfo('range', [
@@ -111,18 +111,18 @@ function findKeysInfo(find: FindKeys): Told {
   }
 }
 
-function searchInfo(type: string, spec: readonly Field[]): Told {
-  return tell([
+function searchInfo(type: string, spec: readonly Field[]): ReplyTree {
+  return toTree([
     ['type', type],
-    ['spec', tell(spec)],
+    ['spec', toTree(spec)],
   ]);
 }
 
 /** An entry of COMMAND DOCS. */
-export function commandDocs(command: Command, doc: CommandDoc | undefined): Told {
+export function commandDocs(command: Command, doc: CommandDoc | undefined): ReplyTree {
   const { row, subcommands } = command;
   const isOfModule = (command.flags & commandFlags.module) !== 0;
-  return tell([
+  return toTree([
     ['summary', doc?.summary],
     ['since', row.since],
     ['group', isOfModule ? 'module' : command.group],
@@ -137,8 +137,8 @@ export function commandDocs(command: Command, doc: CommandDoc | undefined): Told
   ]);
 }
 
-function subcommandDocs(subcommands: readonly Command[], doc: CommandDoc | undefined): Told {
-  return tell(subcommands.map((sub) => [sub.name, commandDocs(sub, docOfSubcommand(sub, doc))]));
+function subcommandDocs(subcommands: readonly Command[], doc: CommandDoc | undefined): ReplyTree {
+  return toTree(subcommands.map((sub) => [sub.name, commandDocs(sub, docOfSubcommand(sub, doc))]));
 }
 
 /** Looks up a subcommand's documentation within that of its container. */
@@ -149,9 +149,9 @@ export function docOfSubcommand(
   return doc?.subcommands?.[subcommand.name.slice(subcommand.name.indexOf('|') + 1)];
 }
 
-function argumentDocs(argument: ArgumentDoc): Told {
+function argumentDocs(argument: ArgumentDoc): ReplyTree {
   const isPlain = argument.arguments === undefined;
-  return tell([
+  return toTree([
     ['name', argument.name],
     ['type', argument.type],
     ['display_text', isPlain ? (argument.display ?? argument.name) : undefined],
@@ -164,7 +164,7 @@ function argumentDocs(argument: ArgumentDoc): Told {
   ]);
 }
 
-function argumentFlags({ optional, multiple, multipleToken }: ArgumentDoc): Told | undefined {
+function argumentFlags({ optional, multiple, multipleToken }: ArgumentDoc): ReplyTree | undefined {
   const words: string[] = [];
   if (optional === true) words.push('optional');
   if (multiple === true) words.push('multiple');
@@ -172,11 +172,11 @@ function argumentFlags({ optional, multiple, multipleToken }: ArgumentDoc): Told
   return words.length === 0 ? undefined : statusSet(words);
 }
 
-type Field = readonly [name: string, value: Told | undefined];
+type Field = readonly [name: string, value: ReplyTree | undefined];
 
 /** Builds a map, omitting undefined fields. */
-function tell(fields: readonly Field[]): Told {
-  const told = new Map<string, Told>();
-  for (const [name, value] of fields) if (value !== undefined) told.set(name, value);
-  return told;
+function toTree(fields: readonly Field[]): ReplyTree {
+  const tree = new Map<string, ReplyTree>();
+  for (const [name, value] of fields) if (value !== undefined) tree.set(name, value);
+  return tree;
 }

@@ -89,10 +89,10 @@ test('COMMAND and COMMAND INFO describe every command', () => {
 });
 
 test('COMMAND INFO returns nil for an unknown name', () => {
-  const told = command('INFO multi none config|get OBJECT|HELP');
+  const reported = command('INFO multi none config|get OBJECT|HELP');
   const multi = '*10 $5 multi :1 ~5 +noscript +loading +stale +fast +allow_busy :0 :0 :0';
   const help = '*10 $11 object|help :2 ~2 +loading +stale :0 :0 :0 ~2 +@keyspace +@slow ~0 ~0 ~0';
-  assert.equal(told, `*4 ${multi} ~2 +@fast +@transaction ~0 ~0 ~0 _ _ ${help}`);
+  assert.equal(reported, `*4 ${multi} ~2 +@fast +@transaction ~0 ~0 ~0 _ _ ${help}`);
 });
 
 test('COMMAND DOCS leaves out names that do not exist', () => {
@@ -154,7 +154,9 @@ test('COMMAND GETKEYS says why there are no keys', () => {
 });
 
 test('COMMAND HELP ends with how to get help', () => {
-  const told = command('HELP');
-  assert.ok(told.startsWith('*21 +COMMAND <subcommand> [<arg> [value] [opt] ...]. Subcommands'));
-  assert.ok(told.endsWith('+HELP +    Print this help.'));
+  const reported = command('HELP');
+  assert.ok(
+    reported.startsWith('*21 +COMMAND <subcommand> [<arg> [value] [opt] ...]. Subcommands'),
+  );
+  assert.ok(reported.endsWith('+HELP +    Print this help.'));
 });

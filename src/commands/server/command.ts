@@ -29,7 +29,7 @@ import {
 import type { Registry } from '../../engine/registry/registry.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { replyHelp } from '../help.ts';
-import { commandDocs, commandInfo, docOfSubcommand, flagSet, writeTold } from './command-info.ts';
+import { commandDocs, commandInfo, docOfSubcommand, flagSet, writeTree } from './command-info.ts';
 import { commandRows } from './rows.ts';
 
 /**
@@ -46,10 +46,10 @@ export function commandFamily(
       count,
       docs(ctx) {
         docs ??= loadDocs();
-        tellDocs(ctx, docs);
+        replyDocs(ctx, docs);
       },
-      getkeys: (ctx) => tellKeys(ctx, false),
-      getkeysandflags: (ctx) => tellKeys(ctx, true),
+      getkeys: (ctx) => replyKeys(ctx, false),
+      getkeysandflags: (ctx) => replyKeys(ctx, true),
       help: (ctx) => replyHelp(ctx, helpLines),
       info,
       list,
@@ -59,7 +59,7 @@ export function commandFamily(
 
 function infoOfAll({ engine: { registry }, reply }: Context): void {
   reply.array(registry.count);
-  for (const command of registry.all()) writeTold(reply, commandInfo(command));
+  for (const command of registry.all()) writeTree(reply, commandInfo(command));
 }
 
 function count({ engine: { registry }, reply }: Context): void {
@@ -77,7 +77,7 @@ function info(ctx: Context): void {
   for (let i = 2; i < args.count; i++) {
     const command = namedBy(ctx, i);
     if (command === undefined) reply.nullBulk();
-    else writeTold(reply, commandInfo(command));
+    else writeTree(reply, commandInfo(command));
   }
 }
 
@@ -86,13 +86,13 @@ function namedBy({ engine: { registry }, args }: Context, index: number): Comman
 }
 
 /** COMMAND DOCS [name …]: names that do not exist are left out. */
-function tellDocs(ctx: Context, docs: Readonly<Record<string, CommandDoc>>): void {
+function replyDocs(ctx: Context, docs: Readonly<Record<string, CommandDoc>>): void {
   const { args, engine, reply } = ctx;
-  const told = args.count === 2 ? [...engine.registry.all()] : commandsNamed(ctx);
-  reply.map(told.length);
-  for (const command of told) {
+  const commands = args.count === 2 ? [...engine.registry.all()] : commandsNamed(ctx);
+  reply.map(commands.length);
+  for (const command of commands) {
     reply.bulkText(command.name);
-    writeTold(reply, commandDocs(command, docOf(command, docs)));
+    writeTree(reply, commandDocs(command, docOf(command, docs)));
   }
 }
 
@@ -157,7 +157,7 @@ function matching(args: Args): ListFilter {
 }
 
 /** COMMAND GETKEYS and GETKEYSANDFLAGS. A complete request follows the subcommand. */
-function tellKeys({ engine: { registry }, args, reply }: Context, withFlags: boolean): void {
+function replyKeys({ engine: { registry }, args, reply }: Context, withFlags: boolean): void {
   const request = {
     bytes: args.bytes,
     bounds: args.bounds.subarray(4),
@@ -179,7 +179,7 @@ function tellKeys({ engine: { registry }, args, reply }: Context, withFlags: boo
     const index = keys.indexes[i] + 2;
     if (withFlags) reply.array(2);
     reply.bulk(args.bytes, args.start(index), args.end(index));
-    if (withFlags) writeTold(reply, flagSet(keys.flags[i], keyFlagWords));
+    if (withFlags) writeTree(reply, flagSet(keys.flags[i], keyFlagWords));
   }
 }
 

@@ -50,11 +50,11 @@ export function object(ctx: Context): void {
     `Value at:0x${(ref >>> 0).toString(16)} refcount:1 encoding:${encodingNameOf(arena, ref)} ` +
       `serializedlength:${records.bytesUsed(ref)} lru:${clock} ` +
       `lru_seconds_idle:${idleSeconds(clock, keyspace.clock)}` +
-      (isList ? quicklistFigures(ctx, rootOf(arena, ref)) : ''),
+      (isList ? quicklistStats(ctx, rootOf(arena, ref)) : ''),
   );
 }
 
-function quicklistFigures({ engine, keyspace }: Context, root: number): string {
+function quicklistStats({ engine, keyspace }: Context, root: number): string {
   const { arena } = keyspace;
   let bytes = 0;
   for (let node = headNode(arena, root); node !== 0; node = nextNode(arena, node)) {
@@ -116,8 +116,8 @@ export function htstats(ctx: Context): void {
   const db = databases[args.integer(2)] ?? fail('ERR Out of range database');
   reply.verbatim(
     'txt',
-    `[Dictionary HT]\n${tableFigures(ctx, db.statistics.keys)}[Expires HT]\n` +
-      tableFigures(ctx, db.statistics.expiring),
+    `[Dictionary HT]\n${tableStats(ctx, db.statistics.keys)}[Expires HT]\n` +
+      tableStats(ctx, db.statistics.expiring),
   );
 }
 
@@ -128,7 +128,7 @@ export function htstatsKey(ctx: Context): void {
   if (root === 0) {
     fail('ERR The value stored at the specified key is not represented using an hash table');
   }
-  ctx.reply.verbatim('txt', tableFigures(ctx, tableStatistics(ctx.keyspace.arena, root)));
+  ctx.reply.verbatim('txt', tableStats(ctx, tableStatistics(ctx.keyspace.arena, root)));
 }
 
 /**
@@ -136,7 +136,7 @@ export function htstatsKey(ctx: Context): void {
  * Starling does not, so the size shown is the one Redis would have, and chain lengths are probe
  * distances.
  */
-function tableFigures({ args }: Context, { longest, records, slots }: TableStatistics): string {
+function tableStats({ args }: Context, { longest, records, slots }: TableStatistics): string {
   const head = 'Hash table 0 stats (main hash table):\n';
   if (records === 0) return `${head}No stats available for empty dictionaries\n`;
   const places = Math.max(placesMin, 2 ** Math.ceil(Math.log2(records)));

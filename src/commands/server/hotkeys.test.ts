@@ -109,9 +109,9 @@ test("sampled keys are scaled up, and the sample's totals are as measured", () =
   for (let i = 0; i < 2000; i++) run('GET', 'k');
   const facts = factsOf(run('HOTKEYS', 'GET'));
   const all = Number(facts.get('net-bytes-all-commands-all-slots'));
-  const told = Number((facts.get('by-net-bytes') as Plain[])[1]);
-  assert.ok(told > all / 2 && told < all * 2, `${told} of ${all}`);
-  assert.equal(facts.get('total-net-bytes'), told);
+  const reported = Number((facts.get('by-net-bytes') as Plain[])[1]);
+  assert.ok(reported > all / 2 && reported < all * 2, `${reported} of ${all}`);
+  assert.equal(facts.get('total-net-bytes'), reported);
 });
 
 test('invalid arguments start no collection', () => {

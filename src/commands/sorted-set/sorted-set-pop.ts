@@ -140,17 +140,17 @@ function popMany(ctx: Context, key: number, ref: number, members: number): void 
 }
 
 /** Batch handler for repeated ZPOPMIN key. */
-export function zpopminAlike(ctx: Context, _: RequestBatch, __: number, count: number): number {
-  return popAlike(ctx, count, false);
+export function zpopminBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
+  return popBatch(ctx, count, false);
 }
 
 /** Batch handler for repeated ZPOPMAX key. */
-export function zpopmaxAlike(ctx: Context, _: RequestBatch, __: number, count: number): number {
-  return popAlike(ctx, count, true);
+export function zpopmaxBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
+  return popBatch(ctx, count, true);
 }
 
 /** Never pops the last member, because that would delete the key. */
-function popAlike(ctx: Context, count: number, isMax: boolean): number {
+function popBatch(ctx: Context, count: number, isMax: boolean): number {
   const { arena, values } = ctx.keyspace;
   const ref = ctx.args.count === 2 ? ctx.write(1) : 0;
   if (ref === 0 || typeOf(arena, ref) !== types.zset) return 0;

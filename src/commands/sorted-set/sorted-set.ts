@@ -29,9 +29,9 @@ import {
   bzpopmin,
   zmpop,
   zpopmax,
-  zpopmaxAlike,
+  zpopmaxBatch,
   zpopmin,
-  zpopminAlike,
+  zpopminBatch,
 } from './sorted-set-pop.ts';
 import {
   rankRange,
@@ -84,7 +84,7 @@ export const sortedSetCommands = family(
     zunion,
     zunionstore,
   },
-  { zpopmax: zpopmaxAlike, zpopmin: zpopminAlike },
+  { zpopmax: zpopmaxBatch, zpopmin: zpopminBatch },
 );
 
 /** The CH flag, which shares a mask with `putFlags`. */

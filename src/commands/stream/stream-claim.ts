@@ -23,7 +23,7 @@ import {
 import { replyEntry, replyId } from './stream-reply.ts';
 
 /** XAUTOCLAIM scans at most this many pending entries per requested claim. */
-const looksPerClaim = 10;
+const attemptsPerClaim = 10;
 const claimsDefault = 100;
 /** The largest COUNT whose IDs, at 16 bytes each, have a total size that fits in an int64. */
 const claimsMax = Math.floor(2 ** 63 / 16) - 1;
@@ -190,7 +190,7 @@ function claimMany(ctx: Context, count: number): void {
   const claimed: Id[] = [];
   const gone: Id[] = [];
   let isMore = cursor.seek(tree, interval.start);
-  for (let looks = count * looksPerClaim; isMore && looks > 0; looks--) {
+  for (let looks = count * attemptsPerClaim; isMore && looks > 0; looks--) {
     if (claimed.length + gone.length === count) break;
     const outcome = claimOne(ctx, cursor.readId(id));
     if (outcome === 'claimed') claimed.push(new Id().copy(id));

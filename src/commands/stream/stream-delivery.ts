@@ -46,7 +46,7 @@ const pendingId = new Id();
 const claimFacts = 2;
 
 /** Minimum polling interval for CLAIM, since nothing signals that an entry became pending. */
-const looksEveryMs = 100;
+const checkIntervalMs = 100;
 
 /** The entries that can be claimed now, and when to check again. */
 export interface Claimable {
@@ -76,7 +76,7 @@ export function findClaimable(
     ids.push(id);
     if (ids.length === count) break;
   }
-  return { ids, nextMs: nowMs + Math.max(idleMs, looksEveryMs) };
+  return { ids, nextMs: nowMs + Math.max(idleMs, checkIntervalMs) };
 }
 
 /** Replies with up to `count` entries (0 for all), starting at `start`. */

@@ -16,7 +16,7 @@ import {
   keeperOf,
   pendingCount,
 } from '../../values/stream/stream-groups.ts';
-import { producerFigures } from '../../values/stream/stream-producers.ts';
+import { producerStats } from '../../values/stream/stream-producers.ts';
 import { radixNodes } from '../../values/stream/stream-radix.ts';
 import { lagOf, unknownReads } from '../../values/stream/stream-reads.ts';
 import { idAt, int64At } from '../../values/stream/stream-words.ts';
@@ -171,13 +171,13 @@ function replyFacts({ keyspace, reply }: Context, ref: number): void {
 /** Only streams that use IDMP have these fields, because some clients reject unknown fields. */
 function replyProducers({ keyspace, nowMs, reply }: Context, memory: number): void {
   keyspace.values.streams.producers.expire(memory, nowMs);
-  const figures = producerFigures(keyspace.arena, memory);
-  integerFact(reply, 'idmp-duration', figures.seconds);
-  integerFact(reply, 'idmp-maxsize', figures.most);
-  integerFact(reply, 'pids-tracked', figures.producers);
-  integerFact(reply, 'iids-tracked', figures.messages);
-  integerFact(reply, 'iids-added', figures.added);
-  integerFact(reply, 'iids-duplicates', figures.recognized);
+  const stats = producerStats(keyspace.arena, memory);
+  integerFact(reply, 'idmp-duration', stats.seconds);
+  integerFact(reply, 'idmp-maxsize', stats.most);
+  integerFact(reply, 'pids-tracked', stats.producers);
+  integerFact(reply, 'iids-tracked', stats.messages);
+  integerFact(reply, 'iids-added', stats.added);
+  integerFact(reply, 'iids-duplicates', stats.recognized);
 }
 
 /** Writes the number of groups and the first and last entries. */

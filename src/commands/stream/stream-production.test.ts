@@ -81,11 +81,11 @@ test('replicas get a plain XADD, and remember the messages after a failover', ()
   const link = replica.session();
   link.session.isPrimary = true;
   const id = server.run('XADD', 's', 'IDMP', 'p', 'm', '*', 'f', 'v');
-  const [added, told] = server.feed();
+  const [added, options] = server.feed();
   assert.equal(added, `XADD s ${id} f v`);
-  assert.equal(told, `PING starling:produced m1:s1:p1:m${String(id).length}:${id}`);
+  assert.equal(options, `PING starling:produced m1:s1:p1:m${String(id).length}:${id}`);
   link.send('XADD', 's', String(id), 'f', 'v');
-  link.send('PING', told.slice('PING '.length));
+  link.send('PING', options.slice('PING '.length));
   assert.equal(replica.run('XADD', 's', 'IDMP', 'p', 'm', '*', 'f', 'v'), id);
   server.run('XCFGSET', 's', 'IDMP-DURATION', 7);
   link.send('PING', server.feed()[0].slice('PING '.length));

@@ -13,9 +13,9 @@ import { Id } from '../../structures/id.ts';
 import { messageText, producedMark, settingsText } from '../../values/stream/produced-text.ts';
 import { streamIdText } from '../../values/stream/stream-id.ts';
 import {
-  mostMax,
+  limitMax,
   type Name,
-  producerFigures,
+  producerStats,
   secondsMax,
 } from '../../values/stream/stream-producers.ts';
 import { rootOf, types } from '../../values/value.ts';
@@ -108,11 +108,11 @@ export function xcfgset(ctx: Context): void {
   const { arena, values } = keyspace;
   const { producers } = values.streams;
   const ref = ctx.writeType(1, types.stream) || fail(replyErrors.noSuchKey);
-  const told = readSettings(args);
+  const options = readSettings(args);
   const memory = producers.memoryOf(rootOf(arena, ref));
-  const had = producerFigures(arena, memory);
-  const seconds = told.seconds ?? had.seconds;
-  const most = told.most ?? had.most;
+  const had = producerStats(arena, memory);
+  const seconds = options.seconds ?? had.seconds;
+  const most = options.most ?? had.most;
   if (producers.configure(memory, seconds, most)) {
     ctx.dirty(1);
     propagateState(ctx, {
@@ -137,8 +137,8 @@ function readSettings(args: Args): {
       seconds = numberIn(args, i + 1, secondsMax, error);
     } else if (hasMore && args.is(i, 'idmp-maxsize')) {
       if (most !== undefined) fail('ERR IDMP-MAXSIZE specified multiple times');
-      const error = `ERR IDMP-MAXSIZE must be between 1 and ${mostMax} entries`;
-      most = numberIn(args, i + 1, mostMax, error);
+      const error = `ERR IDMP-MAXSIZE must be between 1 and ${limitMax} entries`;
+      most = numberIn(args, i + 1, limitMax, error);
     } else fail(replyErrors.syntax);
   }
   if (seconds === undefined && most === undefined) {

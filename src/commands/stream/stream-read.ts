@@ -25,7 +25,7 @@ import { replyEntries } from './stream-reply.ts';
 const int64Limit = 2 ** 63;
 
 /** The parsed options of the running command. Reused. */
-const told = {
+const settings = {
   /** Negative if the command does not block. */
   timeoutMs: -1,
   /** 0 means no limit. */
@@ -68,30 +68,30 @@ export function xreadgroup(ctx: Context): void {
 
 function readOptions(ctx: Context, isGroup: boolean): void {
   const { args } = ctx;
-  Object.assign(told, { timeoutMs: -1, count: 0, keysAt: 0, groupAt: 0, isFinal: false });
-  Object.assign(told, { claimMs: -1, claimableMs: 0 });
-  for (let i = 1; i < args.count && told.keysAt === 0; i++) {
+  Object.assign(settings, { timeoutMs: -1, count: 0, keysAt: 0, groupAt: 0, isFinal: false });
+  Object.assign(settings, { claimMs: -1, claimableMs: 0 });
+  for (let i = 1; i < args.count && settings.keysAt === 0; i++) {
     const more = args.count - i - 1;
     if (more > 0 && args.is(i, 'claim')) {
       if (!isGroup) onlyForGroups('CLAIM');
-      told.claimMs = args.integer(++i, 'ERR min-idle-time is not an integer or out of range');
-      if (told.claimMs < 0) fail('ERR min-idle-time must be a positive integer');
-    } else if (more > 0 && args.is(i, 'block')) told.timeoutMs = timeoutOf(ctx, ++i);
-    else if (more > 0 && args.is(i, 'count')) told.count = countArgument(args, ++i);
+      settings.claimMs = args.integer(++i, 'ERR min-idle-time is not an integer or out of range');
+      if (settings.claimMs < 0) fail('ERR min-idle-time must be a positive integer');
+    } else if (more > 0 && args.is(i, 'block')) settings.timeoutMs = timeoutOf(ctx, ++i);
+    else if (more > 0 && args.is(i, 'count')) settings.count = countArgument(args, ++i);
     else if (more > 0 && args.is(i, 'streams')) readKeys(ctx, i + 1, isGroup);
     else if (more > 1 && args.is(i, 'group')) {
       if (!isGroup) onlyForGroups('GROUP');
-      told.groupAt = i + 1;
+      settings.groupAt = i + 1;
       i += 2;
     } else if (args.is(i, 'noack')) {
       if (!isGroup) onlyForGroups('NOACK');
-      told.isFinal = true;
+      settings.isFinal = true;
     } else {
       fail(replyErrors.syntax);
     }
   }
-  if (told.keysAt === 0) fail(replyErrors.syntax);
-  if (isGroup && told.groupAt === 0) fail('ERR Missing GROUP option for XREADGROUP');
+  if (settings.keysAt === 0) fail(replyErrors.syntax);
+  if (isGroup && settings.groupAt === 0) fail('ERR Missing GROUP option for XREADGROUP');
 }
 
 function onlyForGroups(option: string): never {
@@ -108,8 +108,8 @@ function readKeys({ args, command }: Context, index: number, isGroup: boolean): 
         `'${isGroup ? '>' : '$'}' must be specified.`,
     );
   }
-  told.keysAt = index;
-  told.keys = count / 2;
+  settings.keysAt = index;
+  settings.keys = count / 2;
 }
 
 function timeoutOf({ args, nowMs }: Context, index: number): number {
@@ -123,15 +123,15 @@ function timeoutOf({ args, nowMs }: Context, index: number): number {
 function readIds(ctx: Context, isGroup: boolean): void {
   const { args, keyspace } = ctx;
   const { streams } = keyspace.values;
-  for (let i = 0; i < told.keys; i++) {
-    const key = told.keysAt + i;
-    const at = key + told.keys;
+  for (let i = 0; i < settings.keys; i++) {
+    const key = settings.keysAt + i;
+    const at = key + settings.keys;
     if (ids.length === i) ids.push(new Id());
     const ref = ctx.readType(key, types.stream);
     if (isGroup && (ref === 0 || groupOf(ctx, ref) === 0)) {
       fail(
         `NOGROUP No such key '${shown(args, key)}' or consumer group ` +
-          `'${shown(args, told.groupAt)}' in XREADGROUP with GROUP option`,
+          `'${shown(args, settings.groupAt)}' in XREADGROUP with GROUP option`,
       );
     }
     if (isMarkAt(args, at, '$')) {
@@ -175,14 +175,14 @@ function beforeLastEntry({ keyspace }: Context, ref: number, id: Id): void {
 
 function groupOf({ args, keyspace }: Context, ref: number): number {
   const { groups } = keyspace.values.streams;
-  const { groupAt } = told;
+  const { groupAt } = settings;
   const root = rootOf(keyspace.arena, ref);
   return groups.find(root, args.bytes, args.start(groupAt), args.end(groupAt));
 }
 
 function serveOrWait(ctx: Context, isGroup: boolean): void {
   const { reply } = ctx;
-  const { keys, keysAt, timeoutMs } = told;
+  const { keys, keysAt, timeoutMs } = settings;
   let served = 0;
   let mark = 0;
   for (let i = 0; i < keys; i++) {
@@ -207,30 +207,30 @@ function hasAfter({ keyspace }: Context, ref: number, id: Id): boolean {
 /** Writes one stream's key and entries. */
 function serve(ctx: Context, i: number, ref: number, isGroup: boolean): void {
   const { args, keyspace, reply } = ctx;
-  const key = told.keysAt + i;
+  const key = settings.keysAt + i;
   if (reply.resp === 2) reply.array(2);
   reply.bulk(args.bytes, args.start(key), args.end(key));
   start.copy(ids[i]).increment();
   if (isGroup) {
     ctx.dirty(1);
-    deliver(ctx, ref, start, told.count);
+    deliver(ctx, ref, start, settings.count);
     return;
   }
   const { cursor } = keyspace.values.streams;
   cursor.begin(rootOf(keyspace.arena, ref), start, greatestId, true);
-  replyEntries(reply, cursor, told.count);
+  replyEntries(reply, cursor, settings.count);
 }
 
 function wait(ctx: Context, isGroup: boolean): void {
   const { args } = ctx;
-  const { keys, keysAt, timeoutMs } = told;
+  const { keys, keysAt, timeoutMs } = settings;
   const options = {
     type: types.stream,
     firstKey: keysAt,
     lastKey: keysAt + keys - 1,
     timeoutMs,
     needsKey: isGroup,
-    retryAtMs: told.claimableMs,
+    retryAtMs: settings.claimableMs,
     denied: 'nullArray',
   } as const;
   args.during(withLastIds(args), () => ctx.block(options));
@@ -238,7 +238,7 @@ function wait(ctx: Context, isGroup: boolean): void {
 
 /** Returns the request with each `$` replaced by its resolved ID. */
 function withLastIds(args: Args): KeptRequest {
-  const idsAt = told.keysAt + told.keys;
+  const idsAt = settings.keysAt + settings.keys;
   const parts: Uint8Array[] = [];
   for (let i = 0; i < args.count; i++) {
     const isMark = i >= idsAt && isMarkAt(args, i, '$');
@@ -259,11 +259,17 @@ function beginGroup(ctx: Context, i: number, ref: number): boolean {
   const { keyspace, nowMs } = ctx;
   const { groups } = keyspace.values.streams;
   const group = groupOf(ctx, ref);
-  const key = told.keysAt + i;
-  const name = told.groupAt + 1;
+  const key = settings.keysAt + i;
+  const name = settings.groupAt + 1;
   const consumer = findConsumer(ctx, group, name) || createConsumer(ctx, group, name, key);
   groups.setTime(consumer, consumerWords.seen, nowMs);
-  Object.assign(delivery, { key, groupAt: told.groupAt, group, consumer, isFinal: told.isFinal });
+  Object.assign(delivery, {
+    key,
+    groupAt: settings.groupAt,
+    group,
+    consumer,
+    isFinal: settings.isFinal,
+  });
   delivery.isHistory = !ids[i].isMax;
   delivery.claimed = undefined;
   if (delivery.isHistory) return true;
@@ -274,10 +280,11 @@ function beginGroup(ctx: Context, i: number, ref: number): boolean {
 
 /** Finds the entries for CLAIM. Returns true if there are any. */
 function hasClaimable(ctx: Context, ref: number, group: number): boolean {
-  if (told.claimMs < 0) return false;
-  const { count, claimMs: idleMs } = told;
+  if (settings.claimMs < 0) return false;
+  const { count, claimMs: idleMs } = settings;
   const { ids: claimed, nextMs } = findClaimable(ctx, ref, group, { count, idleMs });
   delivery.claimed = claimed;
-  told.claimableMs = told.claimableMs === 0 ? nextMs : Math.min(told.claimableMs, nextMs);
+  settings.claimableMs =
+    settings.claimableMs === 0 ? nextMs : Math.min(settings.claimableMs, nextMs);
   return claimed.length > 0;
 }

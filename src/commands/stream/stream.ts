@@ -104,7 +104,7 @@ function rest(args: Args, first: number): Uint8Array[] {
 }
 
 /** Batch handler for repeated XADD key * field value [field value ...]. */
-function xaddAlike(ctx: Context, batch: RequestBatch, first: number, count: number): number {
+function xaddBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
   const { args, keyspace, reply } = ctx;
   const { streams } = keyspace.values;
   // With propagation, each command must be rewritten with its generated ID.
@@ -341,4 +341,4 @@ const handlers = {
   xtrim,
 };
 
-export const streamCommands = family(streamRows, handlers, { xadd: xaddAlike });
+export const streamCommands = family(streamRows, handlers, { xadd: xaddBatch });

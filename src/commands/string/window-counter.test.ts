@@ -115,9 +115,9 @@ test('sums within bounds are those of exact integers', () => {
       const isKnown = change >= BigInt(min) && change <= BigInt(max);
       const bounds = ['LBOUND', String(least), 'UBOUND', String(most)];
       const reply = count('BYINT', String(step), ...bounds, 'SATURATE');
-      const told = Array.isArray(reply) ? reply.map(String) : reply;
+      const reported = Array.isArray(reply) ? reply.map(String) : reply;
       const error = 'ERR applied increment would overflow';
-      assert.deepEqual(told, isKnown ? [String(held), String(change)] : { error });
+      assert.deepEqual(reported, isKnown ? [String(held), String(change)] : { error });
       assert.equal(run('GET', 'k'), String(isKnown ? held : value));
     }),
   );

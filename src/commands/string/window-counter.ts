@@ -67,7 +67,7 @@ const lowest = minusLongDouble(longDoubleMax);
 const element = new Element();
 
 /** The parsed options. The `At` fields are argument indexes, or 0 if absent. */
-interface Asked {
+interface Options {
   flags: number;
   integerStep: Integer;
   floatStep: LongDouble;
@@ -86,7 +86,7 @@ export function increx(ctx: Context): void {
   else countInteger(ctx, asked);
 }
 
-function readOptions(args: Args): Asked {
+function readOptions(args: Args): Options {
   const asked = {
     flags: 0,
     integerStep: 1 as Integer,
@@ -107,7 +107,7 @@ function readOptions(args: Args): Asked {
   return asked;
 }
 
-function readValue(args: Args, index: number, flag: number, asked: Asked): void {
+function readValue(args: Args, index: number, flag: number, asked: Options): void {
   if (flag === byInteger) asked.integerStep = integerAt(args, index, 'Increment');
   else if (flag === byFloat) {
     asked.floatStep = floatAt(args, index, 'Increment');
@@ -129,12 +129,12 @@ function floatAt(args: Args, index: number, what: string): LongDouble {
 }
 
 /** Returns the expiry time, or 0. Parsed last, so that other errors take precedence. */
-function expiryAt(ctx: Context, { flags, timeAt }: Asked): Integer {
+function expiryAt(ctx: Context, { flags, timeAt }: Options): Integer {
   if ((flags & onlyNew) !== 0 && timeAt === 0) fail('ERR ENX flag requires an expiration');
   return timeAt === 0 ? 0 : readExpiry(ctx, timeAt, flags);
 }
 
-function countInteger(ctx: Context, asked: Asked): void {
+function countInteger(ctx: Context, asked: Options): void {
   const { args, db, keyspace, reply } = ctx;
   const { lowerAt, upperAt } = asked;
   const least = lowerAt === 0 ? int64Min : integerAt(args, lowerAt, 'LBOUND');
@@ -172,7 +172,7 @@ function integerOf({ bytes, end, start }: Element): Integer {
   return parseInt64(bytes, start, end) ?? fail(replyErrors.notInteger);
 }
 
-function countFloat(ctx: Context, asked: Asked): void {
+function countFloat(ctx: Context, asked: Options): void {
   const { args, db, keyspace, reply } = ctx;
   const { floatStep, lowerAt, upperAt } = asked;
   const least = lowerAt === 0 ? lowest : floatAt(args, lowerAt, 'LBOUND');
@@ -207,13 +207,13 @@ function countFloat(ctx: Context, asked: Asked): void {
 }
 
 /** Returns true if the given expiry applies. With ENX, it applies only if the key has none. */
-function takesTime({ keyspace }: Context, ref: number, { flags, timeAt }: Asked): boolean {
+function takesTime({ keyspace }: Context, ref: number, { flags, timeAt }: Options): boolean {
   if (timeAt === 0) return false;
   return (flags & onlyNew) === 0 || ref === 0 || !expires(keyspace.arena, ref);
 }
 
 /** If the expiry has already passed, deletes the key if it exists and returns true. */
-function isOver(ctx: Context, ref: number, asked: Asked, expiryMs: Integer): boolean {
+function isOver(ctx: Context, ref: number, asked: Options, expiryMs: Integer): boolean {
   const { keyspace } = ctx;
   if (!takesTime(ctx, ref, asked) || expiryMs > ctx.nowMs || !keyspace.deletesPast) return false;
   keyspace.expiredKeys++;
@@ -233,7 +233,12 @@ interface Counted {
 }
 
 /** Updates the key's expiry after the sum is stored, then signals and propagates the change. */
-function finish(ctx: Context, ref: number, asked: Asked, { event, expiryMs, text }: Counted): void {
+function finish(
+  ctx: Context,
+  ref: number,
+  asked: Options,
+  { event, expiryMs, text }: Counted,
+): void {
   const setsTime = takesTime(ctx, ref, asked);
   const endsTime = (asked.flags & persist) !== 0;
   const hadTime = expires(ctx.keyspace.arena, ref);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import {
   branchesOf,
   failoverPlan,
-  isWell,
+  isHealthy,
   lastSlots,
   movePlan,
   reachablePrimaries,
@@ -45,9 +45,9 @@ test('each node appears once, below its primary', () => {
     ['first', 'a', 'orphan', 'x', 'y'],
   );
   assert.equal(trees[1].followers[0].followers[0].node.id, 'c');
-  assert.ok(isWell(trees[1]));
+  assert.ok(isHealthy(trees[1]));
   assert.ok(
-    !isWell({
+    !isHealthy({
       node: nodes[1],
       followers: [{ node: node('z', { state: 'failed' }), followers: [] }],
     }),

@@ -88,8 +88,8 @@ export function branchesOf(nodes: readonly TopologyNode[]): Branch[] {
 }
 
 /** Returns true if all nodes of the branch are online. */
-export function isWell({ followers, node }: Branch): boolean {
-  return node.state === 'online' && followers.every(isWell);
+export function isHealthy({ followers, node }: Branch): boolean {
+  return node.state === 'online' && followers.every(isHealthy);
 }
 
 const byAddress = (a: TopologyNode, b: TopologyNode): number => (a.address < b.address ? -1 : 1);

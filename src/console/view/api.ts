@@ -98,9 +98,9 @@ const commandsMax = 1000;
 /** Returns one reply per command, including error replies. */
 export async function run(
   commands: readonly Command[],
-  place: CommandTarget = {},
+  target: CommandTarget = {},
 ): Promise<Reply[]> {
-  const { database = 0, node } = place;
+  const { database = 0, node } = target;
   const select: readonly Command[] = database === 0 ? [] : [['SELECT', database]];
   const room = commandsMax - select.length;
   const replies: Reply[] = [];
@@ -119,8 +119,8 @@ export async function run(
 }
 
 /** Runs one command and returns its reply. Throws on an error reply. */
-export async function runOne(command: Command, place: CommandTarget = {}): Promise<Reply> {
-  const [reply] = await run([command], place);
+export async function runOne(command: Command, target: CommandTarget = {}): Promise<Reply> {
+  const [reply] = await run([command], target);
   const error = errorOf(reply);
   if (error !== undefined) throw new ApiError(error);
   return reply;
@@ -129,9 +129,9 @@ export async function runOne(command: Command, place: CommandTarget = {}): Promi
 /** Runs the commands and throws the first error reply, if any. */
 export async function runAll(
   commands: readonly Command[],
-  place: CommandTarget = {},
+  target: CommandTarget = {},
 ): Promise<Reply[]> {
-  const replies = await run(commands, place);
+  const replies = await run(commands, target);
   const error = replies.map(errorOf).find((text) => text !== undefined);
   if (error !== undefined) throw new ApiError(error);
   return replies;

@@ -6,7 +6,7 @@ import type { May } from './may.ts';
 
 export interface Target {
   readonly name: string;
-  readonly place: CommandTarget;
+  readonly target: CommandTarget;
 }
 
 /**
@@ -15,16 +15,16 @@ export interface Target {
  * If the change has one command, returns its reply.
  */
 export async function makeChange(target: Target, change: Change, may: May): Promise<Reply> {
-  const { name, place } = target;
+  const { name, target: commandTarget } = target;
   const { bases = [], commands } = await withTtl(target, change, may);
   const isScript = may('eval');
   for (const { command, reply } of isScript ? [] : bases) {
-    const now = await runOne(command, place);
+    const now = await runOne(command, commandTarget);
     if (bytesOf(Array.isArray(now) ? now[0] : now) !== reply) throw new ApiError(changedText);
   }
   const replies = await runAll(
     commandsOf(name, isScript ? { bases, commands } : { commands }),
-    place,
+    commandTarget,
   );
   // Errors inside a transaction are in the reply to EXEC.
   const inside = replies.flatMap((reply) => (Array.isArray(reply) ? reply.map(errorOf) : []));
@@ -34,11 +34,15 @@ export async function makeChange(target: Target, change: Change, may: May): Prom
 }
 
 /** Adds the command that restores the TTL of a hash field, if it has one. */
-async function withTtl({ name, place }: Target, change: Change, may: May): Promise<Change> {
+async function withTtl(
+  { name, target: commandTarget }: Target,
+  change: Change,
+  may: May,
+): Promise<Change> {
   const { bases = [], commands, keepsTtl } = change;
   if (keepsTtl === undefined) return change;
   const command = ['HPEXPIRETIME', name, 'FIELDS', '1', keepsTtl.from];
-  const [reply] = await run([command], place);
+  const [reply] = await run([command], commandTarget);
   const error = errorOf(reply);
   // An older server has no field TTLs.
   if (error?.startsWith('ERR unknown command')) return change;

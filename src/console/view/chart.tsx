@@ -29,7 +29,7 @@ const height = 112;
 const colours = ['--line-1', '--line-2', '--line-3'];
 
 export function Chart({ chosen, isStale, lines, times, title, top = 0, unit }: ChartProps): VNode {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(undefined);
   const [at, setAt] = useState<number | null>(null);
   const select = useRef(chosen);
@@ -37,7 +37,7 @@ export function Chart({ chosen, isStale, lines, times, title, top = 0, unit }: C
   const data = [times, ...lines.map((line) => line.values)] as unknown as uPlot.AlignedData;
   const names = lines.map((line) => line.name).join();
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (element === null) return;
     const options = optionsOf({ names: names.split(','), unit, top, width: element.clientWidth });
     const drawn = new uPlot(
@@ -84,7 +84,7 @@ export function Chart({ chosen, isStale, lines, times, title, top = 0, unit }: C
           ))}
         </ul>
       </figcaption>
-      <div ref={place} aria-hidden="true" />
+      <div ref={container} aria-hidden="true" />
     </figure>
   );
 }

@@ -84,7 +84,7 @@ interface Pages {
 }
 
 function useElements(container: Container, keyed: OpenKey): Pages {
-  const { name, place, revision } = keyed;
+  const { name, target, revision } = keyed;
   const [elements, setElements] = useState<readonly Element[]>([]);
   const [error, setError] = useState('');
   const next = useRef<string | undefined>(container.start);
@@ -126,16 +126,20 @@ function useElements(container: Container, keyed: OpenKey): Pages {
     return () => {
       turn.current++;
     };
-  }, [name, place.node, place.database, revision]);
+  }, [name, target.node, target.database, revision]);
   return { elements, error, isDone: next.current === undefined, more };
 }
 
-async function readPage(container: Container, { name, place }: OpenKey, at: string): Promise<Page> {
+async function readPage(
+  container: Container,
+  { name, target }: OpenKey,
+  at: string,
+): Promise<Page> {
   const { details, pageSize = pageElements } = container;
-  const reply = await runOne(container.readPage(name, at, pageSize), place);
+  const reply = await runOne(container.readPage(name, at, pageSize), target);
   const page = container.page(reply, at, pageSize);
   if (details === undefined || page.elements.length === 0) return page;
-  const replies = await run(details.read(name, page.elements), place);
+  const replies = await run(details.read(name, page.elements), target);
   const elements = page.elements.map(({ id, parts }, index) => ({
     id,
     parts: [...parts, ...details.parts(replies, index)],

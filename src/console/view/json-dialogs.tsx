@@ -66,12 +66,12 @@ interface ExistingProps extends JsonDialogProps {
 }
 
 function ExistingValue({ close, edit, keyed, make }: ExistingProps): VNode | null {
-  const { name, place } = keyed;
+  const { name, target } = keyed;
   const { node } = edit;
   const may = useMay();
   const path = shownText(pathOf(node.steps), 60);
   const { again, error, value } = useLoaded(
-    () => readCurrent((commands) => runAll(commands, place), name, node.steps),
+    () => readCurrent((commands) => runAll(commands, target), name, node.steps),
     [edit],
   );
   if (value === undefined) {

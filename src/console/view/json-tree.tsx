@@ -29,9 +29,9 @@ interface BranchProps {
 }
 
 function useNodes(keyed: OpenKey, paths: readonly (readonly Step[])[]): Loaded<TreeNode[]> {
-  const { name, place, revision } = keyed;
+  const { name, target, revision } = keyed;
   return useLoaded(
-    () => readNodes((commands) => runAll(commands, place), name, paths),
+    () => readNodes((commands) => runAll(commands, target), name, paths),
     [revision, paths.map(pathOf).join()],
   );
 }
@@ -113,7 +113,7 @@ function Members(props: BranchProps): VNode {
   const [wanted, setWanted] = useState('');
   const { again, error, value } = useLoaded(
     async () =>
-      memberNames(await runOne(['JSON.OBJKEYS', keyed.name, pathOf(node.steps)], keyed.place)),
+      memberNames(await runOne(['JSON.OBJKEYS', keyed.name, pathOf(node.steps)], keyed.target)),
     [node],
   );
   if (error) return <Failure text={error} again={again} />;

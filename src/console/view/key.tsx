@@ -29,7 +29,7 @@ export interface KeyPanelProps {
 
 export interface OpenKey {
   readonly name: string;
-  readonly place: CommandTarget;
+  readonly target: CommandTarget;
   readonly type: string;
   readonly size: number;
   /** A new object each time the key is read, so that its parts are read again too. */
@@ -54,8 +54,8 @@ const readers: Readonly<Record<string, (name: string) => string[]>> = {
 
 export function KeyPanel({ address, close, database, found, renamed }: KeyPanelProps): VNode {
   const { name, node } = found;
-  const place = { node, database };
-  const { again, error, value } = useLoaded(() => readKey(name, place), [name, node, database]);
+  const target = { node, database };
+  const { again, error, value } = useLoaded(() => readKey(name, target), [name, node, database]);
   const header = (
     <header class="bar">
       <button type="button" class="plain back" onClick={close} aria-label="Close key">
@@ -80,7 +80,7 @@ export function KeyPanel({ address, close, database, found, renamed }: KeyPanelP
   }
   const key: OpenKey = {
     name,
-    place,
+    target,
     type: value.type,
     size: value.size,
     revision: value,
@@ -112,9 +112,9 @@ export function KeyPanel({ address, close, database, found, renamed }: KeyPanelP
   );
 }
 
-function VectorFacts({ keyed: { name, place, revision } }: { keyed: OpenKey }): VNode {
+function VectorFacts({ keyed: { name, target, revision } }: { keyed: OpenKey }): VNode {
   const { value } = useLoaded(
-    async () => fieldsOf(await runOne(['VINFO', name], place)),
+    async () => fieldsOf(await runOne(['VINFO', name], target)),
     [revision],
   );
   return (
@@ -127,7 +127,7 @@ function VectorFacts({ keyed: { name, place, revision } }: { keyed: OpenKey }): 
 
 function InfoFacts({ command, keyed }: { command: string; keyed: OpenKey }): VNode {
   const { again, error, value } = useLoaded(
-    async () => infoFacts(await runOne([command, keyed.name], keyed.place)),
+    async () => infoFacts(await runOne([command, keyed.name], keyed.target)),
     [keyed.revision],
   );
   if (error) return <Failure text={error} again={again} />;
@@ -164,8 +164,8 @@ interface KeyFacts {
   readonly idle: number;
 }
 
-async function readKey(name: string, place: CommandTarget): Promise<KeyFacts> {
-  const type = bytesOf(await runOne(['TYPE', name], place));
+async function readKey(name: string, target: CommandTarget): Promise<KeyFacts> {
+  const type = bytesOf(await runOne(['TYPE', name], target));
   const sizeCommand = type === 'string' ? 'STRLEN' : containers[type]?.sizeCommand;
   const replies = await run(
     [
@@ -175,7 +175,7 @@ async function readKey(name: string, place: CommandTarget): Promise<KeyFacts> {
       ['PTTL', name],
       ...(sizeCommand === undefined ? [] : [[sizeCommand, name]]),
     ],
-    place,
+    target,
   );
   const [idle, encoding, memory, expires, size] = replies;
   return {
@@ -199,10 +199,10 @@ interface KeyActionsProps {
 function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsProps): VNode {
   const [asks, setAsks] = useState<'expire' | 'rename' | 'delete'>();
   const may = useMay();
-  const { changed, name, place } = keyed;
+  const { changed, name, target } = keyed;
   const shut = (): void => setAsks(undefined);
   const rename = async ([to]: readonly string[]): Promise<void> => {
-    const reply = await runOne(['RENAMENX', name, to], place);
+    const reply = await runOne(['RENAMENX', name, to], target);
     if (numberOf(reply) === 0) throw new Error('A key with this name already exists.');
     renamed(to);
   };
@@ -255,7 +255,7 @@ function KeyActions({ children, close, expiresMs, keyed, renamed }: KeyActionsPr
             <Action
               kind="danger"
               label="Delete"
-              run={() => runOne(['UNLINK', name], place).then(close)}
+              run={() => runOne(['UNLINK', name], target).then(close)}
             />
           </footer>
         </Dialog>
@@ -271,7 +271,7 @@ interface ExpiryProps {
 }
 
 function Expiry({ close, expiresMs, keyed }: ExpiryProps): VNode {
-  const { changed, name, place } = keyed;
+  const { changed, name, target } = keyed;
   const [seconds, setSeconds] = useState(
     expiresMs >= 0 ? String(Math.ceil(expiresMs / 1000)) : '3600',
   );
@@ -297,13 +297,13 @@ function Expiry({ close, expiresMs, keyed }: ExpiryProps): VNode {
       </p>
       <footer>
         {expiresMs >= 0 && (
-          <Action label="Remove TTL" run={() => runOne(['PERSIST', name], place).then(done)} />
+          <Action label="Remove TTL" run={() => runOne(['PERSIST', name], target).then(done)} />
         )}
         <Action
           kind="main"
           label="Set"
           isOff={!isNumber}
-          run={() => runOne(['EXPIRE', name, seconds], place).then(done)}
+          run={() => runOne(['EXPIRE', name, seconds], target).then(done)}
         />
       </footer>
     </Dialog>

@@ -45,7 +45,7 @@ export function Keys({ query, session }: ViewProps): VNode {
       <Loading what="keys" />
     );
   }
-  const place = { database, nodes: nodes.value };
+  const target = { database, nodes: nodes.value };
   const show = (key: FoundKey | undefined): void => {
     setOpen(key);
     const { key: _, node: __, ...rest } = Object.fromEntries(readRoute().query);
@@ -64,9 +64,9 @@ export function Keys({ query, session }: ViewProps): VNode {
           />
           {!isCluster && <Databases chosen={database} choose={setDatabase} />}
         </div>
-        {tab === 'all' && <KeyList place={place} query={query} open={open} show={show} />}
-        {tab === 'large' && <LargeKeys place={place} open={open} show={show} />}
-        {tab === 'busy' && <BusyKeys place={place} open={open} show={show} />}
+        {tab === 'all' && <KeyList target={target} query={query} open={open} show={show} />}
+        {tab === 'large' && <LargeKeys target={target} open={open} show={show} />}
+        {tab === 'busy' && <BusyKeys target={target} open={open} show={show} />}
       </section>
       <section class="detail" aria-label="Key">
         {open ? (
@@ -135,24 +135,24 @@ export function Databases({ choose, chosen }: DatabasesProps): VNode {
 }
 
 interface ListProps {
-  readonly place: KeyScope;
+  readonly target: KeyScope;
   readonly query: URLSearchParams;
   readonly open: FoundKey | undefined;
   readonly show: (key: FoundKey | undefined) => void;
 }
 
-function KeyList({ open, place, query, show }: ListProps): VNode {
+function KeyList({ open, target, query, show }: ListProps): VNode {
   const { choose, filter, text, typed } = useFilter(query);
   const [type, setType] = useState(query.get('type') ?? '');
   useEffect(() => {
     const key = open && { key: open.name, ...(open.node ? { node: open.node } : {}) };
-    noteInLink('keys', { db: place.database || '', ...filter, type, ...key });
-  }, [filter, type, place.database]);
+    noteInLink('keys', { db: target.database || '', ...filter, type, ...key });
+  }, [filter, type, target.database]);
   const { pattern = '', prefix = '' } = filter;
-  const search = { pattern: pattern || prefixPattern(prefix), type, ...place };
+  const search = { pattern: pattern || prefixPattern(prefix), type, ...target };
   const { more, scan, stop } = useScan(search);
   const rows = useMemo(() => grouped(scan.found, prefix), [scan.found, prefix]);
-  const { details, seen } = useDetails(place.database);
+  const { details, seen } = useDetails(target.database);
   const isComplete = scan.is === 'done' && scan.skipped.length === 0;
   return (
     <>
@@ -193,7 +193,7 @@ function KeyList({ open, place, query, show }: ListProps): VNode {
             Stop
           </button>
         )}
-        {scan.is === 'resting' && (
+        {scan.is === 'paused' && (
           <button type="button" onClick={more}>
             Continue
           </button>

@@ -22,7 +22,7 @@ const keptMax = 100;
 const measuredSeconds = 10;
 
 export interface RankedProps {
-  readonly place: KeyScope;
+  readonly target: KeyScope;
   readonly open: FoundKey | undefined;
   readonly show: (key: FoundKey) => void;
 }
@@ -41,7 +41,7 @@ interface Ranking {
   readonly skipped: readonly Missing[];
 }
 
-export function LargeKeys({ open, place, show }: RankedProps): VNode {
+export function LargeKeys({ open, target, show }: RankedProps): VNode {
   const may = useMay();
   const [ranking, setRanking] = useState<Ranking>({
     keys: [],
@@ -58,7 +58,7 @@ export function LargeKeys({ open, place, show }: RankedProps): VNode {
   useEffect(() => {
     const mine = { isOn: true };
     job.current = mine;
-    rank(place, (next) => {
+    rank(target, (next) => {
       if (mine.isOn) setRanking(next);
       return mine.isOn;
     }).catch((error: unknown) => {
@@ -67,7 +67,7 @@ export function LargeKeys({ open, place, show }: RankedProps): VNode {
     return () => {
       mine.isOn = false;
     };
-  }, [place.database, place.nodes.join()]);
+  }, [target.database, target.nodes.join()]);
   const { error, isOn, keys, looked, skipped, total } = ranking;
   if (!may('eval_ro')) return <Empty>This view requires permission to run EVAL_RO.</Empty>;
   return (
@@ -121,23 +121,23 @@ async function rank(
   { database, nodes }: KeyScope,
   show: (ranking: Ranking) => boolean,
 ): Promise<void> {
-  const places = nodes.map((node) => ({ node, database }));
-  const total = await totalKeys(places);
+  const targets = nodes.map((node) => ({ node, database }));
+  const total = await totalKeys(targets);
   let skipped: Missing[] = [];
   let keys: LargeKey[] = [];
   let looked = 0;
-  for (const place of places) {
+  for (const target of targets) {
     let cursor = '0';
     do {
       const least = keys.length < keptMax ? 0 : keys[keptMax - 1].bytes;
-      const reply = await runOne(['EVAL_RO', script, 0, cursor, stepKeys, least], place).catch(
+      const reply = await runOne(['EVAL_RO', script, 0, cursor, stepKeys, least], target).catch(
         (error: unknown) => {
-          skipped = [...skipped, skippedNode(place.node, error)];
+          skipped = [...skipped, skippedNode(target.node, error)];
           return ['0', 0, []];
         },
       );
       const [next, count, found] = listOf(reply);
-      keys = largest(keys, listOf(found).map(largeKeyAt(place.node)));
+      keys = largest(keys, listOf(found).map(largeKeyAt(target.node)));
       looked += numberOf(count);
       if (looked > total) looked = total;
       cursor = bytesOf(next);
@@ -172,9 +172,9 @@ interface Measured {
   }[];
 }
 
-export function BusyKeys({ open, place, show }: RankedProps): VNode {
+export function BusyKeys({ open, target, show }: RankedProps): VNode {
   const may = useMay();
-  const [node, setNode] = useState(place.nodes[0]);
+  const [node, setNode] = useState(target.nodes[0]);
   const { again, error, value } = useLoaded(
     async () => readMeasured(await runOne(['HOTKEYS', 'GET'], { node })),
     [node],
@@ -189,13 +189,13 @@ export function BusyKeys({ open, place, show }: RankedProps): VNode {
   return (
     <>
       <div class="bar">
-        {place.nodes.length > 1 && (
+        {target.nodes.length > 1 && (
           <select
             aria-label="Node"
             value={node}
             onChange={(event) => setNode(event.currentTarget.value)}
           >
-            {place.nodes.map((address) => (
+            {target.nodes.map((address) => (
               <option key={address}>{address}</option>
             ))}
           </select>

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { byteText } from '../../base/byte-text.ts';
 import { ApiError, logIn } from './api.ts';
 import { textOf } from './hooks.ts';
-import { Complaint } from './parts.tsx';
+import { ErrorMessage } from './parts.tsx';
 
 export interface LoginProps {
   readonly needsPassword: boolean;
@@ -64,7 +64,7 @@ export function Login({ done, needsPassword, reason }: LoginProps): VNode {
           {waitSeconds > 0 ? `Retry in ${waitSeconds} s` : 'Log in'}
         </button>
       </form>
-      <Complaint text={error} />
+      <ErrorMessage text={error} />
     </main>
   );
 }

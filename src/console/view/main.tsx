@@ -58,5 +58,5 @@ async function stateOfSession(): Promise<State> {
 }
 
 showTheme();
-const place = document.getElementById('page');
-if (place !== null) render(<Root />, place);
+const container = document.getElementById('page');
+if (container !== null) render(<Root />, container);

@@ -16,8 +16,8 @@ export interface AddProps {
   readonly close: () => void;
 }
 
-const looksMax = 60;
-const lookMs = 500;
+const checksMax = 60;
+const checkIntervalMs = 500;
 
 export function AddNode({ close, session, topology }: AddProps): VNode {
   const [address, setAddress] = useState('');
@@ -86,7 +86,7 @@ function IntoCluster({ address, close, topology }: PartProps & { close: () => vo
 
 function AsReplica({ address, topology }: PartProps): VNode {
   const primary = topology.nodes.find((node) => node.role === 'primary') ?? topology.nodes[0];
-  const command = ['REPLICAOF', ...placeOf(primary.address)];
+  const command = ['REPLICAOF', ...targetOf(primary.address)];
   return (
     <>
       <p>
@@ -104,16 +104,16 @@ function AsReplica({ address, topology }: PartProps): VNode {
 }
 
 /** Splits an address into host and port. */
-function placeOf(address: string): [string, string] {
+function targetOf(address: string): [string, string] {
   const colon = address.lastIndexOf(':');
   return [address.slice(0, colon), address.slice(colon + 1)];
 }
 
 /** Adds the node to the cluster and, once it is known here, makes it a replica of `primary`. */
 async function join(address: string, primary: string): Promise<void> {
-  await runOne(['CLUSTER', 'MEET', ...placeOf(address)]);
+  await runOne(['CLUSTER', 'MEET', ...targetOf(address)]);
   // MEET replies OK even if nothing listens at the address.
-  for (let looks = 0; looks < looksMax; looks++) {
+  for (let looks = 0; looks < checksMax; looks++) {
     const { nodes } = await readTopology();
     if (nodes.some((node) => node.address === address)) {
       if (primary === '') return;
@@ -123,7 +123,7 @@ async function join(address: string, primary: string): Promise<void> {
       // The new node learns of the primary through gossip, so it may not know the primary yet.
       if (!error.startsWith('ERR Unknown node')) throw new Error(error);
     }
-    await new Promise((done) => setTimeout(done, lookMs));
+    await new Promise((done) => setTimeout(done, checkIntervalMs));
   }
   throw new Error(
     'The node did not join the cluster. Check that its cluster bus port is reachable.',

@@ -40,7 +40,7 @@ export function NodeDialog(props: NodeProps): VNode {
   const { close, node, topology } = props;
   const [asks, setAsks] = useState<'failover' | 'move'>();
   const may = useMay();
-  const canLead = node.role === 'replica' && may(failoverCalls[topology.kind]);
+  const canPromote = node.role === 'replica' && may(failoverCalls[topology.kind]);
   const canMove = node.slots.length > 0 && reachablePrimaries(topology).includes(node);
   const isSource = topology.moves.some((move) => move.from === node.id);
   return (
@@ -49,7 +49,7 @@ export function NodeDialog(props: NodeProps): VNode {
         <>
           <NodeFacts node={node} topology={topology} />
           <footer>
-            {canLead && (
+            {canPromote && (
               <button type="button" class="main" onClick={() => setAsks('failover')}>
                 Promote to primary…
               </button>
@@ -62,7 +62,7 @@ export function NodeDialog(props: NodeProps): VNode {
             {isSource && may('cluster|migrateslots') && (
               <Action
                 label="Cancel migrations"
-                run={() => runOne(['CLUSTER', 'CANCELSLOTMIGRATIONS'], placeOf(node)).then(close)}
+                run={() => runOne(['CLUSTER', 'CANCELSLOTMIGRATIONS'], targetOf(node)).then(close)}
               />
             )}
           </footer>
@@ -74,7 +74,7 @@ export function NodeDialog(props: NodeProps): VNode {
   );
 }
 
-const placeOf = (node: TopologyNode): { node: string | undefined } => ({
+const targetOf = (node: TopologyNode): { node: string | undefined } => ({
   node: node.isHere ? undefined : node.address,
 });
 

@@ -18,11 +18,11 @@ import { Empty, Fact, Failure, Loading, Tabs } from './parts.tsx';
 import { Table } from './table.tsx';
 
 const ranges = { '10': '10 min', '60': '1 h', '360': '6 h', '1440': '24 h' };
-const figuresEveryMs = 1000;
+const metricsIntervalMs = 1000;
 const infoEveryMs = 5000;
 const topologyEveryMs = 2500;
 /** How long a slow command counts as recent. */
-const slowNewsMs = 300_000;
+const recentSlowMs = 300_000;
 
 export function Overview({ query }: ViewProps): VNode {
   const [range, setRange] = useState(query.get('range') ?? '10');
@@ -82,7 +82,7 @@ function useHistory(rangeMs: number): { value: History; error: string | undefine
       return known.history;
     },
     [isShort],
-    isShort ? figuresEveryMs : 60_000,
+    isShort ? metricsIntervalMs : 60_000,
   );
   const shown = value ?? all.current.history;
   return {
@@ -112,8 +112,8 @@ function useInfo(): Loaded<Observation> {
       const times = commandTimes(info, before.current);
       before.current = info;
       const nowMs = info.number('server_time_usec') / 1000 || Date.now();
-      const sinceMs = nowMs - slowNewsMs;
-      const slow = newsOf(readSlowLog(slowLog ?? []), sinceMs);
+      const sinceMs = nowMs - recentSlowMs;
+      const slow = recentSlowCommands(readSlowLog(slowLog ?? []), sinceMs);
       return { info, times, slow };
     },
     [],
@@ -122,7 +122,7 @@ function useInfo(): Loaded<Observation> {
 }
 
 /** Returns the recent slow commands, without the console's own. */
-function newsOf(slow: readonly SlowCommand[], sinceMs: number): SlowCommand[] {
+function recentSlowCommands(slow: readonly SlowCommand[], sinceMs: number): SlowCommand[] {
   return slow.filter((command) => command.atMs > sinceMs && command.client !== 'console');
 }
 

@@ -98,7 +98,7 @@ export function Failure({ text, again }: { text: string; again?: () => void }): 
 }
 
 /** Shows the error of the last action, or nothing if there is none. */
-export function Complaint({ text }: { text: string }): VNode | null {
+export function ErrorMessage({ text }: { text: string }): VNode | null {
   if (text === '') return null;
   return (
     <span class="bad" role="alert">
@@ -184,7 +184,7 @@ export function Action({ isOff = false, kind, label, run }: ActionProps): VNode 
       <button type="button" class={kind} disabled={isBusy || isOff} onClick={start}>
         {label}
       </button>
-      <Complaint text={error} />
+      <ErrorMessage text={error} />
     </>
   );
 }

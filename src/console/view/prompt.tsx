@@ -13,7 +13,7 @@ import { shellCommand } from '../model/text.ts';
 import { micros } from '../model/units.ts';
 import { type CommandTarget, run, runOne, type Session } from './api.ts';
 import { textOf, useLoaded } from './hooks.ts';
-import { Complaint, CopyButton } from './parts.tsx';
+import { CopyButton, ErrorMessage } from './parts.tsx';
 
 interface Answered {
   readonly number: number;
@@ -89,11 +89,11 @@ export function Prompt({ session }: { session: Session }): VNode {
 }
 
 /** Runs a command and follows one cluster redirection. */
-async function answerOf(words: readonly string[], place: CommandTarget): Promise<Reply> {
-  const [reply] = await run([words], place);
+async function answerOf(words: readonly string[], target: CommandTarget): Promise<Reply> {
+  const [reply] = await run([words], target);
   const moved = /^(?:MOVED|ASK) \d+ (\S+)$/.exec(errorOf(reply) ?? '');
   if (moved === null) return reply;
-  const [again] = await run([words], { ...place, node: moved[1] });
+  const [again] = await run([words], { ...target, node: moved[1] });
   return again;
 }
 
@@ -155,7 +155,7 @@ function CommandLine({ database, docs, send }: LineProps): VNode {
     <form class="line" onSubmit={enter}>
       <Candidates found={found} chosen={chosen} take={take} />
       {hint && <HintLine hint={hint} />}
-      <Complaint text={error} />
+      <ErrorMessage text={error} />
       <div class="bar">
         <label for="command">{database === 0 ? '›' : `db ${database} ›`}</label>
         <input

@@ -31,7 +31,7 @@ export interface Scan {
   /** The number of keys scanned so far, out of `total`. */
   readonly looked: number;
   readonly total: number;
-  readonly is: 'running' | 'resting' | 'done' | 'failed';
+  readonly is: 'running' | 'paused' | 'done' | 'failed';
   readonly error?: string;
   /** Nodes whose keys are missing from the result. */
   readonly skipped: readonly Missing[];
@@ -64,7 +64,7 @@ export function useScan(search: Search): { scan: Scan; more: () => void; stop: (
     if (job.current) job.current.isOn = false;
     const mine = { isOn: true, position };
     job.current = mine;
-    lookThrough(search, position, () => mine.isOn, setScan).catch((error: unknown) => {
+    scanKeys(search, position, () => mine.isOn, setScan).catch((error: unknown) => {
       if (mine.isOn) setScan((old) => ({ ...old, is: 'failed', error: textOf(error) }));
     });
   };
@@ -90,20 +90,20 @@ export function useScan(search: Search): { scan: Scan; more: () => void; stop: (
   };
   const stop = (): void => {
     if (job.current) job.current.isOn = false;
-    setScan((old) => ({ ...old, is: 'resting' }));
+    setScan((old) => ({ ...old, is: 'paused' }));
   };
   return { scan, more, stop };
 }
 
-async function lookThrough(
+async function scanKeys(
   search: Search,
   position: Position,
   isOn: () => boolean,
   show: (scan: Scan) => void,
 ): Promise<void> {
   const { database, nodes } = search;
-  const places = nodes.map((node): CommandTarget => ({ node, database }));
-  const total = await totalKeys(places);
+  const targets = nodes.map((node): CommandTarget => ({ node, database }));
+  const total = await totalKeys(targets);
   const { found, skipped } = position;
   let shownMs = 0;
   const tell = (is: Scan['is']): void => {
@@ -112,9 +112,9 @@ async function lookThrough(
     if (isOn()) show({ found: [...found], looked, total, is, skipped: [...skipped] });
   };
   while (isOn() && position.node < nodes.length) {
-    if (found.length >= Math.min(position.wanted, findsMax)) return tell('resting');
+    if (found.length >= Math.min(position.wanted, findsMax)) return tell('paused');
     const node = nodes[position.node];
-    const { cursor, names } = await step(search, position.cursor, places[position.node]).catch(
+    const { cursor, names } = await step(search, position.cursor, targets[position.node]).catch(
       (error: unknown) => {
         skipped.push(skippedNode(node, error));
         return { cursor: '0', names: [] };
@@ -135,9 +135,9 @@ async function lookThrough(
 }
 
 /** NaN if a node does not report its size. */
-export async function totalKeys(places: readonly CommandTarget[]): Promise<number> {
+export async function totalKeys(targets: readonly CommandTarget[]): Promise<number> {
   const sizes = await Promise.all(
-    places.map((place) => runOne(['DBSIZE'], place).catch(() => null)),
+    targets.map((target) => runOne(['DBSIZE'], target).catch(() => null)),
   );
   return sizes.reduce<number>((sum, size) => sum + numberOf(size), 0);
 }
@@ -151,11 +151,11 @@ export function skippedNode(node: string | undefined, error: unknown): Missing {
 async function step(
   { pattern, type }: Search,
   cursor: string,
-  place: CommandTarget,
+  target: CommandTarget,
 ): Promise<{ cursor: string; names: string[] }> {
   const match = pattern === '*' ? [] : ['MATCH', pattern];
   const only = type === '' ? [] : ['TYPE', type];
-  const reply = await runOne(['SCAN', cursor, ...match, 'COUNT', stepKeys, ...only], place);
+  const reply = await runOne(['SCAN', cursor, ...match, 'COUNT', stepKeys, ...only], target);
   const [next, names] = listOf(reply);
   return { cursor: bytesOf(next), names: listOf(names).map(bytesOf) };
 }

@@ -17,10 +17,10 @@ interface PlotProps {
 
 export function SeriesPlot({ points, zoom }: PlotProps): VNode {
   const { bucketMs, lines, period, times } = points;
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const [at, setAt] = useState<number | null>(null);
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (element === null) return;
     // A double cannot tell very large timestamps apart, so those are plotted as offsets.
     const origin = isDate(period.to) ? 0n : period.from;
@@ -66,7 +66,7 @@ export function SeriesPlot({ points, zoom }: PlotProps): VNode {
           ))}
         </ul>
       </figcaption>
-      <div ref={place} aria-hidden="true" />
+      <div ref={container} aria-hidden="true" />
     </figure>
   );
 }

@@ -28,9 +28,9 @@ const ranges = {
 };
 
 export function Series({ keyed }: { keyed: OpenKey }): VNode {
-  const { name, place, revision } = keyed;
+  const { name, target, revision } = keyed;
   const { again, error, value } = useLoaded(
-    async () => seriesInfo(await runOne(['TS.INFO', name], place)),
+    async () => seriesInfo(await runOne(['TS.INFO', name], target)),
     [revision],
   );
   if (error) return <Failure text={error} again={again} />;
@@ -44,7 +44,7 @@ export function Series({ keyed }: { keyed: OpenKey }): VNode {
   );
 }
 
-function Settings({ info, keyed: { place } }: { info: SeriesInfo; keyed: OpenKey }): VNode {
+function Settings({ info, keyed: { target } }: { info: SeriesInfo; keyed: OpenKey }): VNode {
   const { labels, retentionMs, rules, source } = info;
   // In a cluster, both keys of a rule are in the same slot.
   return (
@@ -64,14 +64,14 @@ function Settings({ info, keyed: { place } }: { info: SeriesInfo; keyed: OpenKey
       </Fact>
       {source !== undefined && (
         <Fact name="Compacted from">
-          <KeyLink name={source} {...place} />
+          <KeyLink name={source} {...target} />
         </Fact>
       )}
       <Fact name="Rules">
         {rules.length === 0 && 'none'}
         {rules.map(({ aggregator, bucketMs, destination }) => (
           <p key={destination}>
-            {aggregator} per {durationText(bucketMs)} to <KeyLink name={destination} {...place} />
+            {aggregator} per {durationText(bucketMs)} to <KeyLink name={destination} {...target} />
           </p>
         ))}
       </Fact>
@@ -83,7 +83,7 @@ function Samples({ extent, keyed }: { extent: Period; keyed: OpenKey }): VNode {
   const [range, setRange] = useState<string | Period>('0');
   const period = typeof range === 'string' ? lastPeriod(extent, Number(range)) : range;
   const { again, error, value } = useLoaded(
-    () => readPoints((command) => runOne(command, keyed.place), keyed.name, period),
+    () => readPoints((command) => runOne(command, keyed.target), keyed.name, period),
     [extent, range],
   );
   const points = error ? undefined : value;

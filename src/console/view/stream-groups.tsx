@@ -41,8 +41,8 @@ const consumerColumns: readonly Column<Row>[] = [
   },
 ];
 
-function useRows(command: Command, { place, revision }: OpenKey): Loaded<Row[]> {
-  return useLoaded(async () => listOf(await runOne(command, place)).map(fieldsOf), [revision]);
+function useRows(command: Command, { target, revision }: OpenKey): Loaded<Row[]> {
+  return useLoaded(async () => listOf(await runOne(command, target)).map(fieldsOf), [revision]);
 }
 
 export function StreamGroups({ keyed }: { keyed: OpenKey }): VNode {

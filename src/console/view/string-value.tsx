@@ -18,13 +18,13 @@ const pageBytes = 32_768;
 type Form = 'text' | 'json' | 'hex';
 
 export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
-  const { changed, name, place, size } = keyed;
+  const { changed, name, target, size } = keyed;
   const may = useMay();
   const [start, setStart] = useState(0);
   const [chosen, setForm] = useState<Form>();
   const [isOpen, setOpen] = useState(false);
   const { error, value } = useLoaded(
-    async () => bytesOf(await runOne(['GETRANGE', name, start, start + pageBytes - 1], place)),
+    async () => bytesOf(await runOne(['GETRANGE', name, start, start + pageBytes - 1], target)),
     [name, start, keyed],
   );
   if (value === undefined) return error ? <Failure text={error} /> : <Loading what="the value" />;

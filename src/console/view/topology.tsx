@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import {
   type Branch,
   branchesOf,
-  isWell,
+  isHealthy,
   type Missing,
   type Move,
   ownersOf,
@@ -125,15 +125,20 @@ function Started({ what }: { what: string | Migration }): VNode {
 /** Returns the latest topology, and animates role changes if the browser supports that. */
 function useMoving(latest: Topology | undefined): Topology | undefined {
   const [shown, setShown] = useState(latest);
-  const places = useRef('');
+  const targets = useRef('');
   useEffect(() => {
     if (latest === undefined) return;
     const now = latest.nodes.map(({ id, primary }) => `${id} ${primary}`).join();
-    const isMoved = places.current !== '' && places.current !== now;
-    places.current = now;
-    const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
+    const isMoved = targets.current !== '' && targets.current !== now;
+    targets.current = now;
+    const prefersReducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
     const canMove = document.startViewTransition !== undefined && latest.nodes.length <= fewNodes;
-    if (!isMoved || isCalm || !canMove || document.querySelector('dialog[open]') !== null) {
+    if (
+      !isMoved ||
+      prefersReducedMotion ||
+      !canMove ||
+      document.querySelector('dialog[open]') !== null
+    ) {
       setShown(latest);
       return;
     }
@@ -151,7 +156,7 @@ function useMoving(latest: Topology | undefined): Topology | undefined {
 function drawnBranches(nodes: readonly TopologyNode[], filter: string): Branch[] {
   const found = branchesOf(nodes).filter((branch) => holds(branch, filter));
   if (nodes.length <= fewNodes) return found;
-  return found.sort((a, b) => Number(isWell(a)) - Number(isWell(b)));
+  return found.sort((a, b) => Number(isHealthy(a)) - Number(isHealthy(b)));
 }
 
 function holds({ followers, node }: Branch, filter: string): boolean {
@@ -202,7 +207,7 @@ interface NodeButtonProps {
 
 function NodeButton({ colour, node, open }: NodeButtonProps): VNode {
   const { address, isHere, lag, memory, requestsPerSecond, role, slots, state } = node;
-  const figures = [
+  const metrics = [
     requestsPerSecond === null ? '' : `${count(requestsPerSecond)}/s`,
     memory === null ? '' : bytes(memory),
     lag === null || role !== 'replica' || state !== 'online'
@@ -222,14 +227,14 @@ function NodeButton({ colour, node, open }: NodeButtonProps): VNode {
       <span>
         <b>{address}</b> <span class="quiet">{isHere ? `${role}, this node` : role}</span>
       </span>
-      <span class="quiet">{figures.filter((text) => text !== '').join(' · ')}</span>
+      <span class="quiet">{metrics.filter((text) => text !== '').join(' · ')}</span>
       {state !== 'online' && <strong>{stateText[state]}</strong>}
     </button>
   );
 }
 
 const colours = 6;
-const colourOf = (place: number): string => (place < 0 ? '' : `owner-${place % colours}`);
+const colourOf = (index: number): string => (index < 0 ? '' : `owner-${index % colours}`);
 
 /** Shows all slots from left to right, coloured by owner. */
 function SlotStrip({ nodes }: { nodes: readonly TopologyNode[] }): VNode {

@@ -115,10 +115,12 @@ export class Acl implements UserDefaults {
    */
   put(sessions: Sessions, like: User, self: Session): void {
     const present = this.users.get(like.name);
-    const losers = present === undefined ? [] : sessionsLosingChannels(sessions, present, like);
+    const affectedSessions =
+      present === undefined ? [] : sessionsLosingChannels(sessions, present, like);
     this.users.put(like);
     this.refresh(sessions);
-    for (const session of losers) session.carrier.close(session === self ? 'afterReplies' : 'now');
+    for (const session of affectedSessions)
+      session.carrier.close(session === self ? 'afterReplies' : 'now');
   }
 
   /**
@@ -132,9 +134,9 @@ export class Acl implements UserDefaults {
         this.expel(sessions, former, self);
         continue;
       }
-      const losers = sessionsLosingChannels(sessions, former, user);
+      const affectedSessions = sessionsLosingChannels(sessions, former, user);
       for (const session of sessions.values()) if (session.user === former) session.user = user;
-      for (const session of losers) {
+      for (const session of affectedSessions) {
         session.carrier.close(session === self ? 'afterReplies' : 'now');
       }
     }
@@ -170,17 +172,17 @@ function textOf({ bounds, bytes }: Request, index: number): string {
 function sessionsLosingChannels(sessions: Sessions, user: User, next: User): Session[] {
   if (next.selectors.some(({ hasAllChannels }) => hasAllChannels)) return [];
   const allowed = next.selectors.flatMap(({ channels }) => channels);
-  const mayHear = (name: string, isPattern: boolean): boolean => {
+  const maySubscribe = (name: string, isPattern: boolean): boolean => {
     const bytes = Uint8Array.from(name, (letter) => letter.charCodeAt(0));
     return allowsChannel(allowed, bytes, 0, bytes.length, isPattern);
   };
   return [...sessions.values()].filter(({ subscriptions, user: own }) => {
     if (own !== user || subscriptions === undefined) return false;
     const { channels, patterns, shardChannels } = subscriptions;
-    const hearsRight =
-      [...patterns].every((name) => mayHear(name, true)) &&
-      [...channels, ...shardChannels].every((name) => mayHear(name, false));
-    return !hearsRight;
+    const maySubscribeToAll =
+      [...patterns].every((name) => maySubscribe(name, true)) &&
+      [...channels, ...shardChannels].every((name) => maySubscribe(name, false));
+    return !maySubscribeToAll;
   });
 }
 

@@ -152,15 +152,15 @@ export class QueryBuffer {
 
   #makeRoom(more: number, wanted: number): void {
     const needed = this.length + more;
-    const believed = Math.min(wanted, Math.max(trustedBytes, growthFactorMax * this.length));
-    if (needed <= this.#bytes.length && believed <= this.#bytes.length && !this.#isShared) {
+    const plausible = Math.min(wanted, Math.max(trustedBytes, growthFactorMax * this.length));
+    if (needed <= this.#bytes.length && plausible <= this.#bytes.length && !this.#isShared) {
       this.#bytes.copyWithin(0, this.#start, this.#end);
       this.#end -= this.#start;
       this.#start = 0;
       return;
     }
-    let size = believed;
-    if (believed < needed) size = this.#bytes.length > 0 ? 2 * needed : needed;
+    let size = plausible;
+    if (plausible < needed) size = this.#bytes.length > 0 ? 2 * needed : needed;
     this.#resize(Math.max(bytesMin, size));
   }
 

@@ -3,7 +3,7 @@
  * A string ends at its first NUL; `strtoll` skips whitespace, accepts a sign and stops after the
  * digits. All strings are Latin-1.
  */
-import { asciiLower, isBlank } from '../../base/ascii.ts';
+import { asciiLower, isWhitespace } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { parseInt64 } from '../../base/number.ts';
 import { int64Max } from './directive.ts';
@@ -24,7 +24,7 @@ export function untilNul(text: string): string {
 export function parseLoose(text: string, base: 8 | 10): bigint | undefined {
   const all = untilNul(text);
   let at = 0;
-  while (at < all.length && isBlank(all[at])) at++;
+  while (at < all.length && isWhitespace(all[at])) at++;
   const isNegative = all[at] === '-';
   if (isNegative || all[at] === '+') at++;
   const from = at;

@@ -43,8 +43,8 @@ function load(text: string, world: World = {}): Outcome {
       const found = files.get(path);
       return found === undefined ? { failure: 'No such file or directory' } : { text: found };
     },
-    listDirectory: (folder) =>
-      folder === 'd' ? ['b.conf', 'a.conf'].filter((name) => files.has(`d/${name}`)) : undefined,
+    listDirectory: (directory) =>
+      directory === 'd' ? ['b.conf', 'a.conf'].filter((name) => files.has(`d/${name}`)) : undefined,
     isCommand: (name) => commands.has(name.toLowerCase()),
     tryLogFile: (path) => (path === '/bad/log' ? 'No such file or directory' : undefined),
     checkUser: ([name]) => (name === 'bad' ? `Error in user declaration '${name}': no` : undefined),
@@ -149,8 +149,8 @@ test('a file that cannot be opened is logged', () => {
 });
 
 test('a file that includes itself ends with a failure', () => {
-  const said = complaint('include main.conf');
-  assert.equal(said, fatal(1, 'include main.conf', 'Too many levels of include'));
+  const output = complaint('include main.conf');
+  assert.equal(output, fatal(1, 'include main.conf', 'Too many levels of include'));
 });
 
 test('an invalid line is quoted with its number and the reason', () => {
@@ -206,9 +206,9 @@ test('an invalid line has a reason for callers that use no file', () => {
 });
 
 test('line numbers of command-line options continue after those of the file', () => {
-  const said = complaint('port 1', { args: ['--port', '--bla', '--hz', '5'] });
+  const output = complaint('port 1', { args: ['--port', '--bla', '--hz', '5'] });
   const why = "argument couldn't be parsed into an integer";
-  assert.equal(said, fatal(2, 'port "--bla"', why));
+  assert.equal(output, fatal(2, 'port "--bla"', why));
 });
 
 test('an unusable log file and replicaof in cluster mode are detected at the end', () => {

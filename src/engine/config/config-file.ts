@@ -305,7 +305,7 @@ class Loader {
       config.log('warning', `WARNING: ${change} since we are in cluster mode`);
       config.decide('databases', String(clustered));
     }
-    config.bend('hz');
+    config.clamp('hz');
     return undefined;
   }
 }

@@ -116,7 +116,7 @@ function store(
     config.noteChange(entry.slot, before);
     plan(config, entry, planned);
   }
-  for (const { slot } of entries) config.bend(slot.name);
+  for (const { slot } of entries) config.clamp(slot.name);
   return planned;
 }
 

@@ -329,8 +329,8 @@ export class Config implements CheckContext {
   }
 
   /** Clamps an integer directive to its row's `clampedTo` range. */
-  bend(directive: string): void {
-    this.#integers.get(directive)?.bend();
+  clamp(directive: string): void {
+    this.#integers.get(directive)?.clamp();
   }
 
   #warnOfOomScores(): void {

@@ -35,7 +35,7 @@ export interface CheckContext {
 }
 
 /** Returns undefined for a valid value, or Redis's error message. */
-export type Check<V> = (value: V, scene: CheckContext) => string | undefined;
+export type Check<V> = (value: V, checkContext: CheckContext) => string | undefined;
 
 interface RowBase {
   readonly alias?: string;

@@ -26,7 +26,7 @@ const otherWords: Readonly<Record<string, string>> = {
   aof: 'appendonly',
   auth: 'requirepass',
   eviction: 'maxmemory-policy',
-  folder: 'dir',
+  directory: 'dir',
   host: 'bind',
   memory: 'maxmemory',
   pass: 'requirepass',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasWildcard, matchingPaths } from './path-pattern.ts';
 
-const folders: ReadonlyMap<string, readonly string[]> = new Map([
+const directories: ReadonlyMap<string, readonly string[]> = new Map([
   ['.', ['b.conf', 'a.conf', '.hidden.conf', 'conf.d', 'x.txt']],
   ['conf.d', ['2.conf', '10.conf', '.old.conf']],
   ['/', ['etc']],
@@ -13,7 +13,7 @@ const folders: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 function found(pattern: string): string[] {
-  return matchingPaths(pattern, (folder) => folders.get(folder.replace(/^\.\//, '')));
+  return matchingPaths(pattern, (directory) => directories.get(directory.replace(/^\.\//, '')));
 }
 
 test('names match within one directory, in byte order; hidden files need an explicit dot', () => {
@@ -43,8 +43,8 @@ test('wildcards are detected', () => {
 });
 
 test('a pattern may begin with a Windows share', () => {
-  const listed = matchingPaths('//files/conf/*.conf', (folder) =>
-    folder === '//files/conf' ? ['a.conf', 'b.txt'] : undefined,
+  const listed = matchingPaths('//files/conf/*.conf', (directory) =>
+    directory === '//files/conf' ? ['a.conf', 'b.txt'] : undefined,
   );
   assert.deepEqual(listed, ['//files/conf/a.conf']);
 });

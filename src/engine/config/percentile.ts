@@ -1,9 +1,9 @@
 /** Parses percentiles as C's `strtod` does, and formats them with at most six decimals. */
-import { asciiLower, isBlank } from '../../base/ascii.ts';
+import { asciiLower, isWhitespace } from '../../base/ascii.ts';
 
 /** Returns the number, which may be infinite, or undefined if the string is invalid. */
 export function parsePercentile(text: string): number | undefined {
-  if (text === '' || isBlank(text[0])) return undefined;
+  if (text === '' || isWhitespace(text[0])) return undefined;
   const isSigned = text[0] === '-' || text[0] === '+';
   const bare = asciiLower(isSigned ? text.slice(1) : text);
   const size = bare === 'inf' || bare === 'infinity' ? Number.POSITIVE_INFINITY : decimal(bare);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { CheckContext } from './directive.ts';
 import { checkProcTitle, expandProcTitle, procTitleTemplateDefault } from './proc-title.ts';
 
-function scene(values: Readonly<Record<string, string>>): CheckContext {
+function checkContext(values: Readonly<Record<string, string>>): CheckContext {
   const usual: Readonly<Record<string, string>> = { port: '6379', 'tls-port': '0', bind: '* -::*' };
   return { isSentinel: false, textOf: (name) => values[name] ?? usual[name] ?? '' };
 }
@@ -13,7 +13,7 @@ const words = { title: 'starling-server', configFile: '/etc/s.conf' };
 
 test('variables are expanded and surrounding spaces are trimmed', () => {
   const expand = (template: string, values = {}): string | undefined =>
-    expandProcTitle(template, words, scene(values));
+    expandProcTitle(template, words, checkContext(values));
   assert.equal(expand(procTitleTemplateDefault), 'starling-server *:6379');
   const cluster = { 'cluster-enabled': 'yes', bind: '127.0.0.1 ::1' };
   const title = 'starling-server 127.0.0.1:6379 [cluster]';
@@ -27,8 +27,11 @@ test('variables are expanded and surrounding spaces are trimmed', () => {
 test('a malformed or empty template is refused', () => {
   const wrong = 'template format is invalid or contains unknown variables';
   for (const template of ['', ' ', '{', 'a{', '{title', '{x}', '{}', '{server-mode}', '{title}']) {
-    assert.equal(checkProcTitle(template, scene({})), wrong, template);
+    assert.equal(checkProcTitle(template, checkContext({})), wrong, template);
   }
-  assert.equal(checkProcTitle('{server-mode}', scene({ 'cluster-enabled': 'yes' })), undefined);
-  assert.equal(checkProcTitle('{port}', scene({})), undefined);
+  assert.equal(
+    checkProcTitle('{server-mode}', checkContext({ 'cluster-enabled': 'yes' })),
+    undefined,
+  );
+  assert.equal(checkProcTitle('{port}', checkContext({})), undefined);
 });

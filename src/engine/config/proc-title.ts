@@ -17,7 +17,7 @@ export interface TitleWords {
 export function expandProcTitle(
   template: string,
   words: TitleWords,
-  scene: CheckContext,
+  checkContext: CheckContext,
 ): string | undefined {
   let expanded = '';
   let at = 0;
@@ -32,43 +32,50 @@ export function expandProcTitle(
     }
     const close = template.indexOf('}', open + 1);
     if (close < 0) return undefined;
-    const value = titleVariable(template.slice(open + 1, close), words, scene);
+    const value = titleVariable(template.slice(open + 1, close), words, checkContext);
     if (value === undefined) return undefined;
     expanded += value;
     at = close + 1;
   }
 }
 
-export function checkProcTitle(template: string, scene: CheckContext): string | undefined {
-  const expanded = expandProcTitle(template, { title: '', configFile: '' }, scene);
+export function checkProcTitle(template: string, checkContext: CheckContext): string | undefined {
+  const expanded = expandProcTitle(template, { title: '', configFile: '' }, checkContext);
   if (expanded !== undefined && expanded !== '') return undefined;
   return 'template format is invalid or contains unknown variables';
 }
 
-function titleVariable(name: string, words: TitleWords, scene: CheckContext): string | undefined {
+function titleVariable(
+  name: string,
+  words: TitleWords,
+  checkContext: CheckContext,
+): string | undefined {
   switch (name) {
     case 'title':
       return words.title;
     case 'config-file':
       return words.configFile === '' ? '-' : words.configFile;
     case 'listen-addr':
-      return listenAddress(scene);
+      return listenAddress(checkContext);
     case 'server-mode':
-      if (scene.textOf('cluster-enabled') === 'yes') return '[cluster]';
-      return scene.isSentinel ? '[sentinel]' : '';
+      if (checkContext.textOf('cluster-enabled') === 'yes') return '[cluster]';
+      return checkContext.isSentinel ? '[sentinel]' : '';
     case 'port':
     case 'tls-port':
     case 'unixsocket':
-      return scene.textOf(name);
+      return checkContext.textOf(name);
     default:
       return undefined;
   }
 }
 
-function listenAddress(scene: CheckContext): string {
-  const port = scene.textOf('port') === '0' ? scene.textOf('tls-port') : scene.textOf('port');
-  if (port === '0') return `unixsocket:${scene.textOf('unixsocket')}`;
-  const binds = scene.textOf('bind');
+function listenAddress(checkContext: CheckContext): string {
+  const port =
+    checkContext.textOf('port') === '0'
+      ? checkContext.textOf('tls-port')
+      : checkContext.textOf('port');
+  if (port === '0') return `unixsocket:${checkContext.textOf('unixsocket')}`;
+  const binds = checkContext.textOf('bind');
   return `${binds === '' ? '*' : binds.split(' ', 1)[0]}:${port}`;
 }
 

@@ -20,13 +20,13 @@ const interesting = fc.constantFrom(
   '\0',
 );
 const bytes = fc.string({ unit: fc.oneof(byte, interesting), maxLength: 12 });
-const blanks = fc.string({
+const whitespace = fc.string({
   unit: fc.constantFrom(' ', '\t', '\n', '\r', '\v', '\f'),
   maxLength: 2,
 });
 
 test('quoted words split into the same words', () => {
-  const line = fc.array(fc.tuple(bytes, blanks), { maxLength: 5 });
+  const line = fc.array(fc.tuple(bytes, whitespace), { maxLength: 5 });
   fc.assert(
     fc.property(line, (words) => {
       const text = words.map(([word, gap]) => `${gap} ${quote(word)}`).join('');

@@ -9,7 +9,7 @@
  * A quote may also open inside a word (`--a="b c"`). A closing quote must be followed by whitespace
  * or the end of the line. Lines are Latin-1. `splitArgs` can parse the output of `quote`.
  */
-import { asciiLower, isBlank } from '../../base/ascii.ts';
+import { asciiLower, isWhitespace } from '../../base/ascii.ts';
 
 const escapes: ReadonlyMap<string, string> = new Map([
   ['n', '\n'],
@@ -75,7 +75,7 @@ class LineReader {
 
   /** Skips whitespace. Returns true if another word follows. */
   skipWhitespace(): boolean {
-    while (isBlank(this.#letter())) this.#at++;
+    while (isWhitespace(this.#letter())) this.#at++;
     return this.#letter() !== '';
   }
 
@@ -133,7 +133,7 @@ class LineReader {
   #closed(text: string): string | undefined {
     this.#at++;
     const next = this.#letter();
-    return next === '' || isBlank(next) ? text : undefined;
+    return next === '' || isWhitespace(next) ? text : undefined;
   }
 }
 

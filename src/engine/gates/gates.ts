@@ -35,7 +35,7 @@ import {
 
 const rows = {
   protected: protectedGate,
-  stranger: authenticationGate,
+  unauthenticated: authenticationGate,
   noMulti: noMultiGate,
   acl: aclGate,
   cluster: clusterGate,
@@ -48,7 +48,7 @@ const rows = {
   subscriber: subscriberGate,
   stale: staleGate,
   loading: loadingGate,
-  loadingBeside: asyncLoadingGate,
+  asyncLoading: asyncLoadingGate,
   debug: debugGate,
   busy: busyGate,
   replica: replicaGate,

@@ -34,13 +34,13 @@ export interface HotKeysOptions {
 }
 
 /** The total time and bytes of a set of commands. */
-export interface Effort {
+export interface Cost {
   us: number;
   bytes: number;
 }
 
 /** The cost of one command. */
-export interface KeyedCost extends Readonly<Effort> {
+export interface KeyedCost extends Readonly<Cost> {
   /** The slot of its keys, or -1 if it was not needed. */
   readonly slot: number;
 }
@@ -49,10 +49,10 @@ export class HotKeys {
   readonly options: HotKeysOptions;
   readonly byTime: HeavyKeys;
   readonly byBytes: HeavyKeys;
-  readonly all: Effort = { us: 0, bytes: 0 };
+  readonly all: Cost = { us: 0, bytes: 0 };
   /** Commands in the selected slots, and the sampled subset of those. */
-  readonly selected: Effort = { us: 0, bytes: 0 };
-  readonly sampled: Effort = { us: 0, bytes: 0 };
+  readonly selected: Cost = { us: 0, bytes: 0 };
+  readonly sampled: Cost = { us: 0, bytes: 0 };
   /** Microseconds that the tracking itself has taken. */
   overheadUs = 0;
   /** Undefined while tracking is active. */
@@ -107,7 +107,7 @@ export class HotKeys {
   }
 }
 
-function add(effort: Effort, us: number, bytes: number): void {
+function add(effort: Cost, us: number, bytes: number): void {
   effort.us += us;
   effort.bytes += bytes;
 }

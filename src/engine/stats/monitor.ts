@@ -34,13 +34,13 @@ export interface Shown {
   readonly running: Session | undefined;
 }
 
-export type Witness = (shown: Shown) => void;
+export type Observer = (shown: Shown) => void;
 
 export class Monitors {
   readonly #sessions = new Set<Session>();
   #late: { readonly session: Session; readonly line: string }[] = [];
   /** In-process observers of the same commands. */
-  readonly #witnesses = new Set<Witness>();
+  readonly #observers = new Set<Observer>();
   /** A plain field, because every command reads it. */
   count = 0;
 
@@ -57,24 +57,24 @@ export class Monitors {
     this.#countAll();
   }
 
-  addWitness(witness: Witness): void {
-    this.#witnesses.add(witness);
+  addObserver(observer: Observer): void {
+    this.#observers.add(observer);
     this.#countAll();
   }
 
-  dropWitness(witness: Witness): void {
-    this.#witnesses.delete(witness);
+  removeObserver(observer: Observer): void {
+    this.#observers.delete(observer);
     this.#countAll();
   }
 
   #countAll(): void {
-    this.count = this.#sessions.size + this.#witnesses.size;
+    this.count = this.#sessions.size + this.#observers.size;
   }
 
   /** `isForced` shows a command regardless of its flags, for commands that report themselves. */
   show(shown: Shown, isForced = false): void {
     if (!isForced && (shown.command.flags & neverShown) !== 0) return;
-    for (const witness of this.#witnesses) witness(shown);
+    for (const observer of this.#observers) observer(shown);
     if (this.#sessions.size === 0) return;
     const line = lineOf(shown);
     for (const session of this.#sessions) {

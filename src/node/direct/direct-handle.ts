@@ -40,7 +40,7 @@ interface PendingWrite {
   rest: Uint8Array;
 }
 
-const nobody: Owner = { read: () => undefined, wasCut() {} };
+const noOwner: Owner = { read: () => undefined, wasCut() {} };
 const noInput = (): undefined => undefined;
 
 export class DirectHandle implements Handle {
@@ -50,7 +50,7 @@ export class DirectHandle implements Handle {
   readsLong = false;
   take: TakeShortRead | undefined = undefined;
   token = 0;
-  owner = nobody;
+  owner = noOwner;
   /** Not used: reads go straight to `take` or `owner`. */
   onread = noInput;
   writeQueueSize = 0;

@@ -93,7 +93,7 @@ async function readsOfEveryLength(trial: Trial): Promise<void> {
     };
     return pieces;
   });
-  trial.platform.network.together(() => {
+  trial.platform.network.batchWrites(() => {
     for (const [i, client] of clients.entries()) client.write(sent[i], 0, sent[i].length);
   });
   await trial.until(() => got.every((pieces, i) => Buffer.concat(pieces).length >= sent[i].length));

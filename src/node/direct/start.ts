@@ -29,8 +29,8 @@ export function openDirect(
   const ring = wanted === 'io_uring' ? openRing(system, memory) : undefined;
   const batch = ring ?? openAio(system, memory);
   if (batch === undefined) return undefined;
-  const ground = { internals, pipes, turn };
-  const sockets = attempt(() => new DirectSockets(system, ground, batch));
+  const host = { internals, pipes, turn };
+  const sockets = attempt(() => new DirectSockets(system, host, batch));
   if (sockets instanceof Failure) return undefined;
   turn.queuesCalls = true;
   return sockets;

@@ -6,9 +6,9 @@ import { connect as connectTls } from 'node:tls';
 import { Failure } from '../../platform/failure.ts';
 import type { HttpReply, HttpSite } from '../../platform/http.ts';
 import type { Listening } from '../../platform/network.ts';
-import { processFolder } from '../folder.ts';
 import { Tls } from '../network/tls.ts';
 import { identity, tlsSettings } from '../tls.testing.ts';
+import { processDirectory } from '../working-directory.ts';
 import { type HttpLimits, httpLimits } from './limits.ts';
 import { nodeHttp } from './server.ts';
 
@@ -190,7 +190,7 @@ test('a client that does not read its stream is disconnected', async (t) => {
 });
 
 test('TLS needs no client certificate, and new connections get a replaced one', async (t) => {
-  let tls = new Tls(tlsSettings, processFolder);
+  let tls = new Tls(tlsSettings, processDirectory);
   const port = await serve(t, { tls: () => tls });
   const fingerprint = async (): Promise<string> => {
     const socket = connectTls({ host, port, rejectUnauthorized: false });
@@ -201,6 +201,6 @@ test('TLS needs no client certificate, and new connections get a replaced one', 
     return fingerprint256;
   };
   const first = await fingerprint();
-  tls = new Tls({ ...tlsSettings, own: identity('client') }, processFolder);
+  tls = new Tls({ ...tlsSettings, own: identity('client') }, processDirectory);
   assert.notEqual(await fingerprint(), first);
 });

@@ -11,18 +11,18 @@ import { clearInterval, setInterval } from '../timers.ts';
 import type { IoThread } from './io-thread.ts';
 import type { RoamingConnection } from './roaming-connection.ts';
 
-const lookMs = 50;
+const checkIntervalMs = 50;
 /** This many consecutive busy checks indicate sustained load. */
-const busyLooks = 10;
+const busyChecks = 10;
 /** Thresholds for the main thread's event loop utilization. */
 const busyShare = 0.7;
-const restShare = 0.2;
+const idleShare = 0.2;
 /** Connections move back after this many consecutive idle checks. */
-const restLooks = 40;
+const idleChecks = 40;
 /** I/O threads bring no gain with fewer connections. */
 const connectionsMin = 8;
 /** Each move takes up to 1 ms. */
-const movesPerLook = 16;
+const movesPerCheck = 16;
 
 const forgetsMin = 64;
 
@@ -32,9 +32,9 @@ export class Balance {
   readonly #connections = new Set<RoamingConnection>();
   /** Closed connections are purged when the set reaches this size. */
   #forgetsAt = forgetsMin;
-  #lookedMs = 0;
+  #checkedMs = 0;
   #last = eventLoopUtilization();
-  #looksAtRest = 0;
+  #idleCheckCount = 0;
 
   add(connection: RoamingConnection): void {
     this.#connections.add(connection);
@@ -48,21 +48,21 @@ export class Balance {
     let looks = 0;
     const timer = setInterval(() => {
       looks = this.#isBusy(this.#share()) ? looks + 1 : 0;
-      if (looks < busyLooks) return;
+      if (looks < busyChecks) return;
       clearInterval(timer);
       run();
-    }, lookMs);
+    }, checkIntervalMs);
     timer.unref();
   }
 
   /** Checks the load and moves connections. Called at the end of a turn. */
-  look(nowMs: number, ioThreads: readonly IoThread[]): void {
-    if (nowMs - this.#lookedMs < lookMs) return;
-    this.#lookedMs = nowMs;
+  check(nowMs: number, ioThreads: readonly IoThread[]): void {
+    if (nowMs - this.#checkedMs < checkIntervalMs) return;
+    this.#checkedMs = nowMs;
     const share = this.#share();
-    this.#looksAtRest = share < restShare ? this.#looksAtRest + 1 : 0;
+    this.#idleCheckCount = share < idleShare ? this.#idleCheckCount + 1 : 0;
     if (this.#isBusy(share)) this.spread(ioThreads);
-    else if (this.#looksAtRest > restLooks) this.gather();
+    else if (this.#idleCheckCount > idleChecks) this.gather();
   }
 
   /** Returns the event loop utilization since the previous call. */
@@ -78,7 +78,7 @@ export class Balance {
   }
 
   /** Moves up to `movesMax` connections to the threads that have the fewest. */
-  spread(ioThreads: readonly IoThread[], movesMax = movesPerLook): void {
+  spread(ioThreads: readonly IoThread[], movesMax = movesPerCheck): void {
     let moves = 0;
     for (const connection of this.#connections) {
       const ioThread = leastOf(ioThreads);
@@ -88,7 +88,7 @@ export class Balance {
   }
 
   /** Moves up to `movesMax` connections back to the main thread. */
-  gather(movesMax = movesPerLook): void {
+  gather(movesMax = movesPerCheck): void {
     let moves = 0;
     for (const connection of this.#connections) {
       if (moves === movesMax) return;

@@ -18,7 +18,7 @@ interface Crossing {
 
 export class Crossings {
   readonly #pipe: HandlePipe;
-  readonly #underWay = new Set<number>();
+  readonly #inProgress = new Set<number>();
   #waiting: Crossing[] = [];
   #next = 0;
 
@@ -34,20 +34,20 @@ export class Crossings {
 
   /** Called when the I/O thread reports that the handle has arrived or never will. */
   ended(id: number): void {
-    if (this.#underWay.delete(id)) this.#sendNext();
+    if (this.#inProgress.delete(id)) this.#sendNext();
   }
 
   /** Called when the I/O thread has exited. */
   cancel(): void {
     this.#waiting = [];
     this.#next = 0;
-    this.#underWay.clear();
+    this.#inProgress.clear();
   }
 
   #sendNext(): void {
-    while (this.#underWay.size < crossingsMax && this.#next < this.#waiting.length) {
+    while (this.#inProgress.size < crossingsMax && this.#next < this.#waiting.length) {
       const { handle, id, lost } = this.#waiting[this.#next++];
-      this.#underWay.add(id);
+      this.#inProgress.add(id);
       this.#pipe.send(handle, id, (isSent) => {
         if (!isSent) lost();
       });

@@ -123,16 +123,16 @@ export interface Meeting {
 
 /** Waits for another thread to connect. */
 export function meetThread(pipes: Pipes, met: (pipe: HandlePipe) => void): Meeting | Failure {
-  const folder = attempt(() => mkdtempSync(join(tmpdir(), 'starling-')));
-  if (folder instanceof Failure) return folder;
-  const path = join(folder, 'thread');
+  const directory = attempt(() => mkdtempSync(join(tmpdir(), 'starling-')));
+  if (directory instanceof Failure) return directory;
+  const path = join(directory, 'thread');
   const listener = new pipes.Pipe(pipes.serverKind);
   let isOver = false;
   const cancel = (): void => {
     if (isOver) return;
     isOver = true;
     listener.close(() => {});
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   };
   listener.onconnection = (status, accepted) => {
     if (status !== 0 || isOver) return;

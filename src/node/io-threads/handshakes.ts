@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import type { Server, TLSSocket } from 'node:tls';
 import { type Handle, socketOf } from '../network/socket-internals.ts';
 import { tlsServer } from '../network/tls.ts';
-import type { TlsTold } from './io-thread.ts';
+import type { TlsMessage } from './io-thread.ts';
 
 export interface HandshakeOwner {
   secured(id: number, socket: TLSSocket): void;
@@ -38,7 +38,7 @@ export class Handshakes {
   }
 
   /** Applies new settings and starts the handshakes that waited for them. */
-  follow({ number, parts }: TlsTold): void {
+  follow({ number, parts }: TlsMessage): void {
     this.#settings = number;
     const accepted = (socket: TLSSocket): void => {
       const plain = this.#plainOf(socket);

@@ -32,7 +32,7 @@ export interface Left {
 }
 
 /** The state that moves with a connection to another thread. */
-export interface Rest {
+export interface CarriedState {
   readonly handle: Handle;
   /** Unsent output. `kept` is the input that was received while paused. */
   readonly ranges: readonly Left[];
@@ -76,7 +76,7 @@ export class IoThreadConnection implements Connection {
   /**
    * Receives the handle when it returns from the I/O thread. Writes are queued while this is set.
    */
-  #home: ((rest: Rest) => void) | undefined;
+  #home: ((rest: CarriedState) => void) | undefined;
   /** The close reason, if the connection was closed while paused. */
   #keptReason: string | undefined;
   #take: TakeShortRead | undefined;
@@ -206,10 +206,10 @@ export class IoThreadConnection implements Connection {
 
   get pendingBytes(): number {
     if (this.#isDestroyed || this.#isGone) return 0;
-    return this.#leftBytes + this.#underWayBytes;
+    return this.#leftBytes + this.#inProgressBytes;
   }
 
-  get #underWayBytes(): number {
+  get #inProgressBytes(): number {
     return (this.#sentBytes - this.#ioThread.takenBytes(this.id)) | 0;
   }
 
@@ -233,7 +233,7 @@ export class IoThreadConnection implements Connection {
     const ioThread = this.#ioThread;
     let at = start;
     while (at < end) {
-      const room = windowBytes - this.#underWayBytes;
+      const room = windowBytes - this.#inProgressBytes;
       if (room <= 0) {
         this.#isAsking = true;
         this.#order(order.ask);
@@ -314,7 +314,7 @@ export class IoThreadConnection implements Connection {
   /**
    * Requests the handle back. `home` receives it, unless output is pending or the socket closes.
    */
-  leave(home: (rest: Rest) => void): void {
+  leave(home: (rest: CarriedState) => void): void {
     if (!this.#isOpen || this.#isGone || this.#leftBytes > 0 || this.#home !== undefined) return;
     if (this.#handle !== undefined) return;
     this.#home = home;

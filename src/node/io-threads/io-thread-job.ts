@@ -21,7 +21,7 @@ import { TlsConnection } from '../network/tls-connection.ts';
 import { type Exchange, Turn } from '../turn.ts';
 import { connectToThread, findPipes, type HandlePipe } from './handle-pipe.ts';
 import { type HandshakeOwner, Handshakes } from './handshakes.ts';
-import type { IoThreadMemory, TlsTold } from './io-thread.ts';
+import type { IoThreadMemory, TlsMessage } from './io-thread.ts';
 import { order, Port, report } from './port.ts';
 import { Served } from './served.ts';
 
@@ -73,9 +73,9 @@ export class IoThread implements Exchange, HandshakeOwner {
     this.#port = new Port(memory.orders, memory.reports, () => parentPort?.postMessage(0));
     this.take = (id, bytes, start, end) => this.report(report.received, id, bytes, start, end);
     this.#turn.exchange = this;
-    parentPort?.on('message', (told: 0 | TlsTold) => {
-      if (told === 0) this.#turn.endsSoon();
-      else this.#handshakes.follow(told);
+    parentPort?.on('message', (message: 0 | TlsMessage) => {
+      if (message === 0) this.#turn.endsSoon();
+      else this.#handshakes.follow(message);
     });
     pipe.receive((id, handle) => this.#arrived(id, handle));
     // The main thread sends wake-ups only after this thread has first gone to sleep.
@@ -152,7 +152,7 @@ export class IoThread implements Exchange, HandshakeOwner {
     const { reader } = this.#port;
     while (reader.next()) {
       const served = this.#served[reader.id];
-      if (served !== undefined) this.#obey(served);
+      if (served !== undefined) this.#handleMessage(served);
       else if (reader.kind === order.open) this.#open(reader.id, 0);
       else if (reader.kind === order.openTls) this.#open(reader.id, this.#readValue());
     }
@@ -169,7 +169,7 @@ export class IoThread implements Exchange, HandshakeOwner {
     return this.#value[0];
   }
 
-  #obey(served: Served): void {
+  #handleMessage(served: Served): void {
     const { bytes, end, id, kind, start } = this.#port.reader;
     switch (kind) {
       case order.send:
@@ -255,7 +255,7 @@ export class IoThread implements Exchange, HandshakeOwner {
     this.#turn.endsSoon();
   }
 
-  tellTaken(id: number, bytes: number): void {
+  reportTaken(id: number, bytes: number): void {
     Atomics.store(this.#taken, id, bytes);
   }
 

@@ -26,10 +26,10 @@ const readBytes = 64;
 /** Marks a connection whose short reads go to its handler like all other reads. */
 const noToken = -1;
 
-const nobody: TakeShortRead = () => {};
+const noOwner: TakeShortRead = () => {};
 
 /** TLS settings for the I/O thread. All other messages to it are wake-ups. */
-export interface TlsTold {
+export interface TlsMessage {
   /** The version, incremented for each change of the settings. */
   readonly number: number;
   readonly parts: TlsServerParts;
@@ -115,7 +115,7 @@ export class IoThread {
       const { end, id, kind, start } = reader;
       room -= end - start + readBytes;
       if (kind !== report.received) {
-        this.#told(kind, id, bytes.subarray(start, end));
+        this.#handleReport(kind, id, bytes.subarray(start, end));
         continue;
       }
       this.reads++;
@@ -129,7 +129,7 @@ export class IoThread {
     if (this.#waiting.size > 0 && writer.mayRetry()) this.#sendWaiting();
   }
 
-  #told(kind: number, id: number, bytes: Uint8Array): void {
+  #handleReport(kind: number, id: number, bytes: Uint8Array): void {
     const connection = this.#known[id] as IoThreadConnection;
     if (kind === report.opened) {
       this.#valueBytes.set(bytes);
@@ -208,7 +208,7 @@ export class IoThread {
     const connection = new IoThreadConnection(this, id, socket);
     this.#known[id] = connection;
     this.#tokens[id] = noToken;
-    this.#takes[id] = nobody;
+    this.#takes[id] = noOwner;
     this.connections++;
     Atomics.store(this.#taken, id, 0);
     this.order(kind, id, value);
@@ -240,7 +240,7 @@ export class IoThread {
   }
 
   /** Sends new TLS settings to the I/O thread. */
-  secure(told: TlsTold): void {
+  secure(told: TlsMessage): void {
     this.#worker.postMessage(told);
   }
 

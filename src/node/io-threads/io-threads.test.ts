@@ -33,7 +33,7 @@ async function withThreads(trial: Trial, count: number, isTls = false): Promise<
       connect: (to, own, done) => network.connect('path' in to ? to : { ...to, isTls }, own, done),
       resolve: (name, done) => network.resolve(name, done),
       secure: (settings) => network.secure(settings),
-      together: (work) => network.together(work),
+      batchWrites: (work) => network.batchWrites(work),
       listen: (at, accepted, done) => {
         network.listen('path' in at ? at : { ...at, isTls, forClients: true }, accepted, done);
       },

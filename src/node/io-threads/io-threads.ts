@@ -15,29 +15,29 @@ import { monotonicMs } from '../timers.ts';
 import type { Exchange } from '../turn.ts';
 import { Balance, leastOf } from './balance.ts';
 import { type HandlePipe, meetThread, type Pipes } from './handle-pipe.ts';
-import { IoThread, type IoThreadMemory, type TlsTold } from './io-thread.ts';
+import { IoThread, type IoThreadMemory, type TlsMessage } from './io-thread.ts';
 import type { IoThreadStart } from './io-thread-job.ts';
 import { idsMax, makeRing } from './ring.ts';
-import { RoamingConnection, type RoamingGround } from './roaming-connection.ts';
+import { RoamingConnection, type RoamingHost } from './roaming-connection.ts';
 
 /** How long an exiting process waits for the I/O threads to send pending replies. */
 const lastRepliesMs = 200;
 
-export interface IoThreadPoolHost extends RoamingGround {
+export interface IoThreadPoolHost extends RoamingHost {
   readonly pipes: Pipes;
   /** Called when a running thread exits. */
   readonly ended: (why: Failure) => void;
 }
 
 export class IoThreadPool implements Exchange {
-  readonly #ground: IoThreadPoolHost;
+  readonly #host: IoThreadPoolHost;
   readonly #balance = new Balance();
   #ioThreads: readonly IoThread[] = [];
   #isByLoad = false;
-  #tls: TlsTold | undefined;
+  #tls: TlsMessage | undefined;
 
-  constructor(ground: IoThreadPoolHost) {
-    this.#ground = ground;
+  constructor(host: IoThreadPoolHost) {
+    this.#host = host;
     process.on('exit', () => this.#waitForLastReplies());
   }
 
@@ -64,7 +64,7 @@ export class IoThreadPool implements Exchange {
   }
 
   #startOne(number: number, done: Done<undefined>): void {
-    const { internals, pipes, turn } = this.#ground;
+    const { internals, pipes, turn } = this.#host;
     const inbox = internals.inbox.bytes;
     const backend = internals.direct?.backend ?? 'libuv';
     const memory: IoThreadMemory = {
@@ -116,7 +116,7 @@ export class IoThreadPool implements Exchange {
 
   #ended(ioThread: IoThread, why: Failure): void {
     this.#ioThreads = this.#ioThreads.filter((other) => other !== ioThread);
-    this.#ground.ended(why);
+    this.#host.ended(why);
     ioThread.died();
   }
 
@@ -132,7 +132,7 @@ export class IoThreadPool implements Exchange {
 
   /** Serves an accepted socket. */
   open(handle: Handle, announce: (connection: Connection) => void): void {
-    const connection = new RoamingConnection(handle, this.#ground);
+    const connection = new RoamingConnection(handle, this.#host);
     announce(connection);
     this.#balance.add(connection);
     const ioThread = this.#isByLoad ? undefined : leastOf(this.#ioThreads);
@@ -166,7 +166,7 @@ export class IoThreadPool implements Exchange {
   }
 
   send(): boolean {
-    if (this.#isByLoad) this.#balance.look(monotonicMs(), this.#ioThreads);
+    if (this.#isByLoad) this.#balance.check(monotonicMs(), this.#ioThreads);
     let isMore = false;
     for (const ioThread of this.#ioThreads) if (ioThread.send()) isMore = true;
     return isMore;
@@ -175,9 +175,9 @@ export class IoThreadPool implements Exchange {
   #waitForLastReplies(): void {
     this.send();
     const untilMs = monotonicMs() + lastRepliesMs;
-    const nobody = new Int32Array(new SharedArrayBuffer(4));
+    const noOwner = new Int32Array(new SharedArrayBuffer(4));
     while (monotonicMs() < untilMs && !this.#ioThreads.every(({ isDone }) => isDone)) {
-      Atomics.wait(nobody, 0, 0, 1);
+      Atomics.wait(noOwner, 0, 0, 1);
     }
   }
 }

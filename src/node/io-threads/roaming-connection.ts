@@ -19,9 +19,9 @@ import { HandleConnection } from '../network/handle-connection.ts';
 import type { Handle, SocketInternals } from '../network/socket-internals.ts';
 import type { Turn } from '../turn.ts';
 import type { IoThread } from './io-thread.ts';
-import { IoThreadConnection, type Rest } from './io-thread-connection.ts';
+import { type CarriedState, IoThreadConnection } from './io-thread-connection.ts';
 
-export interface RoamingGround {
+export interface RoamingHost {
   readonly internals: SocketInternals;
   readonly turn: Turn;
 }
@@ -29,7 +29,7 @@ export interface RoamingGround {
 export class RoamingConnection implements Connection {
   readonly remote: Address;
   readonly local: Address;
-  readonly #ground: RoamingGround;
+  readonly #host: RoamingHost;
   #now: HandleConnection | IoThreadConnection;
   #handler: ConnectionHandler = noHandler;
   #take: TakeShortRead | undefined;
@@ -38,10 +38,10 @@ export class RoamingConnection implements Connection {
   /** Data that an I/O thread received during a pause that is still in effect. */
   #kept: Uint8Array[] = [];
 
-  constructor(handle: Handle, ground: RoamingGround) {
-    const connection = new HandleConnection(handle, ground.internals, '');
+  constructor(handle: Handle, host: RoamingHost) {
+    const connection = new HandleConnection(handle, host.internals, '');
     this.#now = connection;
-    this.#ground = ground;
+    this.#host = host;
     this.remote = connection.remote;
     this.local = connection.local;
   }
@@ -71,7 +71,7 @@ export class RoamingConnection implements Connection {
   }
 
   #return(handle: Handle): HandleConnection {
-    const connection = new HandleConnection(handle, this.#ground.internals, '');
+    const connection = new HandleConnection(handle, this.#host.internals, '');
     this.#settle(connection);
     connection.start();
     return connection;
@@ -84,7 +84,7 @@ export class RoamingConnection implements Connection {
     if (this.#isPaused) connection.pause();
   }
 
-  #arrive({ handle, isEnding, kept, ranges }: Rest): void {
+  #arrive({ handle, isEnding, kept, ranges }: CarriedState): void {
     this.#kept = [...kept];
     const connection = this.#return(handle);
     let isTaken = true;
@@ -141,7 +141,7 @@ export class RoamingConnection implements Connection {
   resume(): void {
     this.#isPaused = false;
     if (this.#kept.length === 0) this.#now.resume();
-    else this.#ground.turn.soon(() => this.#giveKept());
+    else this.#host.turn.soon(() => this.#giveKept());
   }
 
   #giveKept(): void {

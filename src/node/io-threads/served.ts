@@ -105,7 +105,7 @@ export class Served implements ConnectionHandler {
   /** Publishes the write progress. Called after each turn that sent output. */
   countTaken(): void {
     const pending = this.#waitingBytes + (this.#connection?.pendingBytes ?? 0);
-    this.#thread.tellTaken(this.#id, (this.#sentBytes - pending) | 0);
+    this.#thread.reportTaken(this.#id, (this.#sentBytes - pending) | 0);
     if (this.#isEnding && this.#isFinished) {
       this.#connection?.finish();
       return;

@@ -13,10 +13,10 @@ const ipv4First: LookupFunction = (name, options, done) =>
   lookup(name, { ...options, verbatim: false }, done);
 
 /** Options for a socket that connects to a host name. */
-export const patience = { lookup: ipv4First, autoSelectFamilyAttemptTimeout: attemptMs };
+export const connectDefaults = { lookup: ipv4First, autoSelectFamilyAttemptTimeout: attemptMs };
 
 /** Makes these options the default for all sockets of the process. */
-export function tryAddressesPatiently(): void {
+export function setConnectDefaults(): void {
   setDefaultResultOrder('ipv4first');
   setDefaultAutoSelectFamilyAttemptTimeout(attemptMs);
 }

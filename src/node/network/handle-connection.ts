@@ -31,7 +31,7 @@ import {
  */
 const waitingBytesMax = 64 * 1024;
 
-const nobody: Owner = { read: () => undefined, wasCut() {} };
+const noOwner: Owner = { read: () => undefined, wasCut() {} };
 
 export class HandleConnection implements Connection, Owner {
   handler: ConnectionHandler = noHandler;
@@ -82,7 +82,7 @@ export class HandleConnection implements Connection, Owner {
 
   /** Starts receiving. The handler must already be set. */
   start(): void {
-    if (!this.#isPaused) this.#goOn();
+    if (!this.#isPaused) this.#proceed();
   }
 
   read(length: number): Uint8Array | undefined {
@@ -104,13 +104,13 @@ export class HandleConnection implements Connection, Owner {
     if (this.#isOpen) this.handler.finished?.();
     if (this.#isOpen && this.staysHalfOpen) return;
     this.destroy();
-    this.#tellClosed();
+    this.#reportClosed();
   }
 
   #fail(failure: Failure): void {
     this.#failure ??= failure;
     this.destroy();
-    this.#tellClosed();
+    this.#reportClosed();
   }
 
   /** Handles a read that filled the window. Yields, or Node would read up to 32 times in a row. */
@@ -124,7 +124,7 @@ export class HandleConnection implements Connection, Owner {
     if (this.#isOpen && !this.#isPaused && this.#handle.release === undefined) {
       this.#handle.readStop();
       setImmediate(() => {
-        if (!this.#isPaused) this.#goOn();
+        if (!this.#isPaused) this.#proceed();
       });
     }
     if (window.buffer.length === this.#windowBytes) return undefined;
@@ -132,7 +132,7 @@ export class HandleConnection implements Connection, Owner {
     return window.buffer;
   }
 
-  #goOn(): void {
+  #proceed(): void {
     if (this.#isOpen && !this.#isFinished) this.#handle.readStart();
   }
 
@@ -196,7 +196,7 @@ export class HandleConnection implements Connection, Owner {
 
   resume(): void {
     this.#isPaused = false;
-    this.#goOn();
+    this.#proceed();
   }
 
   setKeepAlive(seconds: number): void {
@@ -244,7 +244,7 @@ export class HandleConnection implements Connection, Owner {
     if (this.#isDestroyed) return;
     this.#isOpen = false;
     this.#isDestroyed = true;
-    this.#handle.close(() => this.#tellClosed());
+    this.#handle.close(() => this.#reportClosed());
   }
 
   /**
@@ -252,11 +252,11 @@ export class HandleConnection implements Connection, Owner {
    * only after all reads of the turn. Those reads could otherwise serve a client that has gone, for
    * example by popping a job for a blocked worker.
    */
-  #tellClosed(): void {
+  #reportClosed(): void {
     const { handler } = this;
     this.handler = noHandler;
     // Drop the handle's references, as `closeListener` does.
-    this.#handle.owner = nobody;
+    this.#handle.owner = noOwner;
     this.#handle.take = undefined;
     handler.closed(this.#failure?.message ?? '');
   }

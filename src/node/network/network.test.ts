@@ -16,9 +16,9 @@ import {
   shortReadBytesMax,
 } from '../../platform/network.ts';
 import { on, success } from '../../platform/trial.conformance.ts';
-import { onWindows } from '../folder.ts';
 import { tlsSettings } from '../tls.testing.ts';
 import { nodeTrial } from '../trial.conformance.ts';
+import { onWindows } from '../working-directory.ts';
 import { nodeNetwork } from './network.ts';
 import { findSocketInternals } from './socket-internals.ts';
 
@@ -40,7 +40,7 @@ function secureNetwork(): Network {
   assert.equal(network.secure(tlsSettings), undefined);
   return {
     ...network,
-    together: (work) => network.together(work),
+    batchWrites: (work) => network.batchWrites(work),
     listen: (at, accepted, done) =>
       network.listen('path' in at ? at : { ...at, isTls: true }, accepted, done),
     connect: (to, own, done) =>
@@ -58,7 +58,7 @@ test(
   on(
     () => nodeTrial({}),
     async (trial) => {
-      const path = `${trial.folder}/socket`;
+      const path = `${trial.directory}/socket`;
       trial.platform.disk.replaceTextNow(path, 'left by a crash');
       const listening = await success<Listening>(trial, (done) =>
         trial.platform.network.listen({ path, mode: 0o750, backlog: 8 }, () => {}, done),
@@ -75,7 +75,7 @@ test(
   on(
     () => nodeTrial({}),
     async (trial) => {
-      const at = { path: `${trial.folder}/none/socket`, backlog: 8 };
+      const at = { path: `${trial.directory}/none/socket`, backlog: 8 };
       const refused = await new Promise((done) => {
         trial.platform.network.listen(at, () => {}, done);
       });

@@ -32,12 +32,17 @@ import type {
 import { listenDirectly } from '../direct/direct-listener.ts';
 import { openDirect, tryDirect } from '../direct/start.ts';
 import { attemptVoid, failureOf, failureOfNumber } from '../failures.ts';
-import { type Folder, onWindows, processFolder, socketPath } from '../folder.ts';
 import { Inbox } from '../inbox.ts';
 import { findPipes } from '../io-threads/handle-pipe.ts';
 import { IoThreadPool } from '../io-threads/io-threads.ts';
 import { Turn } from '../turn.ts';
-import { patience } from './addresses.ts';
+import {
+  onWindows,
+  processDirectory,
+  socketPath,
+  type WorkingDirectory,
+} from '../working-directory.ts';
+import { connectDefaults } from './addresses.ts';
 import { HandleConnection } from './handle-connection.ts';
 import { SocketConnection } from './socket-connection.ts';
 import {
@@ -49,13 +54,13 @@ import {
   type SocketInternals,
   socketOf,
 } from './socket-internals.ts';
-import { whenTried } from './socket-internals-probe.ts';
+import { whenProbed } from './socket-internals-probe.ts';
 import { readTls, reasonOf, type Tls, tlsServer } from './tls.ts';
 import { TlsConnection } from './tls-connection.ts';
 
 export interface NetworkOptions {
   /** The base directory for relative Unix socket paths. */
-  readonly folder?: Folder;
+  readonly directory?: WorkingDirectory;
   /** Whether sockets keep the process alive. Default: true. */
   readonly keepsProcess?: boolean;
   /** Shared with the platform's clock. */
@@ -77,7 +82,7 @@ const queueMin = 4096;
 class NodeNetwork implements Network {
   readonly #inbox: Inbox;
   #internals: SocketInternals | undefined;
-  readonly #folder: Folder;
+  readonly #directory: WorkingDirectory;
   readonly #keepsProcess: boolean;
   readonly #turn: Turn;
   readonly #secured: NetworkOptions['secured'];
@@ -86,7 +91,7 @@ class NodeNetwork implements Network {
 
   constructor(internals: SocketInternals | undefined, options: NetworkOptions) {
     this.#internals = internals;
-    this.#folder = options.folder ?? processFolder;
+    this.#directory = options.directory ?? processDirectory;
     this.#keepsProcess = options.keepsProcess ?? true;
     this.#turn = options.turn ?? new Turn();
     this.#secured = options.secured;
@@ -117,7 +122,7 @@ class NodeNetwork implements Network {
       this.#listen(at, accepted, done);
       return;
     }
-    whenTried(internals, (areGood) => {
+    whenProbed(internals, (areGood) => {
       if (!areGood) this.#internals = undefined;
       this.#listen(at, accepted, done);
     });
@@ -139,8 +144,9 @@ class NodeNetwork implements Network {
         return;
       }
       // libuv reports EACCES if the directory of a Unix socket does not exist.
-      const hasFolder = path === '' || onWindows || existsSync(this.#folder.at(dirname(path)));
-      done(hasFolder ? failureOf(error) : failure('ENOENT'));
+      const hasDirectory =
+        path === '' || onWindows || existsSync(this.#directory.at(dirname(path)));
+      done(hasDirectory ? failureOf(error) : failure('ENOENT'));
     };
     server.once('error', refusedBeforeListening);
     server.once('listening', () => {
@@ -170,7 +176,7 @@ class NodeNetwork implements Network {
       server.listen(listenOptions(at));
       return;
     }
-    const file = socketPath(this.#folder, at.path);
+    const file = socketPath(this.#directory, at.path);
     if (file instanceof Failure) {
       this.#turn.soon(() => done(file));
       return;
@@ -210,7 +216,7 @@ class NodeNetwork implements Network {
   }
 
   secure(settings: TlsSettings): string | undefined {
-    const read = readTls(settings, this.#folder);
+    const read = readTls(settings, this.#directory);
     if (typeof read === 'string') return read;
     this.#tls = read;
     this.#secured?.(read);
@@ -273,7 +279,7 @@ class NodeNetwork implements Network {
     if (this.#ioThreads !== undefined) this.#ioThreads.isByLoad = isByLoad;
   }
 
-  together(work: () => void): void {
+  batchWrites(work: () => void): void {
     const outbox = this.#internals?.outbox;
     if (outbox === undefined) {
       work();
@@ -373,7 +379,7 @@ class NodeNetwork implements Network {
       }
       this.#startSocket(socket, path, announce);
     });
-    const options = connectOptions(to, this.#folder);
+    const options = connectOptions(to, this.#directory);
     if (options instanceof Failure) this.#turn.soon(() => failed(options));
     else socket.connect(options);
     return () => void socket.destroy();
@@ -386,13 +392,13 @@ function tlsFailure(error: Error): Failure {
   return new Failure(code, message === error.message ? reasonOf(error) : message);
 }
 
-function connectOptions(to: ConnectTo, folder: Folder): SocketConnectOpts | Failure {
+function connectOptions(to: ConnectTo, directory: WorkingDirectory): SocketConnectOpts | Failure {
   if ('path' in to) {
-    const path = socketPath(folder, to.path);
+    const path = socketPath(directory, to.path);
     return path instanceof Failure ? path : { path };
   }
   const from = to.from === undefined ? {} : { localAddress: to.from };
-  return { host: to.host, port: to.port, ...patience, ...from };
+  return { host: to.host, port: to.port, ...connectDefaults, ...from };
 }
 
 /**

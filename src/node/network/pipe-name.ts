@@ -13,12 +13,12 @@ const isPipe = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
 /** Includes the prefix. */
 const nameLengthMax = 256;
 
-/** Returns the pipe name for a path relative to `folder`. A pipe name maps to itself. */
-export function pipeName(folder: string, path: string): string {
+/** Returns the pipe name for a path relative to `directory`. A pipe name maps to itself. */
+export function pipeName(directory: string, path: string): string {
   if (isPipe.test(path)) return pipes + path.slice(pipes.length);
   // The part after the prefix must not contain backslashes. Like file names, pipe names are
   // case-insensitive.
-  const name = pipes + win32.resolve(folder, path).replaceAll('\\', '/');
+  const name = pipes + win32.resolve(directory, path).replaceAll('\\', '/');
   if (name.length <= nameLengthMax) return name;
   return pipes + createHash('sha256').update(name.toLowerCase()).digest('hex');
 }

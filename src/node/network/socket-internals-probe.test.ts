@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { Connection, Listening } from '../../platform/network.ts';
-import { onWindows } from '../folder.ts';
+import { onWindows } from '../working-directory.ts';
 import { nodeNetwork } from './network.ts';
 import { findSocketInternals, type SocketInternals } from './socket-internals.ts';
-import { whenTried } from './socket-internals-probe.ts';
+import { whenProbed } from './socket-internals-probe.ts';
 
 type Parts = Record<string, unknown>;
 type Change = (parts: Parts) => Parts;
@@ -27,7 +27,7 @@ function changedInternals(t: TestContext, group: string, change: Change): Socket
 }
 
 const areGood = (internals: SocketInternals): Promise<boolean> =>
-  new Promise((told) => void whenTried(internals, told));
+  new Promise((onVerdict) => void whenProbed(internals, onVerdict));
 
 const changes: Readonly<Record<string, readonly [group: string, change: Change]>> = {
   'the read length is stored elsewhere': [
@@ -80,8 +80,8 @@ for (const [name, [group, change]] of Object.entries(changes)) {
     const client = connect(listening.port, at.host);
     t.after(() => client.destroy());
     client.write('hello');
-    const [heard] = await once(client, 'data');
-    assert.equal(String(heard), 'hello');
+    const [received] = await once(client, 'data');
+    assert.equal(String(received), 'hello');
     // A handle-based connection would have a descriptor.
     assert.equal(accepted[0].descriptor, -1);
   });

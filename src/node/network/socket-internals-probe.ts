@@ -16,17 +16,17 @@ const message = Uint8Array.of(0, 255, 13, 10, 42);
 /** Reached only if nothing arrives; the test normally takes less than 1 ms. */
 const probeTimeoutMs = 2000;
 
-type Told = (areGood: boolean) => void;
+type OnVerdict = (areGood: boolean) => void;
 
-const verdicts = new WeakMap<SocketInternals, boolean | Told[]>();
+const verdicts = new WeakMap<SocketInternals, boolean | OnVerdict[]>();
 
-/** Passes the test's result to `told`, synchronously if it is already known. */
-export function whenTried(internals: SocketInternals, told: Told): void {
+/** Passes the test's result to `onVerdict`, synchronously if it is already known. */
+export function whenProbed(internals: SocketInternals, onVerdict: OnVerdict): void {
   const known = verdicts.get(internals);
-  if (typeof known === 'boolean') told(known);
-  else if (known !== undefined) known.push(told);
+  if (typeof known === 'boolean') onVerdict(known);
+  else if (known !== undefined) known.push(onVerdict);
   else {
-    const waiting = [told];
+    const waiting = [onVerdict];
     verdicts.set(internals, waiting);
     new Trial(internals, (areGood) => {
       verdicts.set(internals, areGood);
@@ -37,7 +37,7 @@ export function whenTried(internals: SocketInternals, told: Told): void {
 
 class Trial {
   readonly #internals: SocketInternals;
-  readonly #told: Told;
+  readonly #onVerdict: OnVerdict;
   readonly #server: Server;
   readonly #timer = setTimeout(() => this.#end(false), probeTimeoutMs);
   #near: Handle | undefined;
@@ -47,9 +47,9 @@ class Trial {
   #gotBytes = 0;
   #isOver = false;
 
-  constructor(internals: SocketInternals, told: Told) {
+  constructor(internals: SocketInternals, onVerdict: OnVerdict) {
     this.#internals = internals;
-    this.#told = told;
+    this.#onVerdict = onVerdict;
     // Node calls this only if `acceptHandles` has no effect.
     this.#server = createServer((socket) => {
       socket.destroy();
@@ -126,6 +126,6 @@ class Trial {
     clearTimeout(this.#timer);
     this.#server.close();
     for (const handle of [this.#near, this.#far]) this.#attempt(() => handle?.close(() => {}));
-    this.#told(areGood);
+    this.#onVerdict(areGood);
   }
 }

@@ -27,8 +27,8 @@ import { unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { TlsIdentity, TlsSettings } from '../../platform/network.ts';
 import { attempt } from '../failures.ts';
-import type { Folder } from '../folder.ts';
-import { patience } from './addresses.ts';
+import type { WorkingDirectory } from '../working-directory.ts';
+import { connectDefaults } from './addresses.ts';
 
 /** The time limit for a client's handshake. */
 const handshakeMsMax = 60_000;
@@ -58,8 +58,8 @@ export class Tls {
   readonly namesClients: boolean;
   readonly #client: SecureContext;
 
-  constructor(settings: TlsSettings, folder: Folder) {
-    const reader = new SettingsReader(settings, folder);
+  constructor(settings: TlsSettings, directory: WorkingDirectory) {
+    const reader = new SettingsReader(settings, directory);
     this.namesClients = settings.namesClients === true;
     const common = reader.common();
     this.serverParts = {
@@ -90,7 +90,7 @@ export class Tls {
       {
         host,
         port,
-        ...patience,
+        ...connectDefaults,
         ...(from === undefined ? {} : { localAddress: from }),
         secureContext: this.#client,
         rejectUnauthorized: true,
@@ -142,24 +142,26 @@ export function reasonOf(error: Error): string {
 }
 
 /** Thrown only by `SettingsReader`. Its message is the text for the log. */
-class Wrong extends Error {}
+class SettingsError extends Error {}
 
 /** Returns the validated settings, or an error message for the log. */
-export function readTls(settings: TlsSettings, folder: Folder): Tls | string {
+export function readTls(settings: TlsSettings, directory: WorkingDirectory): Tls | string {
   try {
-    return new Tls(settings, folder);
+    return new Tls(settings, directory);
   } catch (error) {
-    return error instanceof Wrong ? error.message : `Failed to configure TLS: ${String(error)}`;
+    return error instanceof SettingsError
+      ? error.message
+      : `Failed to configure TLS: ${String(error)}`;
   }
 }
 
 class SettingsReader {
   readonly #settings: TlsSettings;
-  readonly #folder: Folder;
+  readonly #directory: WorkingDirectory;
 
-  constructor(settings: TlsSettings, folder: Folder) {
+  constructor(settings: TlsSettings, directory: WorkingDirectory) {
     this.#settings = settings;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   common(): SecureContextOptions {
@@ -170,7 +172,7 @@ class SettingsReader {
     const words = (this.#settings.protocols || protocolsDefault).toLowerCase().split(' ');
     const isKnown = (word: string) => protocols.some(([name]) => name.toLowerCase() === word);
     if (!words.every(isKnown)) {
-      throw new Wrong(
+      throw new SettingsError(
         'Invalid tls-protocols specified. ' +
           "Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.",
       );
@@ -206,33 +208,33 @@ class SettingsReader {
     try {
       createSecureContext({ ca: [], ...options() });
     } catch {
-      throw new Wrong(text);
+      throw new SettingsError(text);
     }
   }
 
   #authorities(): Buffer[] {
-    const { authoritiesFile, authoritiesFolder } = this.#settings;
-    const found = authoritiesFolder === '' ? [] : this.#hashedFiles(authoritiesFolder);
-    if (authoritiesFile === '') return found;
+    const { caFile, caDirectory } = this.#settings;
+    const found = caDirectory === '' ? [] : this.#hashedFiles(caDirectory);
+    if (caFile === '') return found;
     const failed = 'Failed to configure CA certificate(s) file/directory: ';
-    const file = this.#read(authoritiesFile, failed);
+    const file = this.#read(caFile, failed);
     try {
       // Parses the first certificate, and throws if there is none.
       new X509Certificate(file);
     } catch (error) {
-      throw new Wrong(failed + (error as Error).message);
+      throw new SettingsError(failed + (error as Error).message);
     }
     return [file, ...found];
   }
 
   /** Like OpenSSL, reads files with names such as `9d66eef0.0` and ignores a missing directory. */
   #hashedFiles(path: string): Buffer[] {
-    const names = attempt(() => readdirSync(this.#folder.at(path), 'latin1'));
+    const names = attempt(() => readdirSync(this.#directory.at(path), 'latin1'));
     if (names instanceof Failure) return [];
     return names
       .filter((name) => /^[0-9a-f]{8}\.\d+$/.test(name))
       .flatMap((name) => {
-        const file = attempt(() => readFileSync(this.#folder.at(join(path, name))));
+        const file = attempt(() => readFileSync(this.#directory.at(join(path, name))));
         return file instanceof Failure ? [] : [file];
       });
   }
@@ -252,7 +254,7 @@ class SettingsReader {
     try {
       createSecureContext({ ca: [], ...options });
     } catch (error) {
-      throw new Wrong(failed + (error as Error).message);
+      throw new SettingsError(failed + (error as Error).message);
     }
   }
 
@@ -271,11 +273,11 @@ class SettingsReader {
   }
 
   #dhParameters(path: string): Buffer {
-    const file = attempt(() => readFileSync(this.#folder.at(path)));
-    if (file instanceof Failure) throw new Wrong(`Failed to load ${path}: ${file.message}`);
+    const file = attempt(() => readFileSync(this.#directory.at(path)));
+    if (file instanceof Failure) throw new SettingsError(`Failed to load ${path}: ${file.message}`);
     // Node ignores invalid parameters, and would silently run without the DHE ciphers.
     if (!isDhParameters(file.toString('latin1'))) {
-      throw new Wrong(`${path}: failed to read DH params.`);
+      throw new SettingsError(`${path}: failed to read DH params.`);
     }
     this.#load({ dhparam: file }, `Failed to load DH params file: ${path}: `);
     return file;
@@ -283,9 +285,9 @@ class SettingsReader {
 
   #read(path: string, failed: string): Buffer {
     try {
-      return readFileSync(this.#folder.at(path));
+      return readFileSync(this.#directory.at(path));
     } catch (error) {
-      throw new Wrong(failed + systemError(error));
+      throw new SettingsError(failed + systemError(error));
     }
   }
 }

@@ -21,7 +21,7 @@ import { newerFile } from '../rdb/newer.ts';
 import { RdbReader } from '../rdb/rdb-reader.ts';
 import { headerBytes, signature, valkeySignature } from '../rdb/types.ts';
 import { auxTaker } from '../rdb-notes.ts';
-import { isBeginning, likelyCause } from './beginning.ts';
+import { isCommandPrefix, likelyCause } from './command-prefix.ts';
 import { fakeSession } from './fake-session.ts';
 import type { LogFile } from './manifest.ts';
 import { Replay } from './replay.ts';
@@ -48,7 +48,7 @@ const preambleSliceBytes = 256 * 1024;
 const sliceUs = 10_000;
 
 export class FileLoader {
-  readonly #world: LoaderHost;
+  readonly #host: LoaderHost;
   readonly #name: string;
   readonly #isBase: boolean;
   readonly #path: string;
@@ -66,22 +66,22 @@ export class FileLoader {
 
   /** `done` is called once, after `run` has returned. */
   constructor(
-    world: LoaderHost,
-    folder: string,
+    host: LoaderHost,
+    directory: string,
     { name, role }: LogFile,
     done: (outcome: FileOutcome) => void,
   ) {
-    this.#world = world;
+    this.#host = host;
     this.#name = name;
     this.#isBase = role === 'b';
-    this.#path = `${folder}/${name}`;
+    this.#path = `${directory}/${name}`;
     this.#done = done;
-    const { engine } = world;
+    const { engine } = host;
     this.#replay = new Replay(engine, fakeSession(engine.keyspace.nowMs), 0);
   }
 
   run(): void {
-    const { clock, disk } = this.#world;
+    const { clock, disk } = this.#host;
     const file = disk.openNow(this.#path, 'read');
     if (file instanceof Failure) {
       const outcome = this.#unopened(file);
@@ -91,7 +91,7 @@ export class FileLoader {
     this.#file = file;
     const stat = disk.statNow(this.#path);
     if (stat instanceof Failure) {
-      this.#world.log('warning', lengthUnknown(this.#name, stat));
+      this.#host.log('warning', lengthUnknown(this.#name, stat));
       clock.soon(() => this.#finish('failed'));
       return;
     }
@@ -101,7 +101,7 @@ export class FileLoader {
   }
 
   #unopened({ code, message }: Failure): FileOutcome {
-    const { log } = this.#world;
+    const { log } = this.#host;
     if (code === 'ENOENT') {
       log('warning', `The append log file ${this.#name} doesn't exist: ${message}`);
       return 'missing';
@@ -117,7 +117,7 @@ export class FileLoader {
     this.#makeRoom();
     const start = this.#end;
     this.#file?.readAt(this.#position, this.#bytes, start, start + pieceBytes, (count) => {
-      this.#world.event(() => {
+      this.#host.event(() => {
         if (count instanceof Failure) this.#unreadable(count);
         else if (count === 0) this.#ended();
         else this.#arrived(count);
@@ -141,7 +141,7 @@ export class FileLoader {
   }
 
   #arrived(count: number): void {
-    const { loading } = this.#world;
+    const { loading } = this.#host;
     const isFirst = this.#position === 0;
     this.#end += count;
     this.#position += count;
@@ -158,11 +158,11 @@ export class FileLoader {
   // RDB bases, and the RDB preamble of an old single-file AOF.
 
   get #isOld(): boolean {
-    return this.#name === this.#world.config.text('appendfilename');
+    return this.#name === this.#host.config.text('appendfilename');
   }
 
   #beginPreamble(): void {
-    const { config, engine, loading, log } = this.#world;
+    const { config, engine, loading, log } = this.#host;
     const { keyspace } = engine;
     const what = this.#isOld ? 'RDB preamble from AOF file' : 'RDB base file on AOF loading';
     log('notice', `Reading ${what}...`);
@@ -184,14 +184,14 @@ export class FileLoader {
 
   #readPreamble(reader: RdbReader): void {
     const progress = reader.step(preambleSliceBytes);
-    const { loading } = this.#world;
+    const { loading } = this.#host;
     loading.keysLoaded = reader.keysLoaded;
     loading.keysExpired = reader.keysExpired;
     if (progress === 'hungry') {
       this.#start = this.#end;
       this.#read();
     } else if (progress === 'more') {
-      this.#world.clock.soon(() => this.#world.event(() => this.#readPreamble(reader)));
+      this.#host.clock.soon(() => this.#host.event(() => this.#readPreamble(reader)));
     } else if (progress === 'failed') {
       this.#preambleFailed(reader);
     } else {
@@ -200,7 +200,7 @@ export class FileLoader {
   }
 
   #preambleFailed({ error }: RdbReader): void {
-    const { log } = this.#world;
+    const { log } = this.#host;
     for (const line of error?.lines ?? []) log('warning', line);
     const what = this.#isOld ? 'RDB preamble of the AOF file' : 'RDB base file';
     log('warning', `Error reading the ${what} ${this.#name}, AOF loading aborted`);
@@ -209,7 +209,7 @@ export class FileLoader {
 
   /** Continues with the commands that follow the preamble of a single-file AOF. */
   #preambleDone(reader: RdbReader): void {
-    const { engine, log } = this.#world;
+    const { engine, log } = this.#host;
     if (this.#isOld) log('notice', 'Reading the remaining AOF tail...');
     this.#preamble = undefined;
     this.#replay = new Replay(engine, fakeSession(engine.keyspace.nowMs), reader.position);
@@ -227,7 +227,7 @@ export class FileLoader {
   }
 
   #runSlice(): void {
-    const { clock, config, event } = this.#world;
+    const { clock, config, event } = this.#host;
     const replay = this.#replay;
     const delay = config.integer('key-load-delay');
     const delayUs = delay < 0 ? -1 / delay : delay;
@@ -242,7 +242,7 @@ export class FileLoader {
   }
 
   #unreadable({ message }: Failure): void {
-    this.#world.log(
+    this.#host.log(
       'warning',
       `Unrecoverable error reading the append only file ${this.#name}: ${message}`,
     );
@@ -251,7 +251,7 @@ export class FileLoader {
 
   /** Handles invalid data, or a command that is unknown or failed. */
   #wrong(): void {
-    const { log } = this.#world;
+    const { log } = this.#host;
     const { error } = this.#replay;
     if (error?.is === 'unknownCommand') {
       log('warning', `Unknown command '${error.name}' reading the append only file ${this.#name}`);
@@ -273,7 +273,7 @@ export class FileLoader {
 
   /** Redis's message is logged last, because tools look for it there. */
   #logBadFormat(): void {
-    const { log } = this.#world;
+    const { log } = this.#host;
     const offset = this.#position - (this.#end - this.#start);
     const header = latin1(this.#bytes, this.#start, Math.min(this.#end, this.#start + headerBytes));
     const cause = newerFile(header) ?? likelyCause(this.#bytes, this.#start, this.#end);
@@ -291,13 +291,13 @@ export class FileLoader {
       this.#preambleFailed(this.#preamble);
       return;
     }
-    if (!isBeginning(this.#bytes, this.#start, this.#end)) {
+    if (!isCommandPrefix(this.#bytes, this.#start, this.#end)) {
       this.#wrong();
       return;
     }
     const isWhole = this.#start === this.#end;
     if (isWhole && this.#replay.isInTransaction) {
-      this.#world.log(
+      this.#host.log(
         'warning',
         `Revert incomplete MULTI/EXEC transaction in AOF file ${this.#name}`,
       );
@@ -316,7 +316,7 @@ export class FileLoader {
     if (zerosAt === this.#end || !this.#restIsZero()) return false;
     // A base file was complete when it was written, so a base of only zeros has lost its data.
     if (this.#isBase && zerosAt === 0 && this.#replay.goodUntil === 0) return false;
-    return isBeginning(bytes, this.#start, zerosAt);
+    return isCommandPrefix(bytes, this.#start, zerosAt);
   }
 
   /** Returns true if the unread part of the file contains only zeros. */
@@ -333,7 +333,7 @@ export class FileLoader {
 
   /** Truncates an incomplete tail if that is allowed, and otherwise fails. */
   #cut(): void {
-    const { config, log } = this.#world;
+    const { config, log } = this.#host;
     if (config.bool('aof-load-truncated') && this.#truncate()) {
       this.#finish('truncated');
       return;
@@ -349,7 +349,7 @@ export class FileLoader {
   }
 
   #truncate(): boolean {
-    const { disk, log } = this.#world;
+    const { disk, log } = this.#host;
     const name = this.#name;
     const { goodUntil } = this.#replay;
     log('warning', `!!! Warning: short read while loading the AOF file ${name}!!!`);
@@ -366,11 +366,11 @@ export class FileLoader {
   #finish(outcome: FileOutcome): void {
     this.#file?.close(() => {});
     this.#file = undefined;
-    const { cuts, place } = this.#replay;
+    const { cuts, streamPosition } = this.#replay;
     const path = this.#path;
-    this.#world.loading.cuts.push(...cuts.map((cut) => ({ ...cut, path })));
-    if (place !== undefined) {
-      this.#world.loading.memo('starling-ancestor', `${place.id} ${place.offset}`);
+    this.#host.loading.cuts.push(...cuts.map((cut) => ({ ...cut, path })));
+    if (streamPosition !== undefined) {
+      this.#host.loading.memo('starling-ancestor', `${streamPosition.id} ${streamPosition.offset}`);
     }
     this.#done(outcome);
   }

@@ -19,8 +19,8 @@ export interface Loaded {
 }
 
 export class LogLoader {
-  readonly #world: LoaderHost;
-  readonly #folder: string;
+  readonly #host: LoaderHost;
+  readonly #directory: string;
   readonly #manifest: Manifest;
   readonly #files: readonly LogFile[];
   readonly #done: (loaded: Loaded) => void;
@@ -29,20 +29,20 @@ export class LogLoader {
 
   /** `done` is called once, after `run` has returned. */
   constructor(
-    world: LoaderHost,
-    folder: string,
+    host: LoaderHost,
+    directory: string,
     manifest: Manifest,
     done: (loaded: Loaded) => void,
   ) {
-    this.#world = world;
-    this.#folder = folder;
+    this.#host = host;
+    this.#directory = directory;
     this.#manifest = manifest;
     this.#files = loadedFiles(manifest);
     this.#done = done;
   }
 
   run(): void {
-    const { clock, loading } = this.#world;
+    const { clock, loading } = this.#host;
     if (this.#files.length === 0) this.#outcome = 'none';
     else if (!this.#measure()) this.#outcome = 'failed';
     else if (this.#totalBytes === 0) this.#outcome = 'empty';
@@ -56,9 +56,9 @@ export class LogLoader {
 
   /** Reads the size of each file. Returns false if one is missing or inaccessible. */
   #measure(): boolean {
-    const { disk, log } = this.#world;
+    const { disk, log } = this.#host;
     for (const { name } of this.#files) {
-      const stat = disk.statNow(`${this.#folder}/${name}`);
+      const stat = disk.statNow(`${this.#directory}/${name}`);
       if (!('sizeBytes' in stat)) {
         log('warning', lengthUnknown(name, stat));
         return false;
@@ -78,9 +78,9 @@ export class LogLoader {
       this.#finish();
       return;
     }
-    const startUs = this.#world.engine.monotonicUs();
+    const startUs = this.#host.engine.monotonicUs();
     const isLast = this.#sizes.slice(index + 1).every((size) => size === 0);
-    const loader = new FileLoader(this.#world, this.#folder, file, (outcome) => {
+    const loader = new FileLoader(this.#host, this.#directory, file, (outcome) => {
       if (this.#loaded(file, outcome, isLast, startUs)) this.#load(index + 1);
       else this.#finish();
     });
@@ -89,7 +89,7 @@ export class LogLoader {
 
   /** Records a file's outcome. Returns true if loading may continue. */
   #loaded(file: LogFile, outcome: FileOutcome, isLast: boolean, startUs: number): boolean {
-    const { engine, log } = this.#world;
+    const { engine, log } = this.#host;
     if (outcome === 'ok' || (outcome === 'truncated' && isLast)) {
       const kind = file.role === 'b' ? 'base' : 'incr';
       const seconds = (engine.monotonicUs() - startUs) / 1e6;
@@ -105,7 +105,7 @@ export class LogLoader {
   }
 
   #finish(): void {
-    const { loading } = this.#world;
+    const { loading } = this.#host;
     if (loading.isRunning) loading.end();
     this.#done({
       outcome: this.#outcome,

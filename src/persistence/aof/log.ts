@@ -12,9 +12,9 @@
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
 import { Failure } from '../../platform/failure.ts';
+import { AofDirectory } from './directory.ts';
 import { probeDisk } from './disk-probe.ts';
 import { type LoaderHost, lengthUnknown } from './file-loader.ts';
-import { AofDirectory } from './folder.ts';
 import { type Loaded, LogLoader } from './loader.ts';
 import {
   emptyManifest,
@@ -51,21 +51,21 @@ export class AppendOnlyLog {
   manifest: Manifest = emptyManifest;
   /** Bytes of all files after the last rewrite, or of the base that was loaded. */
   baseBytes = 0;
-  readonly folder: AofDirectory;
+  readonly directory: AofDirectory;
   readonly stream: FeedStream;
   readonly writer: LogWriter;
-  readonly #world: AofHost;
+  readonly #host: AofHost;
   #isFed = false;
   #isProbing = false;
   #probedUs = 0;
 
-  constructor(world: AofHost) {
-    const { config, disk, engine, log } = world;
-    this.#world = world;
-    this.folder = new AofDirectory(config, disk, log);
+  constructor(host: AofHost) {
+    const { config, disk, engine, log } = host;
+    this.#host = host;
+    this.directory = new AofDirectory(config, disk, log);
     this.stream = new FeedStream(engine.keyspace);
     this.stream.annotatesOffset = true;
-    this.writer = new LogWriter(world, this.stream);
+    this.writer = new LogWriter(host, this.stream);
     config.watch(['aof-timestamp-enabled', 'backup-to', 'backup-changes-every'], () => {
       const isBackedUp =
         config.text('backup-to') !== '' && config.integer('backup-changes-every') > 0;
@@ -87,7 +87,7 @@ export class AppendOnlyLog {
 
   /** Reads the manifest. Returns false if the server must not start. */
   readManifest(): boolean {
-    const manifest = this.folder.read();
+    const manifest = this.directory.read();
     if (manifest === undefined) return false;
     this.manifest = manifest;
     return true;
@@ -95,32 +95,37 @@ export class AppendOnlyLog {
 
   /** Loads the files in the manifest. `done` receives undefined if the server must not start. */
   load(done: (loaded: Loaded | undefined) => void): void {
-    const { folder } = this;
+    const { directory } = this;
     const isUpgrade = this.#isUpgrade();
-    const manifest = isUpgrade ? withOldLogAsBase(this.manifest, folder.logName) : this.manifest;
-    const loader = new LogLoader(this.#world, isUpgrade ? '.' : folder.path, manifest, (loaded) => {
-      this.writer.logBytes = loaded.totalBytes;
-      this.baseBytes = loaded.baseBytes;
-      const isGood = loaded.outcome !== 'failed' && (!isUpgrade || this.#upgrade(manifest));
-      done(isGood ? loaded : undefined);
-    });
+    const manifest = isUpgrade ? withOldLogAsBase(this.manifest, directory.logName) : this.manifest;
+    const loader = new LogLoader(
+      this.#host,
+      isUpgrade ? '.' : directory.path,
+      manifest,
+      (loaded) => {
+        this.writer.logBytes = loaded.totalBytes;
+        this.baseBytes = loaded.baseBytes;
+        const isGood = loaded.outcome !== 'failed' && (!isUpgrade || this.#upgrade(manifest));
+        done(isGood ? loaded : undefined);
+      },
+    );
     loader.run();
   }
 
   /** Loads an AOF from another directory. */
-  loadOther(folder: string, manifest: Manifest, done: (loaded: Loaded) => void): void {
-    new LogLoader(this.#world, folder, manifest, done).run();
+  loadOther(directory: string, manifest: Manifest, done: (loaded: Loaded) => void): void {
+    new LogLoader(this.#host, directory, manifest, done).run();
   }
 
   /** Opens the incremental file after loading. Logs the error and returns false on failure. */
   open(): boolean {
-    const { log } = this.#world;
-    if (!this.folder.make()) return false;
+    const { log } = this.#host;
+    if (!this.directory.make()) return false;
     let { manifest } = this;
     if (isEmpty(manifest)) {
-      manifest = withNewBase(manifest, this.folder.logName, this.#isRdbBase);
+      manifest = withNewBase(manifest, this.directory.logName, this.#isRdbBase);
       const name = manifest.base?.name ?? '';
-      const failed = this.#world.writeEmptyBase(this.folder.pathOf(name));
+      const failed = this.#host.writeEmptyBase(this.directory.pathOf(name));
       if (failed !== undefined) {
         log('warning', `Write error writing append only file on disk: ${failed.message}`);
         return false;
@@ -128,49 +133,49 @@ export class AppendOnlyLog {
       log('notice', `Creating AOF base file ${name} on server start`);
     }
     const hasIncrement = lastIncrement(manifest) !== undefined;
-    if (!hasIncrement) manifest = withNewIncrement(manifest, this.folder.logName);
+    if (!hasIncrement) manifest = withNewIncrement(manifest, this.directory.logName);
     const name = lastIncrement(manifest)?.name ?? '';
     if (!this.#openIncrement(name, 'append')) return false;
     if (!this.persist(manifest)) return false;
     log('notice', `${hasIncrement ? 'Opening' : 'Creating'} AOF incr file ${name} on server start`);
     this.state = 'on';
-    this.follow();
+    this.subscribe();
     return true;
   }
 
   get #isRdbBase(): boolean {
-    return this.#world.config.bool('aof-use-rdb-preamble');
+    return this.#host.config.bool('aof-use-rdb-preamble');
   }
 
   /** Returns true if the AOF is still in the old single-file format, without a manifest. */
   #isUpgrade(): boolean {
-    const { folder, manifest } = this;
-    if (!folder.hasOldLog) return false;
+    const { directory, manifest } = this;
+    if (!directory.hasOldLog) return false;
     if (isEmpty(manifest)) return true;
     const { base, increments } = manifest;
-    const isBegun = base?.name === folder.logName && increments.length === 0;
-    return isBegun && !folder.has(folder.logName);
+    const isBegun = base?.name === directory.logName && increments.length === 0;
+    return isBegun && !directory.has(directory.logName);
   }
 
   /** Makes a successfully loaded single-file AOF the base. A crash at any step is safe. */
   #upgrade(manifest: Manifest): boolean {
-    const { disk, log } = this.#world;
-    const { folder } = this;
-    if (!folder.make()) return false;
+    const { disk, log } = this.#host;
+    const { directory } = this;
+    if (!directory.make()) return false;
     if (!this.persist(manifest)) return false;
-    const failed = disk.renameNow(folder.logName, folder.pathOf(folder.logName));
+    const failed = disk.renameNow(directory.logName, directory.pathOf(directory.logName));
     if (failed !== undefined) {
       log(
         'warning',
-        `Error trying to move the old AOF file ${folder.logName} into dir ${folder.path}: ` +
+        `Error trying to move the old AOF file ${directory.logName} into dir ${directory.path}: ` +
           failed.message,
       );
       return false;
     }
     log(
       'notice',
-      `Successfully migrated an old-style AOF file (${folder.logName}) into the AOF directory ` +
-        `(${folder.path}).`,
+      `Successfully migrated an old-style AOF file (${directory.logName}) into the AOF directory ` +
+        `(${directory.path}).`,
     );
     return true;
   }
@@ -178,29 +183,29 @@ export class AppendOnlyLog {
   // The feed.
 
   /** Subscribes the stream to the change feed. */
-  follow(): void {
+  subscribe(): void {
     this.stream.forgetDatabase();
     if (this.#isFed) return;
     this.#isFed = true;
-    this.#world.feed.add(this.stream);
-    this.#world.feedChanged();
+    this.#host.feed.add(this.stream);
+    this.#host.feedChanged();
   }
 
   /** Marks a boundary of the backup change log; see docs/formats/aof.md. */
   cutAt(mark: string, atMs: number): void {
     if (!this.#isFed) return;
     this.stream.note(`#CUT:${mark}:${atMs}\r\n`);
-    const { place } = this.#world.feed;
-    if (place !== undefined) this.stream.annotateOffset(place.id, place.offset);
+    const { position } = this.#host.feed;
+    if (position !== undefined) this.stream.annotateOffset(position.id, position.offset);
   }
 
   /** Unsubscribes from the change feed and drops unwritten changes. */
-  unfollow(): void {
+  unsubscribe(): void {
     this.stream.taken(this.stream.length);
     if (!this.#isFed) return;
     this.#isFed = false;
-    this.#world.feed.remove(this.stream);
-    this.#world.feedChanged();
+    this.#host.feed.remove(this.stream);
+    this.#host.feedChanged();
   }
 
   // Files.
@@ -208,36 +213,36 @@ export class AppendOnlyLog {
   /** Writes a manifest to disk, then adopts it. Logs the error and returns false on failure. */
   persist(manifest: Manifest): boolean {
     if (manifest === this.manifest) return true;
-    if (!this.folder.write(manifest)) return false;
+    if (!this.directory.write(manifest)) return false;
     this.manifest = manifest;
     return true;
   }
 
   /** Switches to a new incremental file. Returns false and changes nothing on failure. */
   beginIncrement(): boolean {
-    const { folder, manifest, state } = this;
+    const { directory, manifest, state } = this;
     const isStarting = state === 'starting';
-    const next = isStarting ? manifest : withNewIncrement(manifest, folder.logName);
+    const next = isStarting ? manifest : withNewIncrement(manifest, directory.logName);
     const name = isStarting
-      ? temporaryIncrementName(folder.logName)
+      ? temporaryIncrementName(directory.logName)
       : (lastIncrement(next)?.name ?? '');
-    const file = this.#world.disk.openNow(folder.pathOf(name), 'write');
+    const file = this.#host.disk.openNow(directory.pathOf(name), 'write');
     if (file instanceof Failure) {
-      this.#world.log('warning', `Can't open the append-only file ${name}: ${file.message}`);
+      this.#host.log('warning', `Can't open the append-only file ${name}: ${file.message}`);
       return false;
     }
     if (!this.persist(next)) {
       file.closeNow();
       return false;
     }
-    this.#world.log('notice', `Creating AOF incr file ${name} on background rewrite`);
+    this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
     this.writer.use(file, 0);
     return true;
   }
 
   #openIncrement(name: string, how: 'append'): boolean {
-    const { disk, log } = this.#world;
-    const path = this.folder.pathOf(name);
+    const { disk, log } = this.#host;
+    const path = this.directory.pathOf(name);
     const file = disk.openNow(path, how);
     if (file instanceof Failure) {
       log('warning', `Can't open the append-only file ${name}: ${file.message}`);
@@ -256,11 +261,11 @@ export class AppendOnlyLog {
 
   /** Deletes the files that a rewrite made obsolete. A failure only wastes disk space. */
   deleteHistory(): void {
-    const { config, disk, log } = this.#world;
+    const { config, disk, log } = this.#host;
     if (this.manifest.history.length === 0 || config.bool('aof-disable-auto-gc')) return;
     for (const { name } of this.manifest.history) {
       log('notice', `Removing the history file ${name} in the background`);
-      disk.unlink(this.folder.pathOf(name), () => {});
+      disk.unlink(this.directory.pathOf(name), () => {});
     }
     this.persist(withoutHistory(this.manifest));
   }
@@ -271,7 +276,7 @@ export class AppendOnlyLog {
     const { fileBytes } = this.writer;
     const bytes = new Uint8Array(Math.min(fileBytes, tailBytesMax));
     const name = lastIncrement(this.manifest)?.name ?? '';
-    const file = this.#world.disk.openNow(this.folder.pathOf(name), 'read');
+    const file = this.#host.disk.openNow(this.directory.pathOf(name), 'read');
     if (file instanceof Failure) return { bytes: new Uint8Array(0), isWhole: false };
     const count = file.readAtNow(fileBytes - bytes.length, bytes, 0, bytes.length);
     file.closeNow();
@@ -290,20 +295,20 @@ export class AppendOnlyLog {
 
   /** Refused writes leave nothing to sync, so only a probe can detect that the disk recovered. */
   #probe(): void {
-    const { disk, fileMark, monotonicUs } = this.#world;
+    const { disk, fileMark, monotonicUs } = this.#host;
     const nowUs = monotonicUs();
     if (this.#isProbing || nowUs - this.#probedUs < probeEveryUs) return;
     this.#isProbing = true;
-    probeDisk(disk, this.folder.pathOf(`temp-probe-${fileMark}`), (failed) => {
+    probeDisk(disk, this.directory.pathOf(`temp-probe-${fileMark}`), (failed) => {
       this.#isProbing = false;
       this.#probedUs = monotonicUs();
-      if (failed === undefined) this.#world.event(() => this.writer.recovered());
+      if (failed === undefined) this.#host.event(() => this.writer.recovered());
     });
   }
 
   /** Writes and syncs everything at shutdown. */
   flushNow(): void {
-    this.#world.log('notice', 'Calling fsync() on the AOF file.');
+    this.#host.log('notice', 'Calling fsync() on the AOF file.');
     this.writer.flush(true);
     this.writer.syncNow();
   }
@@ -315,15 +320,15 @@ export class AppendOnlyLog {
   reload(done: (isWhole: boolean) => void): void {
     const wasFed = this.#isFed;
     this.writer.flush(true);
-    this.unfollow();
+    this.unsubscribe();
     if (!this.readManifest()) {
-      this.#world.clock.soon(() => done(false));
+      this.#host.clock.soon(() => done(false));
       return;
     }
     this.deleteHistory();
     this.load((loaded) => {
       const isWhole = loaded?.outcome === 'ok' || loaded?.outcome === 'empty';
-      if (wasFed) this.follow();
+      if (wasFed) this.subscribe();
       done(isWhole);
     });
   }
@@ -331,7 +336,7 @@ export class AppendOnlyLog {
   /** Writes and syncs everything, then turns the AOF off. */
   stop(): void {
     this.writer.close();
-    this.unfollow();
+    this.unsubscribe();
     this.state = 'off';
   }
 }

@@ -9,7 +9,7 @@
  *     disk.
  * (2) The format is byte-for-byte that of Redis, so each can read the other's AOF directory.
  */
-import { asciiLower, isBlank } from '../../base/ascii.ts';
+import { asciiLower, isWhitespace } from '../../base/ascii.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import { quoteIfNeeded, splitArgs } from '../../engine/config/split-args.ts';
 
@@ -240,7 +240,7 @@ function isRole(text: string): text is FileRole {
 /** Like C's `atoll`, ignores anything after the digits. */
 function leadingInteger(text: string): number {
   let at = 0;
-  while (isBlank(text.charAt(at))) at++;
+  while (isWhitespace(text.charAt(at))) at++;
   const sign = text.charAt(at) === '-' ? -1 : 1;
   if (text.charAt(at) === '-' || text.charAt(at) === '+') at++;
   let value = 0;

@@ -47,7 +47,7 @@ export class Replay {
   goodUntil: number;
   error: ReplayError | undefined;
   /** The latest replication ID and offset annotation, and its file offset. */
-  #place: { readonly id: string; readonly offset: number; readonly at: number } | undefined;
+  #annotation: { readonly id: string; readonly offset: number; readonly at: number } | undefined;
   readonly cuts: Omit<LogCut, 'path'>[] = [];
   /** Commands that were read. */
   commands = 0;
@@ -129,16 +129,16 @@ export class Replay {
       return;
     }
     const found = offsetAnnotationPattern.exec(annotation);
-    const id = found?.[2] ?? this.#place?.id;
-    if (found !== null && id !== undefined) this.#place = { id, offset: Number(found[1]), at };
+    const id = found?.[2] ?? this.#annotation?.id;
+    if (found !== null && id !== undefined) this.#annotation = { id, offset: Number(found[1]), at };
   }
 
   /**
    * The replication ID and offset that the loaded data corresponds to, if the file records them.
    */
-  get place(): { readonly id: string; readonly offset: number } | undefined {
-    if (this.#place === undefined) return undefined;
-    const { at, id, offset } = this.#place;
+  get streamPosition(): { readonly id: string; readonly offset: number } | undefined {
+    if (this.#annotation === undefined) return undefined;
+    const { at, id, offset } = this.#annotation;
     return { id, offset: offset + this.goodUntil - at };
   }
 

@@ -62,14 +62,14 @@ export class LogRewrite {
   /** Number of rewrites started. */
   count = 0;
   failuresInARow = 0;
-  readonly #world: RewriteHost;
+  readonly #host: RewriteHost;
   readonly #log: AppendOnlyLog;
   #form: BaseForm = 'rdb';
   #delayMinutes = 0;
   #notBeforeSeconds = 0;
 
-  constructor(world: RewriteHost, log: AppendOnlyLog) {
-    this.#world = world;
+  constructor(host: RewriteHost, log: AppendOnlyLog) {
+    this.#host = host;
     this.#log = log;
   }
 
@@ -82,7 +82,7 @@ export class LogRewrite {
     if (this.isRunning) {
       return { error: 'ERR Background append only file rewriting already in progress' };
     }
-    if (this.#world.bases.isBusy || isInTransaction || this.#isStuck) {
+    if (this.#host.bases.isBusy || isInTransaction || this.#isStuck) {
       this.isScheduled = true;
       this.failuresInARow = 0;
       return { status: 'Background append only file rewriting scheduled' };
@@ -97,45 +97,45 @@ export class LogRewrite {
 
   /** Starts a scheduled or automatic rewrite if one is due. */
   tick(): void {
-    if (this.#world.bases.isBusy || this.#isStuck) return;
+    if (this.#host.bases.isBusy || this.#isStuck) return;
     if (this.isScheduled || this.#log.writer.isDoubtful) {
       if (!this.#isLimited()) this.begin();
       return;
     }
     const growth = this.#growthPercent();
     if (growth === undefined || this.#isLimited()) return;
-    this.#world.log('notice', `Starting automatic rewriting of AOF on ${growth}% growth`);
+    this.#host.log('notice', `Starting automatic rewriting of AOF on ${growth}% growth`);
     this.begin();
   }
 
   /** Starts a rewrite. Logs the reason and returns false if it cannot. */
   begin(): boolean {
     const log = this.#log;
-    const { bases } = this.#world;
+    const { bases } = this.#host;
     if (bases.isBusy) return false;
     if (!this.#prepare()) {
       this.isLastGood = false;
       return false;
     }
     this.count++;
-    this.#form = this.#world.config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
+    this.#form = this.#host.config.bool('aof-use-rdb-preamble') ? 'rdb' : 'aof';
     const failed = bases.begin(this.#temporaryPath, this.#form, (why) => this.#ended(why));
     if (failed !== undefined) {
       this.isLastGood = false;
       this.failuresInARow++;
-      this.#world.log(
+      this.#host.log(
         'warning',
         `Can't rewrite append only file in background: fork: ${failed.message}`,
       );
       return false;
     }
-    this.#world.log(
+    this.#host.log(
       'notice',
-      `Background append only file rewriting started by pid ${this.#world.pid}`,
+      `Background append only file rewriting started by pid ${this.#host.pid}`,
     );
     this.isScheduled = false;
     this.startedSeconds = this.#seconds;
-    if (log.state === 'starting') log.follow();
+    if (log.state === 'starting') log.subscribe();
     return true;
   }
 
@@ -152,9 +152,9 @@ export class LogRewrite {
   /** Cancels a running rewrite and removes its temporary file. */
   cancel(): void {
     if (!this.isRunning) return;
-    this.#world.log('notice', `Killing running AOF rewrite child: ${this.#world.pid}`);
-    this.#world.bases.cancel();
-    this.#world.disk.unlink(this.#temporaryPath, () => {});
+    this.#host.log('notice', `Killing running AOF rewrite child: ${this.#host.pid}`);
+    this.#host.bases.cancel();
+    this.#host.disk.unlink(this.#temporaryPath, () => {});
     this.startedSeconds = never;
   }
 
@@ -164,21 +164,21 @@ export class LogRewrite {
   }
 
   get #seconds(): number {
-    return Math.floor(this.#world.time.nowMs / 1000);
+    return Math.floor(this.#host.time.nowMs / 1000);
   }
 
   get #monotonicSeconds(): number {
-    return this.#world.monotonicUs() / 1_000_000;
+    return this.#host.monotonicUs() / 1_000_000;
   }
 
   get #temporaryPath(): string {
-    return `temp-rewriteaof-bg-${this.#world.fileMark}.aof`;
+    return `temp-rewriteaof-bg-${this.#host.fileMark}.aof`;
   }
 
   /** Flushes all changes to the old file and directs later ones to a new file. */
   #prepare(): boolean {
     const log = this.#log;
-    if (!log.folder.make()) return false;
+    if (!log.directory.make()) return false;
     if (log.state === 'off') return true;
     log.stream.forgetDatabase();
     log.writer.flush(true);
@@ -191,7 +191,7 @@ export class LogRewrite {
 
   /** Returns the growth since the last rewrite if it warrants an automatic rewrite. */
   #growthPercent(): number | undefined {
-    const { config } = this.#world;
+    const { config } = this.#host;
     const { baseBytes, state, writer } = this.#log;
     const percentage = config.integer('auto-aof-rewrite-percentage');
     const isLarge = writer.logBytes > config.integer('auto-aof-rewrite-min-size');
@@ -213,7 +213,7 @@ export class LogRewrite {
     }
     this.#delayMinutes = Math.min(Math.max(1, 2 * this.#delayMinutes), limitMinutesMax);
     this.#notBeforeSeconds = this.#monotonicSeconds + this.#delayMinutes * 60;
-    this.#world.log(
+    this.#host.log(
       'warning',
       'Background AOF rewrite has repeatedly failed and triggered the limit, will retry in ' +
         `${this.#delayMinutes} minutes`,
@@ -227,20 +227,20 @@ export class LogRewrite {
     const log = this.#log;
     if (failed === undefined) {
       const path = this.#temporaryPath;
-      this.#world.log('notice', `Successfully created the temporary AOF base file ${path}`);
-      this.#world.log('notice', 'Background AOF rewrite terminated with success');
+      this.#host.log('notice', `Successfully created the temporary AOF base file ${path}`);
+      this.#host.log('notice', 'Background AOF rewrite terminated with success');
       this.isLastGood = this.#adopt();
     } else {
-      this.#world.log('warning', 'Background AOF rewrite terminated with error');
+      this.#host.log('warning', 'Background AOF rewrite terminated with error');
       this.isLastGood = false;
     }
     this.failuresInARow = this.isLastGood ? 0 : this.failuresInARow + 1;
-    this.#world.disk.unlink(this.#temporaryPath, () => {});
+    this.#host.disk.unlink(this.#temporaryPath, () => {});
     if (log.state === 'starting') {
-      log.unfollow();
-      const name = temporaryIncrementName(log.folder.logName);
-      this.#world.log('notice', `Removing the temp incr aof file ${name} in the background`);
-      this.#world.disk.unlink(log.folder.pathOf(name), () => {});
+      log.unsubscribe();
+      const name = temporaryIncrementName(log.directory.logName);
+      this.#host.log('notice', `Removing the temp incr aof file ${name} in the background`);
+      this.#host.disk.unlink(log.directory.pathOf(name), () => {});
       this.isScheduled = true;
     }
     this.lastSeconds = this.#seconds - this.startedSeconds;
@@ -250,12 +250,12 @@ export class LogRewrite {
   /** Installs the snapshot as the base. Returns false and changes nothing on failure. */
   #adopt(): boolean {
     const log = this.#log;
-    const { folder, state, writer } = log;
+    const { directory, state, writer } = log;
     const isStarting = state === 'starting';
-    let manifest = withNewBase(log.manifest, folder.logName, this.#form === 'rdb');
+    let manifest = withNewBase(log.manifest, directory.logName, this.#form === 'rdb');
     const base = manifest.base?.name ?? '';
     if (!this.#renameBase(base)) return false;
-    if (isStarting) manifest = withNewIncrement(manifest, folder.logName);
+    if (isStarting) manifest = withNewIncrement(manifest, directory.logName);
     const increment = isStarting ? lastIncrement(manifest)?.name : undefined;
     if (increment !== undefined && !this.#renameIncrement(increment)) {
       this.#unlink(base);
@@ -272,15 +272,15 @@ export class LogRewrite {
       log.baseBytes = writer.logBytes;
     }
     log.deleteHistory();
-    this.#world.log('notice', 'Background AOF rewrite finished successfully');
+    this.#host.log('notice', 'Background AOF rewrite finished successfully');
     if (isStarting) log.state = 'on';
     if (state !== 'off') writer.hasBase();
     return true;
   }
 
   #renameBase(name: string): boolean {
-    const { disk, log } = this.#world;
-    const path = this.#log.folder.pathOf(name);
+    const { disk, log } = this.#host;
+    const path = this.#log.directory.pathOf(name);
     const failed = disk.renameNow(this.#temporaryPath, path);
     if (failed === undefined) {
       log(
@@ -298,28 +298,28 @@ export class LogRewrite {
   }
 
   #renameIncrement(name: string): boolean {
-    const { disk, log } = this.#world;
-    const { folder } = this.#log;
-    const beside = temporaryIncrementName(folder.logName);
-    const failed = disk.renameNow(folder.pathOf(beside), folder.pathOf(name));
+    const { disk, log } = this.#host;
+    const { directory } = this.#log;
+    const temporary = temporaryIncrementName(directory.logName);
+    const failed = disk.renameNow(directory.pathOf(temporary), directory.pathOf(name));
     if (failed === undefined) {
-      log('notice', `Successfully renamed the temporary AOF incr file ${beside} into ${name}`);
+      log('notice', `Successfully renamed the temporary AOF incr file ${temporary} into ${name}`);
       return true;
     }
     log(
       'warning',
-      `Error trying to rename the temporary AOF incr file ${folder.pathOf(beside)} into ` +
-        `${folder.pathOf(name)}: ${failed.message}`,
+      `Error trying to rename the temporary AOF incr file ${directory.pathOf(temporary)} into ` +
+        `${directory.pathOf(name)}: ${failed.message}`,
     );
     return false;
   }
 
   #unlink(name: string): void {
-    this.#world.disk.unlink(this.#log.folder.pathOf(name), () => {});
+    this.#host.disk.unlink(this.#log.directory.pathOf(name), () => {});
   }
 
   #sizeOf(name: string): number {
-    const stat = this.#world.disk.statNow(this.#log.folder.pathOf(name));
+    const stat = this.#host.disk.statNow(this.#log.directory.pathOf(name));
     return stat instanceof Failure ? 0 : stat.sizeBytes;
   }
 }

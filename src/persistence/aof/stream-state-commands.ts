@@ -10,11 +10,7 @@ import { streamWords } from '../../values/stream/stream-cursor.ts';
 import { pendingWords } from '../../values/stream/stream-deliveries.ts';
 import { groupWords, releasedIds } from '../../values/stream/stream-groups.ts';
 import { streamIdText } from '../../values/stream/stream-id.ts';
-import {
-  memoryWords,
-  messageWords,
-  producerFigures,
-} from '../../values/stream/stream-producers.ts';
+import { memoryWords, messageWords, producerStats } from '../../values/stream/stream-producers.ts';
 
 /** A command without its key, one character per byte. */
 export type StateCommand = readonly string[];
@@ -34,7 +30,7 @@ export function* stateCommands(view: View, root: number): Generator<StateCommand
   }
   const memory = view.i32(root, streamWords.producers);
   if (memory === 0) return;
-  const { most, seconds } = producerFigures(view, memory);
+  const { most, seconds } = producerStats(view, memory);
   yield ['XCFGSET', 'IDMP-DURATION', `${seconds}`, 'IDMP-MAXSIZE', `${most}`];
   let isMore = cursor.first(view.i32(memory, memoryWords.messages));
   for (; isMore; isMore = cursor.next()) {

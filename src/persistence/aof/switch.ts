@@ -5,23 +5,23 @@ import type { LogRewrite, RewriteHost } from './rewrite.ts';
 export interface SwitchedLog {
   readonly log: AppendOnlyLog;
   readonly rewrite: LogRewrite;
-  readonly world: RewriteHost;
+  readonly host: RewriteHost;
 }
 
 /** Starts or schedules the first base. Logs the error and returns false on failure. */
 export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boolean {
-  const { log, rewrite, world } = switched;
+  const { log, rewrite, host } = switched;
   log.state = 'starting';
-  if (world.bases.isBusy && !rewrite.isRunning) {
+  if (host.bases.isBusy && !rewrite.isRunning) {
     rewrite.isScheduled = true;
-    world.log(
+    host.log(
       'notice',
       'AOF was enabled but there is already another background operation. An AOF background was ' +
         'scheduled to start when possible.',
     );
   } else if (isInTransaction) {
     rewrite.isScheduled = true;
-    world.log(
+    host.log(
       'notice',
       'AOF was enabled during a transaction. An AOF background was scheduled to start when ' +
         'possible.',
@@ -38,9 +38,9 @@ export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boole
  * Starts writing the first base. Returns true if it started, or if it will start as soon as the
  * running rewrite has stopped.
  */
-function beginBase({ rewrite, world }: SwitchedLog): boolean {
+function beginBase({ rewrite, host }: SwitchedLog): boolean {
   if (rewrite.isRunning) {
-    world.log(
+    host.log(
       'notice',
       'AOF was enabled but there is already an AOF rewriting in background. Stopping background ' +
         'AOF and starting a rewrite now.',
@@ -49,7 +49,7 @@ function beginBase({ rewrite, world }: SwitchedLog): boolean {
     return true;
   }
   if (rewrite.begin()) return true;
-  world.log(
+  host.log(
     'warning',
     "Redis needs to enable the AOF but can't trigger a background AOF rewrite operation. Check " +
       'the above logs for more info about the error.',

@@ -59,9 +59,9 @@ interface LogPosition {
   readonly offset: number;
 }
 
-/** An fsync that covers everything written up to `place`. */
+/** An fsync that covers everything written up to `position`. */
 interface Sync {
-  readonly place: LogPosition;
+  readonly position: LogPosition;
   state: 'running' | 'good' | 'failed';
 }
 
@@ -77,7 +77,7 @@ export class LogWriter {
   logBytes = 0;
   /** Number of background fsyncs in progress. */
   pendingSyncs = 0;
-  readonly #world: WriterHost;
+  readonly #host: WriterHost;
   readonly #stream: FeedStream;
   /** Number of previous files that are still being synced. */
   #endings = 0;
@@ -103,9 +103,9 @@ export class LogWriter {
   #policy: Choice<'appendfsync'> = 'everysec';
   #skipsSyncDuringRewrite = false;
 
-  constructor(world: WriterHost, stream: FeedStream) {
-    const { config } = world;
-    this.#world = world;
+  constructor(host: WriterHost, stream: FeedStream) {
+    const { config } = host;
+    this.#host = host;
     config.watch(['appendfsync', 'no-appendfsync-on-rewrite'], () => {
       this.#policy = config.enumeration('appendfsync');
       this.#skipsSyncDuringRewrite = config.bool('no-appendfsync-on-rewrite');
@@ -127,7 +127,7 @@ export class LogWriter {
   /** The replication offset up to which all changes are on disk. */
   get syncedOffset(): number {
     const isAll = this.#synced.at === this.endAt;
-    return isAll ? this.#world.replicationOffset() : this.#synced.offset;
+    return isAll ? this.#host.replicationOffset() : this.#synced.offset;
   }
 
   get syncsAlways(): boolean {
@@ -161,7 +161,7 @@ export class LogWriter {
   /** Switches to a file of `fileBytes` bytes. Syncs and closes the previous file. */
   use(file: File, fileBytes: number): void {
     const old = this.#file;
-    this.#begun = this.#place;
+    this.#begun = this.#position;
     if (old !== undefined) {
       if (this.#syncedBytes !== this.fileBytes || this.pendingSyncs > 0) {
         this.#endings++;
@@ -198,7 +198,7 @@ export class LogWriter {
   /** Clears earlier errors after the AOF was turned off and on again. */
   forgetProblems(): void {
     this.#lastSyncSeconds = this.#seconds();
-    const { log } = this.#world;
+    const { log } = this.#host;
     if (this.#syncProblem !== undefined) {
       log('warning', 'AOF reopen, just ignore the AOF fsync error in bio job');
     }
@@ -214,13 +214,13 @@ export class LogWriter {
     this.#doubtfulAt = never;
     if (this.#reached.at < this.#begun.at) this.#reached = this.#begun;
     this.#synced = this.#reached;
-    this.#world.synced();
+    this.#host.synced();
   }
 
   /** Called when the disk accepts data again. */
   recovered(): void {
     if (this.#syncProblem === undefined) return;
-    this.#world.log('notice', 'AOF fsync error looks solved, Redis can write again.');
+    this.#host.log('notice', 'AOF fsync error looks solved, Redis can write again.');
     this.#setProblems(this.#writeProblem, undefined);
   }
 
@@ -241,11 +241,11 @@ export class LogWriter {
   syncNow(): void {
     const failed = this.#file?.syncNow();
     if (failed === undefined) this.#hasSynced();
-    else this.#world.log('warning', `Fail to fsync the AOF file: ${failed.message}`);
+    else this.#host.log('warning', `Fail to fsync the AOF file: ${failed.message}`);
   }
 
   #seconds(): number {
-    return Math.floor(this.#world.monotonicUs() / 1_000_000);
+    return Math.floor(this.#host.monotonicUs() / 1_000_000);
   }
 
   /** Returns true if written data is unsynced and an fsync is due. */
@@ -262,7 +262,7 @@ export class LogWriter {
     if (this.#postponedSeconds === never) this.#postponedSeconds = now;
     if (now - this.#postponedSeconds < postponedSecondsMax) return true;
     this.delayedSyncs++;
-    this.#world.log(
+    this.#host.log(
       'notice',
       'Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without ' +
         'waiting for fsync to complete, this may slow down Redis.',
@@ -274,9 +274,9 @@ export class LogWriter {
 
   /** Returns true if everything was written. */
   #write(file: File, isSyncing: boolean): boolean {
-    const { latency, monotonicUs } = this.#world;
+    const { latency, monotonicUs } = this.#host;
     const stream = this.#stream;
-    this.#world.stallBeforeWrite();
+    this.#host.stallBeforeWrite();
     const startUs = monotonicUs();
     const written = writeAll(file, stream.bytes, stream.length);
     const us = monotonicUs() - startUs;
@@ -288,7 +288,7 @@ export class LogWriter {
     }
     this.#wrote(written);
     if (this.#writeProblem !== undefined) {
-      this.#world.log('notice', 'AOF write error looks solved, Redis can write again.');
+      this.#host.log('notice', 'AOF write error looks solved, Redis can write again.');
       this.#setProblems(undefined, this.#syncProblem);
     }
     return true;
@@ -301,17 +301,17 @@ export class LogWriter {
   }
 
   #sampleWrite(us: number, isSyncing: boolean): void {
-    const { latency, time } = this.#world;
+    const { latency, time } = this.#host;
     let how = 'alone';
     if (isSyncing) how = 'pending-fsync';
-    else if (this.#world.isSaving()) how = 'active-child';
+    else if (this.#host.isSaving()) how = 'active-child';
     latency.sample(`aof-write-${how}`, us, time.nowMs);
     latency.sample('aof-write', us, time.nowMs);
   }
 
   /** Handles a failed or short write. */
   #failed(file: File, written: number | Failure): void {
-    const { exit, log } = this.#world;
+    const { exit, log } = this.#host;
     const mayLog = this.#seconds() - this.#lastErrorSeconds > secondsBetweenErrors;
     if (mayLog) this.#lastErrorSeconds = this.#seconds();
     const say = (text: string): void => {
@@ -350,7 +350,7 @@ export class LogWriter {
   // Syncing.
 
   #sync(file: File): void {
-    if (this.#skipsSyncDuringRewrite && this.#world.isSaving()) return;
+    if (this.#skipsSyncDuringRewrite && this.#host.isSaving()) return;
     if (this.#policy === 'always') this.#syncAlways(file);
     else if (this.#policy === 'everysec' && this.#seconds() > this.#lastSyncSeconds) {
       if (this.pendingSyncs === 0) this.#syncInBackground(file);
@@ -359,7 +359,7 @@ export class LogWriter {
   }
 
   #syncAlways(file: File): void {
-    const { exit, latency, log, monotonicUs, time } = this.#world;
+    const { exit, latency, log, monotonicUs, time } = this.#host;
     const startUs = monotonicUs();
     const failed = file.datasyncNow();
     if (failed !== undefined) {
@@ -388,18 +388,18 @@ export class LogWriter {
         this.recovered();
       } else {
         if (this.#syncProblem === undefined) {
-          this.#world.log('warning', `Fail to fsync the AOF file: ${failed.message}`);
+          this.#host.log('warning', `Fail to fsync the AOF file: ${failed.message}`);
         }
         this.#setProblems(this.#writeProblem, failed);
       }
-      if (this.#postponedSeconds !== never) this.#world.mayWrite();
-      this.#world.synced();
+      if (this.#postponedSeconds !== never) this.#host.mayWrite();
+      this.#host.synced();
     });
   }
 
   /** The position of the end of the written data. */
-  get #place(): LogPosition {
-    return { at: this.#stream.takenBytes, offset: this.#world.replicationOffset() };
+  get #position(): LogPosition {
+    return { at: this.#stream.takenBytes, offset: this.#host.replicationOffset() };
   }
 
   /** Records that everything written is on disk. */
@@ -409,7 +409,7 @@ export class LogWriter {
   }
 
   #beginSync(): Sync {
-    const sync: Sync = { place: this.#place, state: 'running' };
+    const sync: Sync = { position: this.#position, state: 'running' };
     this.#syncs.push(sync);
     return sync;
   }
@@ -418,9 +418,9 @@ export class LogWriter {
     sync.state = failed === undefined ? 'good' : 'failed';
     const syncs = this.#syncs;
     while (syncs.length > 0 && syncs[0].state !== 'running') {
-      const [{ place, state }] = syncs;
-      if (state === 'good') this.#reached = place;
-      else this.#doubtfulAt = place.at;
+      const [{ position, state }] = syncs;
+      if (state === 'good') this.#reached = position;
+      else this.#doubtfulAt = position.at;
       syncs.shift();
     }
     if (!this.isDoubtful) this.#synced = this.#reached;
@@ -430,7 +430,7 @@ export class LogWriter {
     const before = this.problem;
     this.#writeProblem = write;
     this.#syncProblem = sync;
-    if (this.problem !== before) this.#world.problemChanged();
+    if (this.problem !== before) this.#host.problemChanged();
   }
 }
 

@@ -29,7 +29,7 @@ export class PackedReader {
   readonly #element = new Element();
 
   constructor(builder: ValueBuilder, input: RdbInput) {
-    const { arena, hasher, values } = builder.ground;
+    const { arena, hasher, values } = builder.host;
     this.#builder = builder;
     this.#input = input;
     this.#arena = arena;

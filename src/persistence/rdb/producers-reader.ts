@@ -7,7 +7,7 @@
  */
 import { bigintOf } from '../../base/number.ts';
 import { Id } from '../../structures/id.ts';
-import { mostMax, secondsMax } from '../../values/stream/stream-producers.ts';
+import { limitMax, secondsMax } from '../../values/stream/stream-producers.ts';
 import { rootOf } from '../../values/value.ts';
 import { type RdbInput, RdbString } from './rdb-input.ts';
 import { more, type ValueBuilder, whole } from './value-builder.ts';
@@ -45,7 +45,7 @@ export class ProducersReader {
 
   #head(): number {
     const input = this.#input;
-    const { producers } = this.#builder.ground.values.streams;
+    const { producers } = this.#builder.host.values.streams;
     const seconds = input.length();
     if (seconds < 0) return seconds;
     const most = input.length();
@@ -56,13 +56,13 @@ export class ProducersReader {
     const isOwn = seconds !== producers.secondsDefault || most !== producers.mostDefault;
     if (count === 0 && !isOwn) return more;
     this.#remember();
-    const isGood = seconds > 0 && seconds <= secondsMax && most > 0 && most <= mostMax;
+    const isGood = seconds > 0 && seconds <= secondsMax && most > 0 && most <= limitMax;
     if (isGood) producers.configure(this.#memory, seconds, most);
     return more;
   }
 
   #remember(): void {
-    const { arena, values } = this.#builder.ground;
+    const { arena, values } = this.#builder.host;
     this.#memory = values.streams.producers.memoryOf(rootOf(arena, this.#builder.ref));
   }
 
@@ -89,7 +89,7 @@ export class ProducersReader {
     outcome = input.unsigned();
     if (outcome < 0) return outcome;
     entry.set(high, low, input.high, input.low);
-    const { producers } = this.#builder.ground.values.streams;
+    const { producers } = this.#builder.host.values.streams;
     producers.remember(this.#memory, this.#producer, this.#text, entry);
     this.#messages--;
     return more;
@@ -105,7 +105,7 @@ export class ProducersReader {
     if (outcome < 0) return outcome;
     const recognized = bigintOf(input.low, input.high);
     if (this.#memory === 0 && added !== 0n) this.#remember();
-    const { producers } = this.#builder.ground.values.streams;
+    const { producers } = this.#builder.host.values.streams;
     if (this.#memory !== 0) producers.setCounts(this.#memory, added, recognized);
     return whole;
   }

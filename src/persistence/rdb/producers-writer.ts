@@ -6,7 +6,7 @@ import { IdCursor, count as idCount } from '../../structures/id-tree.ts';
 import { blockCount, blockIn, readName } from '../../values/named-blocks.ts';
 import { streamWords } from '../../values/stream/stream-cursor.ts';
 import {
-  defaultMost,
+  defaultLimit,
   defaultSeconds,
   memoryWords,
   producerWords,
@@ -37,7 +37,7 @@ export class ProducersWriter {
     this.#nextProducer = 0;
     this.#hasMessage = false;
     this.#output.length(this.#word(memoryWords.seconds) || defaultSeconds);
-    this.#output.length(this.#word(memoryWords.most) || defaultMost);
+    this.#output.length(this.#word(memoryWords.most) || defaultLimit);
     this.#output.length(blockCount(this.#view, this.#producers));
   }
 

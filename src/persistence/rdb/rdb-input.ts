@@ -175,7 +175,7 @@ export class RdbInput {
   }
 
   /** Limits an announced element count to what is plausible for the bytes received. */
-  believed(count: number): number {
+  plausibleCount(count: number): number {
     const likely = elementsPreallocated + Math.floor((this.end - this.at) / elementBytesMin);
     return Math.min(count, likely);
   }

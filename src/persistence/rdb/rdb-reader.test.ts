@@ -66,30 +66,30 @@ test('an invalid signature or an unknown version is refused', () => {
 });
 
 test('files of newer servers are refused with their names', () => {
-  const told = (file: string): string =>
+  const reported = (file: string): string =>
     feedAll(testReader(testKeyspace(1)), latin1Bytes(file)).error?.lines.at(-1) ?? '';
-  assert.match(told('VALKEY081\xff'), /^The file was written by Valkey 9\.2, whose format/);
+  assert.match(reported('VALKEY081\xff'), /^The file was written by Valkey 9\.2, whose format/);
   assert.match(
-    told('VALKEY099\xff'),
+    reported('VALKEY099\xff'),
     /^The file was written by Valkey newer than 9\.0, whose format/,
   );
   assert.match(
-    told('REDIS0015\xff'),
+    reported('REDIS0015\xff'),
     /^The file was written by a Redis version newer than 8\.8, whose format/,
   );
-  assert.match(told('REDIS0012\x63\x01k\x01\x01'), /keys read/);
+  assert.match(reported('REDIS0012\x63\x01k\x01\x01'), /keys read/);
 });
 
 test('a slot that Valkey was importing is reported', () => {
-  const told: string[] = [];
-  const options = { aux: (name: string, value: string) => void told.push(`${name} ${value}`) };
+  const reported: string[] = [];
+  const options = { aux: (name: string, value: string) => void reported.push(`${name} ${value}`) };
   const name = 'a'.repeat(40);
   const file = (last: string): Uint8Array =>
     latin1Bytes(`VALKEY080\xf3\x28${name}\x02\x01\x05\x40\x64${last}\xff${'\0'.repeat(8)}`);
   const errorOf = (last: string) => feedAll(testReader(testKeyspace(1), options), file(last)).error;
   assert.match(errorOf('\x05')?.lines.join(' ') ?? '', /Invalid slot import range/);
   assert.equal(errorOf('\x40\x65'), undefined);
-  assert.deepEqual(told, [`slot-import ${name} 1-5 100-101`]);
+  assert.deepEqual(reported, [`slot-import ${name} 1-5 100-101`]);
 });
 
 test('bytes after the end of the RDB are not consumed', () => {
@@ -216,13 +216,13 @@ test('an error names the key being read, and earlier keys are kept', () => {
   const reader = read(`${pair('a', '1')}\x04${string('bad')}\x02${string('f').repeat(3)}\xc4`, {
     keyspace,
   });
-  const told =
+  const reported =
     'Internal error in RDB reading offset 27, function at rdb.c:0 -> ' +
     'Unknown RDB string encoding type 4';
   assert.deepEqual(reader.error?.lines, [
-    told,
+    reported,
     '--- RDB ERROR DETECTED ---',
-    `[offset 27] ${told}`,
+    `[offset 27] ${reported}`,
     '[additional info] While doing: read-object-value',
     "[additional info] Reading key 'bad'",
     '[additional info] Reading type 4 (hash-hashtable)',

@@ -304,10 +304,10 @@ export class RdbReader {
     if (keys < 0) return keys;
     const expiring = input.length();
     if (expiring < 0) return expiring;
-    const believed = Math.min(keys, this.#preallocationKeysLeft);
-    this.#preallocationKeysLeft -= believed;
+    const plausibleCount = Math.min(keys, this.#preallocationKeysLeft);
+    this.#preallocationKeysLeft -= plausibleCount;
     this.#flush();
-    this.#batch.db.reserve(believed, Math.min(expiring, believed));
+    this.#batch.db.reserve(plausibleCount, Math.min(expiring, plausibleCount));
     return more;
   }
 

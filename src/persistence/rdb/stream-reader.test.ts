@@ -75,8 +75,8 @@ function read(type: number, value: string): { problem: string; told: unknown } {
   const seen = int64At(arena, owner, consumerWords.seen);
   const active = int64At(arena, owner, consumerWords.active);
   const first = streamIdText(idAt(arena, root, streamWords.firstId, new Id()));
-  const told = [...entries, first, pendingCount(arena, owner), reads, seen, active];
-  return { problem: '', told };
+  const reported = [...entries, first, pendingCount(arena, owner), reads, seen, active];
+  return { problem: '', told: reported };
 }
 
 test('streams of all RDB types are read with their metadata', () => {

@@ -61,7 +61,7 @@ export class StreamReader {
   };
 
   constructor(builder: ValueBuilder, input: RdbInput) {
-    const { arena, values } = builder.ground;
+    const { arena, values } = builder.host;
     this.#builder = builder;
     this.#input = input;
     this.#loader = new StreamLoader(arena, values.streams);
@@ -102,7 +102,7 @@ export class StreamReader {
   #begin(): number {
     const outcome = this.#count('nodes');
     if (outcome < 0) return outcome;
-    const { streams } = this.#builder.ground.values;
+    const { streams } = this.#builder.host.values;
     this.#builder.createCollection(types.stream, encodings.stream, streams.create());
     this.#loader.begin(this.#builder.ref);
     return more;

@@ -86,10 +86,10 @@ export class TimedHashReader {
   }
 
   #create(count: number): void {
-    const { tables, values } = this.#builder.ground;
+    const { tables, values } = this.#builder.host;
     const { hashes } = values;
     const isSmall = count <= hashes.maxListpackEntries;
-    const root = isSmall ? hashes.create() : tables.createFor(this.#input.believed(count));
+    const root = isSmall ? hashes.create() : tables.createFor(this.#input.plausibleCount(count));
     const encoding = isSmall ? encodings.listpack : encodings.table;
     this.#builder.createCollection(types.hash, encoding, root);
   }
@@ -131,7 +131,7 @@ export class TimedHashReader {
     if (outcome < 0) return outcome;
     const count = checkListpack(packed.bytes, packed.start, packed.end);
     if (count === 0) return empty;
-    const { arena, values } = this.#builder.ground;
+    const { arena, values } = this.#builder.host;
     const isWhole = count > 0 && count % entriesPerField === 0;
     if (!isWhole) return input.fail('Hash listpack integrity check failed.');
     this.#create(count / entriesPerField);
@@ -142,7 +142,7 @@ export class TimedHashReader {
   }
 
   #entries(listpack: number, fields: number): boolean {
-    const { arena } = this.#builder.ground;
+    const { arena } = this.#builder.host;
     let at = firstAt(arena, listpack);
     for (let i = 0; i < fields; i++) {
       const valueAt = readOne(arena, listpack, at, this.#fieldEntry);
@@ -157,7 +157,7 @@ export class TimedHashReader {
 
   /** Returns false if the field is a duplicate. */
   #add(field: Bytes, value: Bytes, atMs: number): boolean {
-    const { hashes } = this.#builder.ground.values;
+    const { hashes } = this.#builder.host.values;
     const { ref } = this.#builder;
     const { bytes, end, start } = field;
     if (!hashes.set(ref, bytes, start, end, value.bytes, value.start, value.end)) return false;

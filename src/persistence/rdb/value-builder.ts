@@ -3,7 +3,7 @@
  * `take`, and `abandon` frees a partial one.
  */
 import { type Encoding, expiryWords, type ValueType } from '../../values/value.ts';
-import type { ValueGround } from '../../values/value-ground.ts';
+import type { ValueHost } from '../../values/value-host.ts';
 import type { Values } from '../../values/values.ts';
 
 /** Results of a reader's step, in addition to `missing` and `broken` (rdb-input.ts). */
@@ -12,12 +12,12 @@ export const whole = 1;
 /** The value has no elements and must not be stored. */
 export const empty = 2;
 
-export interface ValueBuilderHost extends ValueGround {
+export interface ValueBuilderHost extends ValueHost {
   readonly values: Values;
 }
 
 export class ValueBuilder {
-  readonly ground: ValueBuilderHost;
+  readonly host: ValueBuilderHost;
   /** The record, 0 before there is one. */
   ref = 0;
   #key: Uint8Array = new Uint8Array(0);
@@ -25,8 +25,8 @@ export class ValueBuilder {
   #end = 0;
   #extraWords = 0;
 
-  constructor(ground: ValueBuilderHost) {
-    this.ground = ground;
+  constructor(host: ValueBuilderHost) {
+    this.host = host;
   }
 
   /** Sets the next record's key, whose bytes must stay valid. `expires` reserves expiry words. */
@@ -38,7 +38,7 @@ export class ValueBuilder {
   }
 
   createString(value: Uint8Array, from: number, to: number): void {
-    this.ref = this.ground.values.records.createString(
+    this.ref = this.host.values.records.createString(
       this.#key,
       this.#start,
       this.#end,
@@ -50,7 +50,7 @@ export class ValueBuilder {
   }
 
   createCollection(type: ValueType, encoding: Encoding, root: number): void {
-    this.ref = this.ground.values.records.createCollection(
+    this.ref = this.host.values.records.createCollection(
       this.#key,
       this.#start,
       this.#end,
@@ -69,7 +69,7 @@ export class ValueBuilder {
   }
 
   abandon(): void {
-    if (this.ref !== 0) this.ground.values.free(this.ref);
+    if (this.ref !== 0) this.host.values.free(this.ref);
     this.ref = 0;
   }
 }

@@ -271,8 +271,8 @@ test('unordered sorted sets are repaired when they grow, or refused if sanitized
     elements: ['b', '1', 'c', '1', 'a', '2'],
   });
   assert.equal(read(valueTypes.zsetZiplist, falling, undefined, true), broken);
-  const alike = pairs('\x01b', '\xf2', '\x01a', '\xf2');
-  assert.equal(read(valueTypes.zsetZiplist, alike, undefined, true), broken);
+  const similar = pairs('\x01b', '\xf2', '\x01a', '\xf2');
+  assert.equal(read(valueTypes.zsetZiplist, similar, undefined, true), broken);
   const twice = pairs('\x01a', '\xf2', '\x01a', '\xf3');
   assert.equal(read(valueTypes.zsetZiplist, twice), broken);
 });

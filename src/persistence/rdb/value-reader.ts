@@ -73,18 +73,18 @@ export class ValueReader {
   /** Remaining elements or nodes; -1 before the count is read. */
   #left = -1;
 
-  constructor(ground: ValueBuilderHost, input: RdbInput) {
-    this.#arena = ground.arena;
-    this.#values = ground.values;
+  constructor(host: ValueBuilderHost, input: RdbInput) {
+    this.#arena = host.arena;
+    this.#values = host.values;
     this.#input = input;
-    this.#builder = new ValueBuilder(ground);
+    this.#builder = new ValueBuilder(host);
     this.#packed = new PackedReader(this.#builder, input);
     this.#streams = new StreamReader(this.#builder, input);
     this.#timedHashes = new TimedHashReader(this.#builder, input);
     this.#registered = new RegisteredReader(this.#builder, input);
-    this.#content = new ListpackContent(ground.arena, ground.hasher);
+    this.#content = new ListpackContent(host.arena, host.hasher);
     this.#smallSets = new SmallSetReader(input);
-    this.#zsetLoader = new ZsetLoader(ground);
+    this.#zsetLoader = new ZsetLoader(host);
   }
 
   /** Whether listpacks are checked for duplicates. */
@@ -234,7 +234,7 @@ export class ValueReader {
 
   /** Creates a table presized for `count` elements, as far as that count is plausible. */
   #tableFor(count: number): number {
-    return this.#builder.ground.tables.createFor(this.#input.believed(count));
+    return this.#builder.host.tables.createFor(this.#input.plausibleCount(count));
   }
 
   #createZset(count: number): void {

@@ -42,7 +42,7 @@ export class Overlay {
     const { arena } = this.#keyspace;
     this.#keyBytes += end - start;
     const isFull = this.#keys.size === keysMax || this.#keyBytes > keyBytesMax;
-    if (isFull || arena.isScarce) return false;
+    if (isFull || arena.isLowOnMemory) return false;
     const key = new Uint8Array(end - start);
     copyBytes(bytes, start, end, key, 0);
     const changed: ChangedKey = { database, key, hidden: 0 };

@@ -1,7 +1,7 @@
 /**
  * A client connection: receives bytes, runs requests and sends replies.
  *
- *   open ──▶ closing (sends its replies, runs nothing more) ──▶ freed (`#bury`)
+ *   open ──▶ closing (sends its replies, runs nothing more) ──▶ freed (`#dispose`)
  *     └────▶ destroyed (sends nothing more) ──────────────────────┘
  *
  * (1) All complete requests of a read run in place: in the network's buffer, or in the buffer that
@@ -164,7 +164,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     this.#server.beginEvent();
     if (!this.session.isClosed) this.#server.clients.lost(this, reason);
     this.#isDestroyed = true;
-    this.#bury();
+    this.#dispose();
     this.#server.endEvent();
   }
 
@@ -217,8 +217,8 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
 
   get queryArgumentBytes(): number {
     const { argumentBytes, wantedBytes } = this.#parser;
-    const isUnderWay = this.#query.length > 0 && argumentBytes > 0 && this.mayRun();
-    return isUnderWay ? Math.min(this.#query.length, wantedBytes - argumentBytes - 2) : 0;
+    const isInProgress = this.#query.length > 0 && argumentBytes > 0 && this.mayRun();
+    return isInProgress ? Math.min(this.#query.length, wantedBytes - argumentBytes - 2) : 0;
   }
 
   get heldBytes(): number {
@@ -262,7 +262,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     if (!this.#isDestroyed || this.#isRunning || this.#server.engine.running === session) {
       this.wake();
     } else {
-      this.#bury();
+      this.#dispose();
     }
   }
 
@@ -292,7 +292,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     this.#isFlushing = false;
     if (this.session.isClosed) return;
     if (this.#isDestroyed) {
-      this.#bury();
+      this.#dispose();
       return;
     }
     if (this.keepsReplies) return;
@@ -308,7 +308,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     } else if (this.session.isClosing) {
       this.#link.end();
       this.#isDestroyed = true;
-      this.#bury();
+      this.#dispose();
     }
   }
 
@@ -340,7 +340,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     session.lastInteractionMs = engine.keyspace.nowMs;
   }
 
-  #bury(): void {
+  #dispose(): void {
     const { session } = this;
     if (session.isClosed) return;
     session.isClosing = true;

@@ -5,7 +5,7 @@ import type { Runtime } from '../runtime.ts';
 import { startIoThreads } from './io-threads.ts';
 
 /** How threads are started for a given number of cores and `io-threads` value. */
-function startedWith(processors: number, ioThreads?: string): readonly string[] {
+function startedWith(cpus: number, ioThreads?: string): readonly string[] {
   const config = new Config({ directory: '/', changeDirectory: (path) => ({ path }), log() {} });
   if (ioThreads !== undefined) {
     const { slot } = config.find('io-threads') ?? assert.fail();
@@ -16,7 +16,7 @@ function startedWith(processors: number, ioThreads?: string): readonly string[] 
     startThreads: (count: number) => started.push(`${count} at once`),
     startThreadsWhenBusy: (count: number) => started.push(`${count} when busy`),
   };
-  const platform = { host: { processors }, network };
+  const platform = { host: { processors: cpus }, network };
   startIoThreads({ config, platform } as unknown as Runtime, () => started.push('ready'));
   return started;
 }

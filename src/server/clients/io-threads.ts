@@ -9,14 +9,14 @@ import type { Host } from '../../platform/host.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** With fewer cores, threads cost more than they gain. */
-const processorsMin = 4;
+const cpusMin = 4;
 /** The main thread cannot keep more I/O threads busy: see docs/reference/performance.md. */
 const startedMax = 5;
 
 /** Returns the maximum number of threads besides the main thread. */
 export function ioThreadsMax(config: Config, host: Host): number {
   if (config.isGiven('io-threads')) return Math.max(0, config.integer('io-threads') - 1);
-  if (config.isSentinel || host.processors < processorsMin) return 0;
+  if (config.isSentinel || host.processors < cpusMin) return 0;
   return Math.min(host.processors - 1, startedMax);
 }
 

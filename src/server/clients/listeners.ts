@@ -156,14 +156,14 @@ export class Listeners {
 }
 
 /** The operations that a `Change` needs from `Listeners`. */
-interface Ground {
+interface ChangeHost {
   listen(place: ListenAddress, opened: Done<Listening>): void;
   adopt(tcp: readonly TcpListener[]): void;
   warn(message: string): void;
 }
 
 class Change implements Opened {
-  readonly #ground: Ground;
+  readonly #host: ChangeHost;
   readonly #places: readonly ListenAddress[];
   /** Old listeners that are not in the new plan. */
   #leaving: TcpListener[];
@@ -172,13 +172,13 @@ class Change implements Opened {
   readonly #staying: TcpListener[];
   readonly #opened: TcpListener[] = [];
 
-  constructor(old: readonly TcpListener[], plan: ListenPlan, ground: Ground) {
+  constructor(old: readonly TcpListener[], plan: ListenPlan, host: ChangeHost) {
     this.#places = placesOf(plan);
     const stays = (listener: TcpListener): boolean =>
       this.#places.some((place) => isSame(place, listener));
     this.#staying = old.filter(stays);
     this.#leaving = old.filter((listener) => !stays(listener));
-    this.#ground = ground;
+    this.#host = host;
   }
 
   run(done: (result: Opened | ListenFailure) => void): void {
@@ -187,7 +187,7 @@ class Change implements Opened {
 
   adopt(): void {
     for (const { listening } of this.#leaving) listening.close();
-    this.#ground.adopt([...this.#staying, ...this.#opened]);
+    this.#host.adopt([...this.#staying, ...this.#opened]);
   }
 
   drop(done: () => void): void {
@@ -205,7 +205,7 @@ class Change implements Opened {
       this.#next(index + 1, done);
       return;
     }
-    this.#ground.listen(place, (result) => {
+    this.#host.listen(place, (result) => {
       if (!(result instanceof Failure)) {
         this.#opened.push({ ...place, listening: result });
         this.#next(index + 1, done);
@@ -222,18 +222,18 @@ class Change implements Opened {
 
   /** Closes the old listeners on the port. Returns false if there are none. */
   #closeListenersOnPort(wanted: number): boolean {
-    const inTheWay = this.#leaving.filter(({ port }) => port === wanted);
-    for (const { listening } of inTheWay) listening.close();
+    const conflicting = this.#leaving.filter(({ port }) => port === wanted);
+    for (const { listening } of conflicting) listening.close();
     this.#leaving = this.#leaving.filter(({ port }) => port !== wanted);
-    this.#closed = [...this.#closed, ...inTheWay];
-    return inTheWay.length > 0;
+    this.#closed = [...this.#closed, ...conflicting];
+    return conflicting.length > 0;
   }
 
   /** Logs the failure and returns true if it is not fatal. */
   #isTolerable({ port, written }: ListenAddress, { code, message }: Failure): boolean {
     const address = addressOf(written);
     const step = unknownNameCodes.has(code) ? '' : 'bind: ';
-    this.#ground.warn(
+    this.#host.warn(
       `Warning: Could not create server TCP listening socket ${address}:${port}: ${step}${message}`,
     );
     const isOptional = written.startsWith('-');
@@ -244,14 +244,14 @@ class Change implements Opened {
   #reopen(open: readonly TcpListener[], done: () => void): void {
     const next = this.#closed.pop();
     if (next === undefined) {
-      this.#ground.adopt(open);
+      this.#host.adopt(open);
       done();
       return;
     }
     const { host, port } = next;
-    this.#ground.listen(next, (result) => {
+    this.#host.listen(next, (result) => {
       if (result instanceof Failure) {
-        this.#ground.warn(`Could not listen on ${host}:${port} again: ${result.message}`);
+        this.#host.warn(`Could not listen on ${host}:${port} again: ${result.message}`);
         this.#reopen(open, done);
       } else {
         this.#reopen([...open, { ...next, listening: result }], done);

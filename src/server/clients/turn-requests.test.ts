@@ -24,7 +24,7 @@ const step = fc.record({
 });
 
 /** Returns each client's replies. `each` wraps every step, and `all` wraps the whole run. */
-function heardBy(
+function receivedBy(
   steps: readonly { client: number; requests: string[][]; cutBytes: number }[],
   together: boolean,
 ): string[] {
@@ -36,20 +36,20 @@ function heardBy(
       const text = requests
         .map(([name, ...rest]) => requestOf(...name.split(' '), ...rest))
         .join('');
-      const talker = talkers[client];
-      talker.send(text.slice(0, text.length - cutBytes));
-      if (cutBytes > 0) talker.send(text.slice(text.length - cutBytes));
+      const blockingClient = talkers[client];
+      blockingClient.send(text.slice(0, text.length - cutBytes));
+      if (cutBytes > 0) blockingClient.send(text.slice(text.length - cutBytes));
     }
   };
   if (together) server.inOneTurn(run);
   else run();
-  return talkers.map((talker) => `${talker.heard()} ${talker.isOpen}`);
+  return talkers.map((blockingClient) => `${blockingClient.heard()} ${blockingClient.isOpen}`);
 }
 
 test('clients get the same replies whether their requests arrive in one turn or many', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 90 }), (steps) => {
-      assert.deepEqual(heardBy(steps, true), heardBy(steps, false));
+      assert.deepEqual(receivedBy(steps, true), receivedBy(steps, false));
     }),
     { numRuns: 100, seed: 17 },
   );

@@ -22,13 +22,13 @@ import { NodesStore } from '../../cluster/nodes-store.ts';
 import { Redirects } from '../../cluster/redirects.ts';
 import { ClusterSettings } from '../../cluster/settings.ts';
 import { readSlotRanges, slotRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
-import type { EndpointType, Viewpoint } from '../../cluster/topology.ts';
+import type { ClientView, EndpointType } from '../../cluster/topology.ts';
 import { addressFor } from '../../cluster/views.ts';
 import type { Session } from '../../engine/session.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 import { Bus } from './bus.ts';
-import { ServerDataState } from './holdings.ts';
+import { ServerDataState } from './data-state.ts';
 import { releaseSlots, removeSlots } from './slot-data.ts';
 import { SlotEnds } from './slot-migration/ends.ts';
 
@@ -48,7 +48,7 @@ const announced = [
 export class ClusterMode implements ClusterService {
   readonly cluster: Cluster;
   readonly bus: Bus;
-  readonly holdings: ServerDataState;
+  readonly dataState: ServerDataState;
   readonly ends: SlotEnds;
   readonly scanMark: string;
   readonly #server: Server;
@@ -69,10 +69,10 @@ export class ClusterMode implements ClusterService {
     this.#server = server;
     this.#file = new NodesStore(platform.disk, config.text('cluster-config-file'));
     this.#baseMs = platform.clock.nowMs() - Math.floor(platform.clock.monotonicUs() / 1000);
-    this.holdings = new ServerDataState(server);
+    this.dataState = new ServerDataState(server);
     this.cluster = new Cluster({
       settings: new ClusterSettings(config),
-      holdings: this.holdings,
+      dataState: this.dataState,
       random: platform.random,
       nowMs: this.nowMs,
     });
@@ -82,7 +82,7 @@ export class ClusterMode implements ClusterService {
     this.ends = new SlotEnds(server, this);
     this.scanMark = server.runId.slice(0, 6);
     this.#redirects = this.#redirectsOf(server);
-    this.#guide();
+    this.#installHooks();
     this.#listenToLoading(server);
     config.watch(announced, () => {
       if (this.bus.isStarted) this.run(() => this.cluster.ticks.introduce());
@@ -100,7 +100,7 @@ export class ClusterMode implements ClusterService {
       const nameEnd = text.indexOf(' ');
       const ranges = readSlotRanges(text.slice(nameEnd + 1));
       const name = text.slice(0, nameEnd);
-      if (ranges !== undefined) this.run(() => imports.told({ name, ranges }));
+      if (ranges !== undefined) this.run(() => imports.onAnnouncement({ name, ranges }));
     };
   }
 
@@ -122,7 +122,7 @@ export class ClusterMode implements ClusterService {
   }
 
   /** Installs the engine's hooks for redirection, slot ownership and cluster-wide Pub/Sub. */
-  #guide(): void {
+  #installHooks(): void {
     const { engine } = this.#server;
     engine.cluster = {
       redirect: (session, command) => this.#redirects.refusalOf(session, command),
@@ -206,7 +206,7 @@ export class ClusterMode implements ClusterService {
   }
 
   #tick(): void {
-    this.holdings.look(this.nowMs);
+    this.dataState.check(this.nowMs);
     this.bus.tick();
     if (this.#file.isBehind(this.nowMs)) this.#save(writeNodes(this.cluster), true);
     this.run(() => this.cluster.ticks.tick());
@@ -256,12 +256,12 @@ export class ClusterMode implements ClusterService {
         this.bus.send(effect.link, effect.bytes);
         return;
       case 'lead':
-        replication.lead();
+        replication.promote();
         return;
       case 'follow':
-        if (effect.isSamePrimary) this.holdings.primaryMoves();
-        else this.holdings.primaryChanged();
-        replication.follow(effect.host, effect.port);
+        if (effect.isSamePrimary) this.dataState.primaryMoves();
+        else this.dataState.primaryChanged();
+        replication.replicateFrom(effect.host, effect.port);
         return;
       case 'fence':
         replication.link?.fence(effect.forMs);
@@ -351,7 +351,7 @@ export class ClusterMode implements ClusterService {
     return this.bus.pendingBytes(link);
   }
 
-  viewOf(session: Session): Viewpoint {
+  viewOf(session: Session): ClientView {
     const { remoteAddress } = session.carrier;
     const isTls = this.#server.clients.connectionOf(session)?.isTls ?? false;
     const host = remoteAddress.slice(0, remoteAddress.lastIndexOf(':')).replace(/^\[|\]$/g, '');

@@ -55,12 +55,12 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
       downSinceMs === 0 ? -1 : secondsSince(downSinceMs, nowMs),
     ]);
   }
-  const { reason } = link.setbacks;
+  const { reason } = link.syncFailures;
   if (reason !== undefined) {
-    const waitMs = link.setbacks.waitMs(nowMs);
+    const waitMs = link.syncFailures.waitMs(nowMs);
     fields.push(
       ['master_link_setback', reason.replace(/[^ -~]/g, '?')],
-      ['master_link_retry_seconds', link.setbacks.isFinal ? -1 : Math.ceil(waitMs / secondMs)],
+      ['master_link_retry_seconds', link.syncFailures.isFinal ? -1 : Math.ceil(waitMs / secondMs)],
     );
   }
   const priority = config.integer('replica-priority');

@@ -17,10 +17,10 @@ export class ServerAof {
 
   constructor(server: Server) {
     this.#server = server;
-    const world = rewriteHostOf(server, () => this.#problemChanged());
-    this.log = new AppendOnlyLog(world);
-    this.rewrite = new LogRewrite(world, this.log);
-    this.#switched = { log: this.log, rewrite: this.rewrite, world };
+    const host = rewriteHostOf(server, () => this.#problemChanged());
+    this.log = new AppendOnlyLog(host);
+    this.rewrite = new LogRewrite(host, this.log);
+    this.#switched = { log: this.log, rewrite: this.rewrite, host };
   }
 
   /** True if pending changes need an fsync, so that it pays to wait for more (group commit). */
@@ -40,7 +40,7 @@ export class ServerAof {
   }
 
   /** Applies CONFIG SET appendonly. Returns an error message on failure. */
-  follow(): string | undefined {
+  applyConfig(): string | undefined {
     const { config, engine } = this.#server;
     const isWanted = config.bool('appendonly');
     const { state } = this.log;

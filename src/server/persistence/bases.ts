@@ -55,7 +55,7 @@ export class SnapshotBases implements BaseWriter {
   #plan(path: string, form: BaseForm): RdbFilePlan {
     const { config, engine, platform } = this.#server;
     return {
-      folder: platform.host.currentFolder(),
+      directory: platform.host.currentDirectory(),
       temporary: path,
       target: path,
       databases: rootsOf(engine.keyspace),

@@ -61,7 +61,7 @@ function openRdb(
   const { disk, host } = platform;
   const opened =
     arriving === undefined
-      ? RdbLoad.open(disk, pathIn(host.currentFolder(), name), options)
+      ? RdbLoad.open(disk, pathIn(host.currentDirectory(), name), options)
       : RdbLoad.openArriving(disk, arriving, options);
   if (!(opened instanceof Failure)) loading.begin(opened.totalBytes);
   else if (opened.code === 'ENOENT') return undefined;
@@ -126,7 +126,7 @@ class SlicedLoad {
     }
     const loaded = reader.keysLoaded - before;
     this.#waitUs += loaded * keyDelayUs(config.integer('key-load-delay'));
-    this.#goOn();
+    this.#proceed();
   }
 
   #progress(): void {
@@ -137,7 +137,7 @@ class SlicedLoad {
     loading.keysExpired = reader.keysExpired;
   }
 
-  #goOn(): void {
+  #proceed(): void {
     const { clock } = this.#server.platform;
     const next = (): void => this.#server.event(() => this.slice());
     if (this.#waitUs < waitUsMin) {

@@ -118,7 +118,7 @@ export class Saving {
     const { config, platform } = this.#server;
     if (config.savePoints().length === 0) return;
     const { disk, host } = platform;
-    const path = pathIn(host.currentFolder(), `temp-${host.fileMark}.rdb`);
+    const path = pathIn(host.currentDirectory(), `temp-${host.fileMark}.rdb`);
     const file = disk.openNow(path, 'write');
     if (file instanceof Failure) {
       const where = `${config.directory()}: ${file.message}`;
@@ -143,7 +143,7 @@ export class Saving {
       host.stall(Math.round((file.keys - keys) * delayUs));
     }
     const error =
-      file.error ?? renameToFinal(disk, plan) ?? unsynced(disk.syncDirectoryNow(plan.folder));
+      file.error ?? renameToFinal(disk, plan) ?? unsynced(disk.syncDirectoryNow(plan.directory));
     this.#failure = error;
     if (error !== undefined) {
       this.#log('warning', error);
@@ -193,7 +193,7 @@ export class Saving {
     const temporary = `temp-${host.fileMark}.rdb`;
     // Create the file now for programs that watch the directory, since a thread takes a while to
     // start. If this fails, the job fails too and reports the error.
-    const file = disk.openNow(pathIn(host.currentFolder(), temporary), 'write');
+    const file = disk.openNow(pathIn(host.currentDirectory(), temporary), 'write');
     if (!(file instanceof Failure)) file.closeNow();
     const failed = this.#start(this.#plan(temporary), (end) => {
       this.#failure = end.is === 'failed' ? end.line : undefined;
@@ -298,7 +298,7 @@ export class Saving {
       this.#ended(running, { is: 'failed', line });
       return;
     }
-    disk.syncDirectory(plan.folder, (failure) => {
+    disk.syncDirectory(plan.directory, (failure) => {
       const why = unsynced(failure);
       const end: SaveEnd | undefined = why === undefined ? undefined : { is: 'failed', line: why };
       this.#server.event(() => this.#ended(running, end));
@@ -360,7 +360,7 @@ export class Saving {
   #plan(temporary: string, version?: RdbVersion): RdbFilePlan {
     const { config, engine, platform } = this.#server;
     return {
-      folder: platform.host.currentFolder(),
+      directory: platform.host.currentDirectory(),
       temporary,
       target: config.text('dbfilename'),
       databases: rootsOf(engine.keyspace),

@@ -113,7 +113,7 @@ export class DiskSync implements FullSync {
     this.#isWritten = true;
     const { config, log, platform } = this.#server;
     const { disk, host } = platform;
-    const path = pathIn(host.currentFolder(), config.text('dbfilename'));
+    const path = pathIn(host.currentDirectory(), config.text('dbfilename'));
     let isWhole = isSaved;
     for (const replica of this.#replicas) {
       const stat = disk.statNow(path);
@@ -217,7 +217,7 @@ export class SocketSync implements FullSync {
     const made = this.#isHeadReleased ? pieces : pieces - 1;
     this.#isHeadReleased = true;
     const { snapshots } = this.#server;
-    if (made > 0 && !this.#isOver && snapshots.running === 'replicas') snapshots.tell(made);
+    if (made > 0 && !this.#isOver && snapshots.running === 'replicas') snapshots.sendToJob(made);
   }
 
   #ended(outcome: SnapshotOutcome): void {

@@ -62,25 +62,25 @@ export class Handover {
     const { failover } = this;
     if (failover.isIdle) return false;
     this.#log(`FAILOVER to ${failover.shownTarget} aborted: ${reason}`);
-    if (failover.isHandingOver) this.#replication.lead();
+    if (failover.isHandingOver) this.#replication.promote();
     this.#end();
     return true;
   }
 
   /** Advances the failover after an acknowledgement or a tick. */
-  look(): void {
+  advance(): void {
     if (!this.failover.isWaiting) return;
     const { replicas, wantedOffset } = this.#replication;
     const online = [...replicas.all()].filter(({ isOnline }) => isOnline);
     const { nowMs } = this.#server.engine.keyspace;
-    const step = this.failover.look(online, wantedOffset, nowMs);
+    const step = this.failover.advance(online, wantedOffset, nowMs);
     if (step === undefined) return;
     if (step.do === 'abort') {
       this.abort(step.reason);
       return;
     }
     this.#log(step.log);
-    this.#replication.follow(step.target.host, step.target.port);
+    this.#replication.replicateFrom(step.target.host, step.target.port);
   }
 
   /**

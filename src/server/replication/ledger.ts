@@ -43,7 +43,7 @@ const namesMax = 16;
 const preparedName = 'temp-lost-writes.aof';
 const namePattern = /^lost-writes-(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.aof$/;
 
-type FileSpan = Pick<LostWrites, 'commands' | 'endOffset' | 'firstOffset' | 'partedAt'>;
+type FileSpan = Pick<LostWrites, 'commands' | 'endOffset' | 'firstOffset' | 'divergedAt'>;
 
 export class Ledger {
   readonly landmarks = new Landmarks();
@@ -75,7 +75,7 @@ export class Ledger {
     this.#replication = replication;
     this.#slotFiles = new SlotFiles(server, this.#held, (commands) => {
       const { offset } = replication.history;
-      return this.#nameOf({ commands, partedAt: offset, firstOffset: offset, endOffset: offset });
+      return this.#nameOf({ commands, divergedAt: offset, firstOffset: offset, endOffset: offset });
     });
   }
 
@@ -178,7 +178,7 @@ export class Ledger {
     this.#stuck(commands, `bytes=${text.length} error=${failed.message}`);
     return (
       `${commands} commands that exist only on this server cannot be saved (${text.length} ` +
-      `bytes in ${host.currentFolder()}): ${failed.message}`
+      `bytes in ${host.currentDirectory()}): ${failed.message}`
     );
   }
 
@@ -198,18 +198,18 @@ export class Ledger {
   keep(): string | undefined {
     const lost = this.#lost;
     if (lost === undefined) return undefined;
-    const { commands, firstOffset, partedAt } = lost;
+    const { commands, firstOffset, divergedAt } = lost;
     if (commands > 0) {
-      const failed = this.#place(lost);
+      const failed = this.#moveIntoPlace(lost);
       if (failed !== undefined) return failed;
     }
     this.#lost = undefined;
     this.lostCommands += commands;
-    this.missingBytes += firstOffset - partedAt;
-    if (firstOffset > partedAt) {
+    this.missingBytes += firstOffset - divergedAt;
+    if (firstOffset > divergedAt) {
       this.#warn(
-        `Lost writes: ${firstOffset - partedAt} bytes of the replication stream, starting at ` +
-          `offset ${partedAt}, are no longer in the backlog and cannot be recovered.`,
+        `Lost writes: ${firstOffset - divergedAt} bytes of the replication stream, starting at ` +
+          `offset ${divergedAt}, are no longer in the backlog and cannot be recovered.`,
       );
     }
     return undefined;
@@ -273,7 +273,7 @@ export class Ledger {
   }
 
   /** Gives the file its final name. */
-  #place(lost: LostWrites): string | undefined {
+  #moveIntoPlace(lost: LostWrites): string | undefined {
     const { disk, host } = this.#server.platform;
     const { commands } = lost;
     const name = this.#nameOf(lost);
@@ -283,7 +283,7 @@ export class Ledger {
     }
     const failed =
       disk.renameNow(this.#pathOf(preparedName), this.#pathOf(name)) ??
-      disk.syncDirectoryNow(host.currentFolder());
+      disk.syncDirectoryNow(host.currentDirectory());
     if (failed !== undefined) {
       this.#stuck(commands, `error=${failed.message}`);
       return `${commands} commands that exist only on this server cannot be saved: ${failed.message}`;
@@ -298,9 +298,9 @@ export class Ledger {
   }
 
   /** Returns a unique file name, incrementing the timestamp if necessary. */
-  #nameOf({ commands, endOffset, firstOffset, partedAt }: FileSpan): string {
+  #nameOf({ commands, endOffset, firstOffset, divergedAt }: FileSpan): string {
     this.#namedMs = Math.max(this.#server.engine.keyspace.nowMs, this.#namedMs + 1);
-    return `lost-writes-${this.#namedMs}-${partedAt}-${firstOffset}-${endOffset}-${commands}.aof`;
+    return `lost-writes-${this.#namedMs}-${divergedAt}-${firstOffset}-${endOffset}-${commands}.aof`;
   }
 
   #prune(): void {
@@ -313,7 +313,7 @@ export class Ledger {
     this.#heldText = undefined;
     this.#warn(
       `Lost writes: ${commands} commands that the new primary does not have are kept in ` +
-        `memory because ${this.#server.platform.host.currentFolder()} is not writable. They ` +
+        `memory because ${this.#server.platform.host.currentDirectory()} is not writable. They ` +
         `will be lost when this server exits. REPLICATION LEDGER ${name} shows them. Once the ` +
         'directory is writable, run REPLICATION LEDGER to save them.',
     );
@@ -356,7 +356,7 @@ export class Ledger {
   files(): LedgerFile[] {
     const { disk, host } = this.#server.platform;
     this.#writeHeld();
-    const names = disk.readDirectoryNow(host.currentFolder());
+    const names = disk.readDirectoryNow(host.currentDirectory());
     return [...(names instanceof Failure ? [] : names), ...this.#held.names]
       .map(fileOf)
       .filter((file) => file !== undefined)
@@ -373,7 +373,7 @@ export class Ledger {
   }
 
   #pathOf(name: string): string {
-    return `${this.#server.platform.host.currentFolder()}/${name}`;
+    return `${this.#server.platform.host.currentDirectory()}/${name}`;
   }
 
   #warn(line: string): void {
@@ -389,6 +389,6 @@ function shownSlots(slots: readonly number[]): string {
 function fileOf(name: string): LedgerFile | undefined {
   const found = namePattern.exec(name);
   if (found === null) return undefined;
-  const [atMs, partedAt, firstOffset, endOffset, commands] = found.slice(1).map(Number);
-  return { name, atMs, partedAt, firstOffset, endOffset, commands };
+  const [atMs, divergedAt, firstOffset, endOffset, commands] = found.slice(1).map(Number);
+  return { name, atMs, divergedAt, firstOffset, endOffset, commands };
 }

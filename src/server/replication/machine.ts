@@ -50,12 +50,12 @@ export class ServerReplication implements ReplicationMachine {
     };
   }
 
-  follow(session: Session, host: string, port: number): boolean {
+  replicateFrom(session: Session, host: string, port: number): boolean {
     const { engine, log } = this.#server();
     const replication = this.#replication;
     const { link } = replication;
     const isSame = link?.port === port && asciiLower(link.host) === asciiLower(host);
-    if (isSame && link.setbacks.reason === undefined) {
+    if (isSame && link.syncFailures.reason === undefined) {
       log.write(
         'notice',
         'REPLICAOF would result into synchronization with the master we are already connected ' +
@@ -64,7 +64,7 @@ export class ServerReplication implements ReplicationMachine {
       link.fence(0);
       return false;
     }
-    replication.follow(host, port);
+    replication.replicateFrom(host, port);
     const asker = engine.describe(session);
     log.write('notice', `REPLICAOF ${host}:${port} enabled (user request from '${asker}')`);
     return true;
@@ -90,16 +90,16 @@ export class ServerReplication implements ReplicationMachine {
       return 'ERR PSYNC FAILOVER replid must match my replid.';
     }
     if (!this.#replication.isPromotable) return "ERR This replica does not have its master's data.";
-    this.#replication.lead();
+    this.#replication.promote();
     const asker = engine.describe(session);
     log.write('notice', `MASTER MODE enabled (failover request from '${asker}')`);
     return undefined;
   }
 
-  lead(session: Session): void {
+  promote(session: Session): void {
     const { engine, log } = this.#server();
     if (!this.isReplica) return;
-    this.#replication.lead();
+    this.#replication.promote();
     log.write('notice', `MASTER MODE enabled (user request from '${engine.describe(session)}')`);
   }
 
@@ -134,7 +134,7 @@ export class ServerReplication implements ReplicationMachine {
     replicas.acknowledged(session, offset, syncedOffset);
     waits.check();
     syncWrites.acknowledged();
-    handover.look();
+    handover.advance();
   }
 
   acknowledge(): void {

@@ -1,6 +1,6 @@
 /**
  * The replica's link to its primary: connects, performs the handshake, receives the RDB payload and
- * applies the stream. `replication/link-course.ts` decides how to react to failures.
+ * applies the stream. `replication/link-state-machine.ts` decides how to react to failures.
  *
  * (1) The current data set is kept until the new one has arrived completely. A partly loaded data
  *     set never carries a replication ID that others could resume from.
@@ -23,9 +23,9 @@ import {
   type LinkEffect,
   type LinkState,
   LinkStateMachine,
-} from '../../replication/link-course.ts';
-import type { SyncFailures } from '../../replication/setbacks.ts';
+} from '../../replication/link-state-machine.ts';
 import { PrimaryStream } from '../../replication/stream.ts';
+import type { SyncFailures } from '../../replication/sync-failures.ts';
 import type { Transfer } from '../../replication/transfer.ts';
 import { ReplyBuffers } from '../../resp/reply-buffers.ts';
 import { ReplyWriter } from '../../resp/reply-writer.ts';
@@ -62,7 +62,7 @@ export class PrimaryLink {
   /** True if the primary reported that it can replay lost writes. */
   canReplay = false;
   readonly session: Session;
-  readonly #course: LinkStateMachine;
+  readonly #stateMachine: LinkStateMachine;
   readonly #server: Server;
   readonly #stream: PrimaryStream;
   readonly #carrier: LinkCarrier;
@@ -85,7 +85,7 @@ export class PrimaryLink {
     this.#server = server;
     this.host = host;
     this.port = port;
-    this.#course = new LinkStateMachine(`${host}:${port}`, knows);
+    this.#stateMachine = new LinkStateMachine(`${host}:${port}`, knows);
     this.startedWithFile = startsWithFile;
     this.#carrier = new LinkCarrier(() => this.#lost(''));
     const nowMs = server.engine.keyspace.nowMs;
@@ -96,39 +96,39 @@ export class PrimaryLink {
     this.session.replyMode = 'off';
     this.#stream = new PrimaryStream(server.engine, this.session, server.batch, {
       applied: (bytes, start, end) => server.replication.applied(bytes, start, end),
-      complain: (line) => server.log.write('warning', line),
+      reportError: (line) => server.log.write('warning', line),
     });
   }
 
   get state(): LinkState {
-    return this.#course.state;
+    return this.#stateMachine.state;
   }
 
   get transfer(): Transfer | undefined {
     return this.#receiver?.transfer;
   }
 
-  get setbacks(): SyncFailures {
-    return this.#course.setbacks;
+  get syncFailures(): SyncFailures {
+    return this.#stateMachine.syncFailures;
   }
 
   get lastIoMs(): number {
-    return this.#course.lastIoMs;
+    return this.#stateMachine.lastIoMs;
   }
 
   get downSinceMs(): number {
-    return this.#course.downSinceMs;
+    return this.#stateMachine.downSinceMs;
   }
 
   /** True if a primary may know our replication ID and offset. */
   get known(): boolean {
-    return this.#course.known;
+    return this.#stateMachine.known;
   }
 
   /** Called when the local data is dropped for a full sync. */
   disown(): void {
     this.hasOwnData = false;
-    this.#course.known = false;
+    this.#stateMachine.known = false;
   }
 
   /** The state as ROLE reports it. */
@@ -150,7 +150,7 @@ export class PrimaryLink {
 
   connect(isQuiet = false): void {
     const { config, engine, log, platform } = this.#server;
-    this.#do(this.#course.begun(engine.keyspace.nowMs, isQuiet));
+    this.#do(this.#stateMachine.begun(engine.keyspace.nowMs, isQuiet));
     const attempt = ++this.#attempt;
     const from = config.text('bind-source-addr');
     const to = { host: this.host, port: this.port, isTls: config.bool('tls-replication') };
@@ -201,20 +201,20 @@ export class PrimaryLink {
       isPipelined: this.downSinceMs > 0 && this.known && !handsOver && !this.#avoidsPipelining,
     });
     this.#line = '';
-    this.#course.state = 'handshake';
+    this.#stateMachine.state = 'handshake';
     this.#perform(this.#handshake.begin());
   }
 
   #failed({ code, message }: Failure): void {
     this.#connecting = undefined;
-    this.#do(this.#course.failed(code, message));
+    this.#do(this.#stateMachine.failed(code, message));
   }
 
   // Receiving.
 
   #received(bytes: Uint8Array, end: number): void {
     const attempt = this.#attempt;
-    this.#course.lastIoMs = this.#server.engine.keyspace.nowMs;
+    this.#stateMachine.lastIoMs = this.#server.engine.keyspace.nowMs;
     this.session.lastInteractionMs = this.lastIoMs;
     this.session.bytesRead += end;
     this.#server.engine.stats.replicationBytesIn += end;
@@ -328,21 +328,21 @@ export class PrimaryLink {
     const { engine, replication } = this.#server;
     const unsaved = this.hasOwnData ? replication.ledger.prepare(this.lineage) : undefined;
     if (unsaved !== undefined) {
-      this.#do(this.#course.unsaved(unsaved, engine.keyspace.nowMs));
+      this.#do(this.#stateMachine.unsaved(unsaved, engine.keyspace.nowMs));
       return;
     }
     this.#receiver = PayloadReceiver.begin(this.#server, point, {
       broken: () => this.#abandon(),
       failed: (reason) => this.#retry(reason),
       loading: () => {
-        this.#course.state = 'loading';
+        this.#stateMachine.state = 'loading';
         this.#connection?.pause();
       },
       keepAlive: () => this.#send(keepAlive),
       loaded: (database) => this.#loaded(database),
     });
     if (this.#receiver === undefined) this.#abandon();
-    else this.#course.state = 'transfer';
+    else this.#stateMachine.state = 'transfer';
   }
 
   #loaded(database: number): void {
@@ -356,7 +356,7 @@ export class PrimaryLink {
 
   /** Schedules a retry after a payload that could not be stored or loaded. */
   #retry(reason: string): void {
-    this.#do(this.#course.fullSyncFailed(reason, this.#server.engine.keyspace.nowMs));
+    this.#do(this.#stateMachine.fullSyncFailed(reason, this.#server.engine.keyspace.nowMs));
   }
 
   // The stream.
@@ -364,7 +364,7 @@ export class PrimaryLink {
   #online(): void {
     const { engine, replication } = this.#server;
     this.#receiver = undefined;
-    this.#course.online();
+    this.#stateMachine.online();
     this.hasOwnData = true;
     // The primary has everything that was written so far.
     replication.ledger.ownSince = undefined;
@@ -391,22 +391,24 @@ export class PrimaryLink {
     const { refusal } = this.#stream;
     const { offset } = this.#server.replication.history;
     this.#do(
-      refusal === undefined ? this.#course.nonsense() : this.#course.refused(refusal, offset),
+      refusal === undefined
+        ? this.#stateMachine.protocolError()
+        : this.#stateMachine.refused(refusal, offset),
     );
   }
 
   /** Lets replication retry after it stopped because of `propagation-error-behavior`. */
   retryAfterPropagationError(): void {
-    if (this.setbacks.isFinal) this.setbacks.clear();
+    if (this.syncFailures.isFinal) this.syncFailures.clear();
   }
 
   /** Called on every tick. Reconnects early and handles the end of a fence or a pause. */
-  goOn(): void {
+  poll(): void {
     const { keyspace, pause } = this.#server.engine;
-    this.#do(this.#course.soon(keyspace.nowMs));
+    this.#do(this.#stateMachine.soon(keyspace.nowMs));
     if (this.#fence.isOver(this.#server.engine.monotonicUs())) this.fence(0);
     if (!this.#isHeld) return;
-    this.#course.lastIoMs = keyspace.nowMs;
+    this.#stateMachine.lastIoMs = keyspace.nowMs;
     if (pause.holds(keyspace.nowMs)) return;
     this.#isHeld = false;
     this.#connection?.resume();
@@ -441,8 +443,8 @@ export class PrimaryLink {
     const { syncedOffset } = aof.log;
     const synced = syncedOffset < 0 ? [] : ['FACK', syncedOffset];
     // An offset of 0 keeps the link alive and confirms nothing.
-    const told = this.#fence.isUp || replication.withholdsAcks ? [0] : [offset, ...synced];
-    this.#send(encodeRequest(['REPLCONF', 'ACK', ...told]));
+    const offsets = this.#fence.isUp || replication.withholdsAcks ? [0] : [offset, ...synced];
+    this.#send(encodeRequest(['REPLCONF', 'ACK', ...offsets]));
   }
 
   /** Answers REPLCONF GETACK. A second ACK follows the next fsync, for clients in WAITAOF. */
@@ -468,7 +470,7 @@ export class PrimaryLink {
   // Disconnecting.
 
   #lost(reason: string): void {
-    this.#do(this.#course.lost(reason));
+    this.#do(this.#stateMachine.lost(reason));
   }
 
   /** Aborts the current connection attempt and releases its state. */
@@ -489,7 +491,7 @@ export class PrimaryLink {
     }
     this.#stream.forget();
     this.#isHeld = false;
-    this.#course.gaveUp(engine.keyspace.nowMs);
+    this.#stateMachine.disconnected(engine.keyspace.nowMs);
     replication.guard();
   }
 
@@ -507,12 +509,12 @@ export class PrimaryLink {
   tick(): void {
     const { config, engine } = this.#server;
     const timeoutMs = config.integer('repl-timeout') * secondMs;
-    this.#do(this.#course.second(engine.keyspace.nowMs, timeoutMs));
+    this.#do(this.#stateMachine.second(engine.keyspace.nowMs, timeoutMs));
     this.acknowledge();
   }
 
-  daySet(): void {
-    this.#course.lastIoMs = this.#server.engine.keyspace.nowMs;
+  wallClockChanged(): void {
+    this.#stateMachine.lastIoMs = this.#server.engine.keyspace.nowMs;
   }
 
   #log(level: 'notice' | 'warning', line: string): void {

@@ -82,7 +82,7 @@ export class FileReception implements Reception {
   static begin(server: Server): FileReception | Failure {
     const { disk, host } = server.platform;
     const seconds = Math.floor(server.engine.keyspace.nowMs / 1000);
-    const path = pathIn(host.currentFolder(), `temp-${seconds}.${host.fileMark}.rdb`);
+    const path = pathIn(host.currentDirectory(), `temp-${seconds}.${host.fileMark}.rdb`);
     const file = disk.openNow(path, 'write');
     return file instanceof Failure ? file : new FileReception(server, file, path);
   }
@@ -151,9 +151,9 @@ export class FileReception implements Reception {
       this.#logFailure();
       return;
     }
-    const folder = host.currentFolder();
-    const unplaced = disk.renameNow(this.#path, pathIn(folder, config.text('dbfilename')));
-    const failed = unplaced ?? disk.syncDirectoryNow(folder);
+    const directory = host.currentDirectory();
+    const unplaced = disk.renameNow(this.#path, pathIn(directory, config.text('dbfilename')));
+    const failed = unplaced ?? disk.syncDirectoryNow(directory);
     if (failed !== undefined) {
       this.#log(
         'warning',

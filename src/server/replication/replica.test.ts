@@ -10,14 +10,14 @@ test('a replica that reads slowly gets every byte of the stream as it was writte
   const replica = server.connect();
   assert.match(replica.ask('PSYNC', replication.id, '1'), /^\+CONTINUE/);
   const client = server.connect();
-  let heard = replica.link.read(0);
+  let received = replica.link.read(0);
   let written = requestOf('SELECT', '0');
   for (let i = 0; i < 300; i++) {
     const words = ['SET', 'key', `${i} `.repeat(250)];
     client.ask(...words);
     written += requestOf(...words);
-    heard += replica.link.read(500);
+    received += replica.link.read(500);
   }
-  heard += replica.heard();
-  assert.equal(heard, written);
+  received += replica.heard();
+  assert.equal(received, written);
 });

@@ -61,7 +61,7 @@ export class Replica implements Outflow {
   /** When the replica was last heard from. */
   ackMs: number;
   /** The session's `bytesRead` at the previous check. */
-  heardBytes = 0;
+  receivedBytes = 0;
   payload: Payload | undefined;
   /** When the connection last accepted part of the payload. */
   progressMs: number;

@@ -10,6 +10,7 @@ import type { Session } from '../../engine/session.ts';
 import { logUnexpectedError } from '../../engine/unexpected-error.ts';
 import { rdbVersions } from '../../persistence/rdb/types.ts';
 import type { Continuation } from '../../replication/history.ts';
+import { IncompatibleReplicas } from '../../replication/incompatible-replicas.ts';
 import {
   explain,
   missingBytes,
@@ -18,7 +19,6 @@ import {
   reasonOf,
 } from '../../replication/journal.ts';
 import { isSamePayloadKind, Preferences } from '../../replication/preferences.ts';
-import { IncompatibleReplicas } from '../../replication/unable-replicas.ts';
 import type { ClientConnection } from '../clients/connection.ts';
 import type { Server } from '../server.ts';
 import { DiskSync, type FullSync, SocketSync } from './full-sync.ts';
@@ -121,7 +121,7 @@ export class Replicas {
     if (replica === undefined) return;
     this.#replication.flushStream();
     if (wanted === undefined) this.#record(replica, { id: '', offset: -1 }, 'oldProtocol');
-    else if (this.#goOn(replica, wanted)) return;
+    else if (this.#proceed(replica, wanted)) return;
     this.#server.engine.stats.fullSyncs++;
     this.#adopt(replica);
     this.#replication.needsBacklog();
@@ -152,7 +152,7 @@ export class Replicas {
     return replica;
   }
 
-  #goOn(replica: Replica, wanted: { readonly id: string; readonly offset: number }): boolean {
+  #proceed(replica: Replica, wanted: { readonly id: string; readonly offset: number }): boolean {
     const { history } = this.#replication;
     const answer = history.continuation(wanted.id, wanted.offset);
     if (answer !== 'continue') {
@@ -266,7 +266,7 @@ export class Replicas {
         'notice',
         "Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC",
       );
-    } else if (this.#goesToSockets([replica]) && config.integer('repl-diskless-sync-delay') > 0) {
+    } else if (this.#isDiskless([replica]) && config.integer('repl-diskless-sync-delay') > 0) {
       this.#log('notice', 'Delay next BGSAVE for diskless SYNC');
     } else if (snapshots.running !== undefined) {
       this.#log(
@@ -278,7 +278,7 @@ export class Replicas {
     }
   }
 
-  #goesToSockets(waiting: readonly Replica[]): boolean {
+  #isDiskless(waiting: readonly Replica[]): boolean {
     const takesMark = waiting.every(({ preferences }) => preferences.takesMarkedEnd);
     // A payload tailored to these replicas must never become this server's RDB file.
     const isTheirs = waiting.some(
@@ -317,7 +317,7 @@ export class Replicas {
   #start(): void {
     const waiting = this.#waiting.filter((replica) => this.#canLoad(replica));
     if (waiting.length === 0) return;
-    const toSockets = this.#goesToSockets(waiting);
+    const toSockets = this.#isDiskless(waiting);
     this.#log(
       'notice',
       `Starting BGSAVE for SYNC with target: ${toSockets ? 'replicas sockets' : 'disk'}`,
@@ -534,7 +534,7 @@ export class Replicas {
     this.#syncFile.tick(isInUse);
   }
 
-  daySet(): void {
+  wallClockChanged(): void {
     this.noneSinceMs = this.#nowMs;
     for (const replica of this.#all.values()) {
       replica.ackMs = this.#nowMs;
@@ -546,8 +546,8 @@ export class Replicas {
     const { connection, name, payload, state } = replica;
     const { bytesRead } = connection.session;
     // Any input, even a newline, counts as a sign of life.
-    if (bytesRead !== replica.heardBytes) replica.ackMs = this.#nowMs;
-    replica.heardBytes = bytesRead;
+    if (bytesRead !== replica.receivedBytes) replica.ackMs = this.#nowMs;
+    replica.receivedBytes = bytesRead;
     const isMakingFile = state === 'transfer' && payload?.isReady === false;
     if (state === 'waiting' || isMakingFile) {
       connection.session.reply.raw(lineEnd, 0, lineEnd.length);

@@ -88,12 +88,12 @@ export class Replication {
     this.ledger = new Ledger(server, this);
     this.tailFile = new TailFile(server);
     this.divergence = new DivergenceState(engine.keyspace.observers);
-    engine.hear = (text) => {
+    engine.onAnnotation = (text) => {
       const { backups } = server;
       if (text.startsWith(cutMark)) backups.cutAt(text.slice(cutMark.length));
-      else if (text.startsWith(timeMark)) backups.time.tell(text.slice(timeMark.length));
+      else if (text.startsWith(timeMark)) backups.time.applyMark(text.slice(timeMark.length));
       else {
-        this.divergence.hear(text);
+        this.divergence.readAnnotation(text);
         return true;
       }
       return false;
@@ -123,7 +123,7 @@ export class Replication {
   get isPromotable(): boolean {
     const { history, link } = this;
     if (link === undefined || link.state === 'connected') return true;
-    if (!this.hasData || link.setbacks.reason !== undefined) return false;
+    if (!this.hasData || link.syncFailures.reason !== undefined) return false;
     // An empty data set at offset 0 is complete if it came from an empty primary.
     if (this.#hasSynced || link.downSinceMs > 0) return true;
     // A server that has just started may have no data yet.
@@ -134,7 +134,7 @@ export class Replication {
 
   /** Whether replication stopped at a command that failed, leaving consistent but stale data. */
   get isStalled(): boolean {
-    return this.hasData && this.link?.setbacks.isFinal === true;
+    return this.hasData && this.link?.syncFailures.isFinal === true;
   }
 
   get id(): string {
@@ -245,7 +245,7 @@ export class Replication {
     if (history.backlog !== undefined) return;
     history.begin(this.#server.randomId(), this.#backlogBytes);
     this.ledger.begins();
-    this.#follow();
+    this.#updateFeed();
     this.#server.log.write(
       'notice',
       `Replication backlog created, my new replication IDs are '${history.id}' and ` +
@@ -284,11 +284,11 @@ export class Replication {
   }
 
   /** Attaches the stream to the change feed, or detaches it, to match the role and backlog. */
-  #follow(): void {
+  #updateFeed(): void {
     const wants = !this.isReplica && this.history.backlog !== undefined;
     if (wants === this.#isFed) return;
     this.#isFed = wants;
-    this.#server.feed.place = wants ? this : undefined;
+    this.#server.feed.position = wants ? this : undefined;
     this.stream.forgetDatabase();
     if (wants) {
       this.#server.feed.add(this.stream);
@@ -302,11 +302,11 @@ export class Replication {
   // Roles.
 
   /** Makes this server a replica of `host:port`. */
-  follow(host: string, port: number): void {
+  replicateFrom(host: string, port: number): void {
     const { link } = this;
     // A primary may resync partially with its former replica. A replica that stopped at a failing
     // command needs a full sync, or it would get that command again.
-    const knows = link === undefined || (link.known && !link.setbacks.isFinal);
+    const knows = link === undefined || (link.known && !link.syncFailures.isFinal);
     this.#followFrom(host, port, { knows, startsWithFile: false });
   }
 
@@ -324,18 +324,18 @@ export class Replication {
     config.decide('replicaof', host, String(port));
     this.link = new PrimaryLink(this.#server, { host, port, ...had });
     this.link.session.database = database;
-    this.syncWrites.follow();
+    this.syncWrites.applyConfig();
     log.role = 'S';
     loading.expiryMode = 'hide';
     this.history.openBacklog(this.#backlogBytes);
-    this.#follow();
+    this.#updateFeed();
     oomScore.apply();
     this.guard();
     this.link.connect();
   }
 
   /** Promotes this server to primary. */
-  lead(): void {
+  promote(): void {
     const { aof, config, engine, loading, log, oomScore } = this.#server;
     if (this.link === undefined) return;
     const { link } = this;
@@ -343,19 +343,19 @@ export class Replication {
     this.hasData = true;
     config.decide('replicaof', 'no', 'one');
     link.drop();
-    const parted = { id: this.history.id, offset: this.history.offset };
+    const diverged = { id: this.history.id, offset: this.history.offset };
     this.descend();
-    this.ledger.renamed(parted.id, parted.offset);
+    this.ledger.renamed(diverged.id, diverged.offset);
     this.history.continueWithNewId(this.#server.randomId());
     this.ledger.ownSince ??= this.history.offset;
-    this.syncWrites.follow();
+    this.syncWrites.applyConfig();
     this.replicas.disconnectAll();
     this.replicas.noneSinceMs = engine.keyspace.nowMs;
     log.role = 'M';
     engine.keyspace.ownKeys?.clear();
     loading.expiryMode = 'delete';
-    this.#follow();
-    this.#part(parted);
+    this.#updateFeed();
+    this.#part(diverged);
     // An unfinished full sync may have stopped the AOF.
     aof.restart();
     oomScore.apply();
@@ -363,8 +363,8 @@ export class Replication {
   }
 
   /** Records a point from which other servers' histories may diverge. */
-  #part(parted: StreamPosition): void {
-    this.#noteInLog(this.divergence.part(parted), this.history);
+  #part(diverged: StreamPosition): void {
+    this.#noteInLog(this.divergence.part(diverged), this.history);
   }
 
   /** Records the current and former replication IDs as ancestors of the data set. */
@@ -408,9 +408,9 @@ export class Replication {
   // The tick.
 
   tick(): void {
-    this.handover.look();
+    this.handover.advance();
     this.logSynced();
-    this.link?.goOn();
+    this.link?.poll();
     const nowUs = this.#server.engine.monotonicUs();
     if (nowUs < this.#nextSecondUs) return;
     this.#nextSecondUs = nowUs + secondUs - 1;
@@ -438,7 +438,7 @@ export class Replication {
    * Sends messages to all replicas as PING arguments. Returns false on a replica and during a
    * failover, when the offset must not change.
    */
-  tell(texts: readonly string[]): boolean {
+  annotate(texts: readonly string[]): boolean {
     if (this.isReplica || !this.handover.failover.isIdle) return false;
     if (!this.#isFed) return true;
     this.flushStream();
@@ -457,7 +457,7 @@ export class Replication {
     this.flushStream();
     this.descend();
     history.end(this.#server.randomId());
-    this.#follow();
+    this.#updateFeed();
     log.write(
       'notice',
       `Replication backlog freed after ${ttlSeconds} seconds without connected replicas.`,
@@ -502,7 +502,7 @@ export class Replication {
       this.ledger.begins();
       this.ledger.renamed(id, offset);
       this.replicas.noneSinceMs = this.#server.engine.keyspace.nowMs;
-      this.#follow();
+      this.#updateFeed();
     } else {
       this.adopt(id, offset, this.origin.database);
     }
@@ -558,9 +558,9 @@ export class Replication {
   }
 
   /** Resets the timeouts after the wall clock has jumped. */
-  daySet(): void {
-    this.replicas.daySet();
-    this.link?.daySet();
+  wallClockChanged(): void {
+    this.replicas.wallClockChanged();
+    this.link?.wallClockChanged();
   }
 
   /** Adopts the primary's new replication ID after a partial resync. */
@@ -568,10 +568,10 @@ export class Replication {
     const { history } = this;
     // The old ID may be valid beyond our own offset.
     const isKnown = theirs !== undefined && isSameId(theirs.secondId, history.id);
-    const parted = { id: history.id, offset: history.offset };
-    this.ledger.renamed(parted.id, isKnown ? theirs.secondOffset - 1 : parted.offset);
+    const diverged = { id: history.id, offset: history.offset };
+    this.ledger.renamed(diverged.id, isKnown ? theirs.secondOffset - 1 : diverged.offset);
     history.continueWithNewId(id);
-    this.#part(parted);
+    this.#part(diverged);
     this.replicas.disconnectAll();
   }
 }

@@ -110,8 +110,8 @@ export class SlotFiles {
     const { engine, platform, snapshots } = this.#server;
     const { disk, host } = platform;
     const name = this.#nameOf(keys);
-    const folder = host.currentFolder();
-    const file = { folder, temporary: `temp-${name}`, target: name, syncsOften: true };
+    const directory = host.currentDirectory();
+    const file = { directory, temporary: `temp-${name}`, target: name, syncsOften: true };
     const plan: RdbFilePlan = { ...file, databases, format };
     const written = (failed: string | undefined): void => {
       saved(name, failed ?? renameToFinal(disk, plan), false);
@@ -136,6 +136,6 @@ export class SlotFiles {
   }
 
   #pathOf(name: string): string {
-    return `${this.#server.platform.host.currentFolder()}/${name}`;
+    return `${this.#server.platform.host.currentDirectory()}/${name}`;
   }
 }

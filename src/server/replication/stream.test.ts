@@ -26,7 +26,7 @@ function apply(text: string, cuts: readonly number[]): Applied {
     applied: (source, start, end) => {
       bytes += latin1(source, start, end);
     },
-    complain: (line) => complaints.push(line),
+    reportError: (line) => complaints.push(line),
   });
   const all = latin1Bytes(text);
   const ends = [...cuts.map((cut) => cut % (all.length + 1)), all.length].sort((a, b) => a - b);

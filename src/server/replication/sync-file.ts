@@ -47,7 +47,7 @@ export class SyncFile {
   #remove(line: string): void {
     const { config, log, platform } = this.#server;
     log.write('notice', line);
-    const path = pathIn(platform.host.currentFolder(), config.text('dbfilename'));
+    const path = pathIn(platform.host.currentDirectory(), config.text('dbfilename'));
     platform.disk.unlink(path, () => {});
   }
 }

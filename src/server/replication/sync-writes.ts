@@ -70,7 +70,7 @@ export class SyncWrites implements WriteWatch {
       this.#replicas = config.integer('repl-sync-replicas');
       this.#timeoutMs = config.integer('repl-sync-timeout-ms');
       this.#fallsBack = config.enumeration('repl-sync-on-timeout') === 'fallback';
-      this.follow();
+      this.applyConfig();
     });
   }
 
@@ -85,7 +85,7 @@ export class SyncWrites implements WriteWatch {
   }
 
   /** Must be called when the configuration or the role changes. */
-  follow(): void {
+  applyConfig(): void {
     const { isReplica } = this.#replication;
     const isOn = this.#replicas > 0 && !isReplica;
     this.#server.engine.writeWatch = isOn ? this : undefined;

@@ -53,6 +53,6 @@ export class TailFile {
   }
 
   get #path(): string {
-    return `${this.#server.platform.host.currentFolder()}/${fileName}`;
+    return `${this.#server.platform.host.currentDirectory()}/${fileName}`;
   }
 }

@@ -39,7 +39,7 @@ export class Links {
       event: (work) => node.input(work),
       listener: {
         opened: () => sentinel.opened(contact, channel, link.localHost),
-        pushed: (items) => sentinel.heard(contact, items),
+        pushed: (items) => sentinel.messageReceived(contact, items),
         lost,
       },
     });

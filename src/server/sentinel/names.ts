@@ -31,7 +31,7 @@ export class Names {
       if (!this.#known.has(name)) this.#keep(name, known);
       known.askedMs = nowMs;
       known.isAsked = true;
-      this.look(name, () => {
+      this.lookUp(name, () => {
         known.isAsked = false;
       });
     }
@@ -39,7 +39,7 @@ export class Names {
   }
 
   /** Looks the name up and caches the result for `resolve`. */
-  look(name: string, done: Done<string>): void {
+  lookUp(name: string, done: Done<string>): void {
     this.#platform.network.resolve(name, (result) => {
       const known = this.#known.get(name);
       // A failed lookup keeps the previous address.

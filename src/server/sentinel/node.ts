@@ -133,8 +133,10 @@ export class SentinelNode extends Runtime implements SentinelMachine {
     return false;
   }
 
-  look(host: string, done: (isFound: boolean) => void): void {
-    this.#watch.names.look(host, (result) => this.input(() => done(!(result instanceof Failure))));
+  lookUp(host: string, done: (isFound: boolean) => void): void {
+    this.#watch.names.lookUp(host, (result) =>
+      this.input(() => done(!(result instanceof Failure))),
+    );
   }
 
   protected commandsEnded(): void {
@@ -153,14 +155,14 @@ export class SentinelNode extends Runtime implements SentinelMachine {
       case 'send':
         this.#links.send(effect);
         return;
-      case 'tell':
-        this.#tell(effect);
+      case 'event':
+        this.#logEvent(effect);
         return;
       case 'log':
         this.log.write(effect.level, oneLine(effect.text));
         return;
-      case 'tellDelay':
-        this.#tellDelay(effect.ms);
+      case 'logDelay':
+        this.#logDelay(effect.ms);
         return;
       case 'run':
         this.#runScript(effect.id, effect.args);
@@ -174,7 +176,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
     }
   }
 
-  #tell({ level, text, type }: Extract<Effect, { do: 'tell' }>): void {
+  #logEvent({ level, text, type }: Extract<Effect, { do: 'event' }>): void {
     this.log.writeOnly(level, oneLine(`${type} ${text}`));
     if (level === 'debug') return;
     const channel = latin1Bytes(type);
@@ -192,7 +194,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
     this.sentinel.scriptStarted(id, program.pid);
   }
 
-  #tellDelay(ms: number): void {
+  #logDelay(ms: number): void {
     const { clock } = this.platform;
     const atMs = clock.nowMs() + ms;
     const time = ctime(atMs + clock.utcOffsetMs(atMs));

@@ -9,8 +9,8 @@
  * (3) A failure is reported in the log and in INFO, and has no other effect on the server.
  */
 
-import { splitBlanks } from '../../base/ascii.ts';
-import { isDue, parseSchedule, restAfter, type Schedule } from '../../base/cron.ts';
+import { splitOnWhitespace } from '../../base/ascii.ts';
+import { backoffAfter, isDue, parseSchedule, type Schedule } from '../../base/cron.ts';
 import { pathIn, type RdbFilePlan } from '../../persistence/rdb-file.ts';
 import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
@@ -25,7 +25,7 @@ import { prune } from './prune.ts';
 import { snapshotIdField } from './snapshot-check.ts';
 import { accessOf, openStore } from './stores.ts';
 import { StreamTime } from './stream-time.ts';
-import { lateAfter, noStream, shardFolder, successorMs, Target } from './target.ts';
+import { noStream, overdueAfterMs, shardDirectory, successorMs, Target } from './target.ts';
 import { Verification } from './verification.ts';
 
 interface RunningBackup {
@@ -162,7 +162,7 @@ export class Backups implements BackupActivity {
   }
 
   #wrongRecipient(): string | undefined {
-    const recipients = splitBlanks(this.#recipients);
+    const recipients = splitOnWhitespace(this.#recipients);
     const encryptor = this.#server.platform.encryption?.encrypt(recipients);
     return encryptor instanceof Failure ? encryptor.message : undefined;
   }
@@ -199,7 +199,7 @@ export class Backups implements BackupActivity {
     if (this.#target === undefined || engine.isLoading || !replication.hasData) return;
     // The node may have moved to another shard.
     const hasMoved = cluster !== undefined && config.text('backup-name') === '';
-    if (hasMoved && this.#target.folder !== shardFolder(this.#server)) this.#aim();
+    if (hasMoved && this.#target.directory !== shardDirectory(this.#server)) this.#aim();
     const target = this.#target;
     const everySeconds = config.integer('backup-changes-every');
     const hasChanged = engine.stats.dirty > this.#dirty;
@@ -223,9 +223,9 @@ export class Backups implements BackupActivity {
     this.#sender?.tick(everySeconds * 1_000_000);
     if (this.#sender?.broken !== undefined) this.#giveUp(target, this.#sender);
     if (everySeconds === 0) this.#endStream();
-    if (this.#sender !== undefined) target.tellSlots(this.#sender.id);
+    if (this.#sender !== undefined) target.uploadSlots(this.#sender.id);
     if (this.#isBusy || this.isRunning) return;
-    if (target.listedUs !== undefined) this.#look(target, everySeconds > 0);
+    if (target.listedUs !== undefined) this.#check(target, everySeconds > 0);
     else if (this.#mayTry()) this.#list(target);
   }
 
@@ -257,7 +257,7 @@ export class Backups implements BackupActivity {
    */
   #followLink(target: Target): void {
     const { isReplica, link } = this.#server.replication;
-    if (this.#sender === undefined || (this.time.isTold && !this.#sender.isHeld)) return;
+    if (this.#sender === undefined || (this.time.hasMark && !this.#sender.isHeld)) return;
     if (isReplica && link?.state !== 'connected') this.#sender.hold();
     else if (!isReplica) this.#sender.isHeld = false;
     else if (this.#sender.isHeld) {
@@ -281,7 +281,7 @@ export class Backups implements BackupActivity {
   }
 
   /** Starts a backup if one is due. */
-  #look(target: Target, isContinuous: boolean): void {
+  #check(target: Target, isContinuous: boolean): void {
     const { engine, log, platform, replication, saving, snapshots } = this.#server;
     const { nowMs } = engine.keyspace;
     // A replica that has just started may still be empty, which must not become a backup.
@@ -334,7 +334,7 @@ export class Backups implements BackupActivity {
       return true;
     // After a role change the uploader may be gone. List once a successor should be visible.
     const everySeconds = this.#server.config.integer('backup-changes-every');
-    const shownUs = this.#rolesUs + (lateAfter(everySeconds) + successorMs) * 1000;
+    const shownUs = this.#rolesUs + (overdueAfterMs(everySeconds) + successorMs) * 1000;
     if (nowUs > shownUs && target.listedUs <= shownUs) return true;
     return target.isInDoubt(engine.keyspace.nowMs, this.#sender?.id);
   }
@@ -342,7 +342,7 @@ export class Backups implements BackupActivity {
   #mayTry(): boolean {
     const nowUs = this.#server.engine.monotonicUs();
     if (this.#failures === 0 || this.#request === 'waiting') return true;
-    return nowUs - this.#failedUs >= restAfter(this.#failures) * 1000;
+    return nowUs - this.#failedUs >= backoffAfter(this.#failures) * 1000;
   }
 
   /** Lists the stored files of this server and of others that share its directory. */
@@ -363,10 +363,10 @@ export class Backups implements BackupActivity {
 
   #begin(target: Target, isContinuous: boolean): void {
     const { engine, platform, snapshots } = this.#server;
-    const { folder, store } = target;
+    const { directory, store } = target;
     const { nowMs } = engine.keyspace;
     if (this.#request === 'waiting') this.#request = 'running';
-    const staging = store.stagingFolder(folder) ?? platform.host.currentFolder();
+    const staging = store.stagingDirectory(directory) ?? platform.host.currentDirectory();
     // A fixed name, so that crashes leave at most one temporary file.
     const { temporaryName: temporary } = target;
     // Start in the same event as the snapshot, so that every change is in one or the other.
@@ -382,7 +382,7 @@ export class Backups implements BackupActivity {
       keys: engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0),
       recipients: this.#recipients,
     };
-    target.tellSlots(running.stream);
+    target.uploadSlots(running.stream);
     const plan = this.#plan(staging, temporary, running.startedMs);
     const failed = snapshots.run('backup', {
       kind: saveJob,
@@ -404,22 +404,22 @@ export class Backups implements BackupActivity {
   }
 
   #newSender(target: Target): ChangeSender {
-    const { folder, store } = target;
+    const { directory, store } = target;
     const { time } = this;
     return new ChangeSender({
       server: this.#server,
       time,
       store,
-      folder,
+      directory,
       id: target.newStream(),
     });
   }
 
-  #plan(folder: string, temporary: string, atMs: number): RdbFilePlan {
+  #plan(directory: string, temporary: string, atMs: number): RdbFilePlan {
     const { config, engine } = this.#server;
     const format = this.#server.snapshotFormat();
     return {
-      folder,
+      directory,
       temporary,
       target: temporary,
       databases: rootsOf(engine.keyspace),
@@ -448,7 +448,7 @@ export class Backups implements BackupActivity {
     const sizeBytes = stat instanceof Failure ? 0 : stat.sizeBytes;
     const { keys, number, startedMs: atMs, stream } = running;
     const name = snapshotName({ atMs, stream, number, keys });
-    target.store.putFile(target.folder, name, path, (failed) =>
+    target.store.putFile(target.directory, name, path, (failed) =>
       this.#server.event(() => this.#sent(running, sizeBytes, failed)),
     );
   }
@@ -464,10 +464,10 @@ export class Backups implements BackupActivity {
       this.#good(running, sizeBytes);
       return;
     }
-    const { folder, store } = running.target;
+    const { directory, store } = running.target;
     const name = snapshotName({ ...running, atMs: running.startedMs });
     this.#isBusy = true;
-    this.verification.run({ store, folder, name, sizeBytes }, running.startedMs, (wrong) =>
+    this.verification.run({ store, directory, name, sizeBytes }, running.startedMs, (wrong) =>
       this.#server.event(() => {
         this.#isBusy = false;
         if (running.target !== this.#target) return;

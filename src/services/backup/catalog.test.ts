@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { backupFiles, planRestore, spansOf } from './catalog.ts';
-import { secondOf, targetSecond } from './moment.ts';
 import { changesName, parseName, snapshotName } from './names.ts';
-import { superfluous } from './retention.ts';
+import { filesToPrune } from './retention.ts';
 import { ChangesScan, encodeChanges, isIntact } from './segment.ts';
+import { secondOf, targetSecond } from './target-time.ts';
 
 const stream = '0123abcd';
 const hourMs = 3_600_000;
@@ -111,7 +111,7 @@ test('old snapshots are pruned, except those that retained changes need', () => 
   const retention = { hourly: 2, daily: 3, weekly: 0, monthly: 0, changesMs: 0 };
   const nowMs = 1000 * dayMs + 5;
   const hours = Array.from({ length: 24 * 10 }, (_, i) => snapshot(nowMs - (i + 1) * hourMs));
-  const gone = new Set(superfluous(filesOf(...hours), retention, nowMs));
+  const gone = new Set(filesToPrune(filesOf(...hours), retention, nowMs));
   const kept = filesOf(...hours).filter(({ name }) => ![...gone].some((one) => one.name === name));
   assert.deepEqual(
     kept.map(({ atMs }) => (nowMs - atMs) / hourMs),
@@ -128,7 +128,7 @@ test('old snapshots are pruned, except those that retained changes need', () => 
   );
   const few = { hourly: 1, daily: 0, weekly: 0, monthly: 0, changesMs: 3 * dayMs };
   assert.deepEqual(
-    superfluous(files, few, nowMs).map(({ atMs }) => (nowMs - atMs) / dayMs),
+    filesToPrune(files, few, nowMs).map(({ atMs }) => (nowMs - atMs) / dayMs),
     [4.5, 5],
   );
 });

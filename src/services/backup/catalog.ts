@@ -11,7 +11,7 @@ import { type BackupFile, type ChangesFile, parseName, type SnapshotFile } from 
 import type { StoredFile } from './store.ts';
 
 /** A stream ID counts as reused if its file number drops after a gap longer than this. */
-const streamRestMs = 60_000;
+const streamIdReuseMs = 60_000;
 
 /** A snapshot with the changes that follow it without a gap. */
 export interface Span {
@@ -37,18 +37,18 @@ export interface Gap {
 export function backupFiles(stored: readonly StoredFile[]): BackupFile[] {
   const files = stored.flatMap(({ name, sizeBytes }) => parseName(name, sizeBytes) ?? []);
   files.sort((a, b) => a.atMs - b.atMs || a.number - b.number);
-  return apart(files);
+  return separateReusedIds(files);
 }
 
 /** Stream ids are short, so an id that is reused much later counts as a different stream. */
-function apart(files: BackupFile[]): BackupFile[] {
+function separateReusedIds(files: BackupFile[]): BackupFile[] {
   const latest = new Map<string, { readonly file: BackupFile; readonly uses: number }>();
   return files.map((file) => {
     if (file.is !== 'snapshot' && file.is !== 'changes') return file;
     const { atMs, number, stream } = file;
     const last = latest.get(stream);
     const isNew =
-      last !== undefined && number < last.file.number && atMs > last.file.atMs + streamRestMs;
+      last !== undefined && number < last.file.number && atMs > last.file.atMs + streamIdReuseMs;
     const uses = (last?.uses ?? 0) + (isNew ? 1 : 0);
     latest.set(stream, { file, uses });
     return uses === 0 ? file : { ...file, stream: `${stream}.${uses}` };

@@ -68,7 +68,7 @@ export class ChangeBuffer {
   cutAt(mark: string): void {
     if (this.#isAway) return;
     const { nowMs } = this.#time;
-    this.#putAside();
+    this.#setAside();
     if (this.#stream === undefined) this.#follow();
     else this.#stream.forgetDatabase();
     this.#parts.push({ mark, atMs: nowMs, pieces: this.#pieces });
@@ -78,7 +78,7 @@ export class ChangeBuffer {
     while (this.#parts.length > 1 && isTooMuch()) this.#drop(1);
   }
 
-  #putAside(): void {
+  #setAside(): void {
     if (this.#stream === undefined || this.#stream.length === 0) return;
     this.#keep([this.#stream.give()]);
   }
@@ -113,10 +113,10 @@ export class ChangeBuffer {
 
   tick(): void {
     const { isReplica, link } = this.#server.replication;
-    const isAway = isReplica && link?.state !== 'connected' && !this.#time.isTold;
+    const isAway = isReplica && link?.state !== 'connected' && !this.#time.hasMark;
     const isBack = this.#isAway && isReplica && !isAway;
     this.#isAway = isAway;
-    if ((this.#stream?.length ?? 0) >= pieceBytes) this.#putAside();
+    if ((this.#stream?.length ?? 0) >= pieceBytes) this.#setAside();
     if (isBack || memoryOf(this.#pieces) > keptBytesMax) this.end();
   }
 
@@ -184,8 +184,8 @@ export function sharedParts(
   const latest = new Map<string, number>();
   let count = parts.length;
   for (const { mark, stream } of changes) {
-    const place = places.get(mark);
-    if (place !== undefined) latest.set(stream, place);
+    const destination = places.get(mark);
+    if (destination !== undefined) latest.set(stream, destination);
     else if (mark !== '') count = Math.min(count, (latest.get(stream) ?? count) + 1);
   }
   return parts.slice(0, count);
@@ -246,7 +246,7 @@ export function sendRuns(
 }
 
 function sendRun(target: Target, run: BufferedRun, done: Done<undefined>): void {
-  const { folder, store } = target;
+  const { directory, store } = target;
   const stream = target.newStream();
   const next = (at: number): void => {
     if (at === run.length) {
@@ -255,13 +255,13 @@ function sendRun(target: Target, run: BufferedRun, done: Done<undefined>): void 
     }
     const { atMs, mark, pieces } = run[at];
     const name = changesName({ atMs, stream, number: at + 1, mark });
-    store.put(folder, name, encodeChanges(pieces, name), (failed) => {
+    store.put(directory, name, encodeChanges(pieces, name), (failed) => {
       if (failed === undefined) next(at + 1);
       else done(failed);
     });
   };
   const { atMs } = run[run.length - 1];
-  store.put(folder, handoverName({ atMs, stream }), new Uint8Array(0), (failed) => {
+  store.put(directory, handoverName({ atMs, stream }), new Uint8Array(0), (failed) => {
     if (failed === undefined) next(0);
     else done(failed);
   });

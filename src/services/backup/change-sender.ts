@@ -11,7 +11,7 @@
  *     skew between successive primaries is tolerated.
  */
 
-import { restAfter } from '../../base/cron.ts';
+import { backoffAfter } from '../../base/cron.ts';
 import { FeedStream } from '../../engine/feed.ts';
 import { pieceBytes, skewMsMax } from './change-buffer.ts';
 import { idleUs } from './continuity.ts';
@@ -40,7 +40,7 @@ export interface ChangeSenderOptions {
   readonly server: BackupHost;
   readonly time: StreamTime;
   readonly store: BackupStore;
-  readonly folder: string;
+  readonly directory: string;
   /** Eight hexadecimal digits. */
   readonly id: string;
 }
@@ -99,7 +99,7 @@ export class ChangeSender {
     return this.#pieceBytes + this.#stream.length;
   }
 
-  #putAside(): void {
+  #setAside(): void {
     const piece = this.#stream.give();
     this.#pieces.push(piece);
     this.#pieceBytes += piece.length;
@@ -119,7 +119,7 @@ export class ChangeSender {
       this.broken = 'too many changes are waiting to be uploaded';
     if (this.broken !== undefined) return;
     const passedUs = engine.monotonicUs() - this.#cutUs;
-    if (this.#stream.length >= pieceBytes) this.#putAside();
+    if (this.#stream.length >= pieceBytes) this.#setAside();
     const length = this.#openBytes;
     const waitUs = this.#isMarked ? 2 * everyUs : everyUs;
     const isDue =
@@ -139,7 +139,7 @@ export class ChangeSender {
     const { engine } = server;
     this.#atMs = Math.max(this.#atMs, time.nowMs);
     this.#cutUs = engine.monotonicUs();
-    this.#putAside();
+    this.#setAside();
     const changedBytes = this.#pieceBytes;
     const name = changesName({ atMs: this.#atMs, stream: this.id, number: this.#number++, mark });
     const bytes = encodeChanges(this.#pieces, name);
@@ -151,14 +151,14 @@ export class ChangeSender {
   }
 
   #send(): void {
-    const { folder, server, store } = this.#options;
+    const { directory, server, store } = this.#options;
     const [segment] = this.#queue;
     if (segment === undefined || this.#isSending) return;
     const { monotonicUs } = server.engine;
-    const backoffMs = Math.min(backoffMsMax, restAfter(this.#failures));
+    const backoffMs = Math.min(backoffMsMax, backoffAfter(this.#failures));
     if (this.#failures > 0 && monotonicUs() - this.#failedUs < backoffMs * 1000) return;
     this.#isSending = true;
-    store.put(folder, segment.name, segment.bytes, (failed) => {
+    store.put(directory, segment.name, segment.bytes, (failed) => {
       this.#isSending = false;
       if (failed === undefined) {
         this.#queue.shift();
@@ -169,7 +169,7 @@ export class ChangeSender {
         this.error = undefined;
         this.#send();
       } else this.#failed(failed.message);
-      this.#tellEmpty();
+      this.#reportEmpty();
     });
   }
 
@@ -212,7 +212,7 @@ export class ChangeSender {
     return true;
   }
 
-  #tellEmpty(): void {
+  #reportEmpty(): void {
     if (this.#isSending || (this.#queue.length > 0 && this.#failures === 0)) return;
     const done = this.#whenEmpty;
     this.#whenEmpty = undefined;

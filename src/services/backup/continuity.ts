@@ -24,7 +24,7 @@ import type { BackupHost } from './host.ts';
 import { cutMark, markDigits, stamp } from './names.ts';
 import type { StoredFile } from './store.ts';
 import type { StreamTime } from './stream-time.ts';
-import { lateAfter, type Target } from './target.ts';
+import { overdueAfterMs, type Target } from './target.ts';
 
 /** While nothing changes, an empty change file is written at this interval. */
 export const idleUs = 60_000_000;
@@ -68,7 +68,7 @@ export class Continuity {
     const { news } = target;
     if (news === undefined || this.#isFilling) return;
     target.news = undefined;
-    const dueMs = this.#server.engine.keyspace.nowMs - lateAfter(everySeconds);
+    const dueMs = this.#server.engine.keyspace.nowMs - overdueAfterMs(everySeconds);
     const runs = this.#reserve.missing(news, dueMs);
     this.wasMissing = runs.length > 0;
     if (!this.wasMissing) return;
@@ -90,7 +90,7 @@ export class Continuity {
     this.#markedUs = nowUs;
     const mark = this.#newMark();
     const texts = [`${timeMark}${engine.keyspace.nowMs}`, cutMark + mark];
-    if (replication.tell(texts)) this.#marked(mark);
+    if (replication.annotate(texts)) this.#marked(mark);
   }
 
   #newMark(): string {
@@ -134,7 +134,7 @@ export class Continuity {
       if (runs.length > 0) this.#fill(target, runs, done);
       else done();
     };
-    target.store.list(target.folder, listed, after);
+    target.store.list(target.directory, listed, after);
     return true;
   }
 

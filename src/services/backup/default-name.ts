@@ -22,7 +22,7 @@ export function defaultName(server: BackupHost): string {
   const { disk, host } = server.platform;
   const current = hostAndPort(server);
   // Servers with different ports may share a data directory.
-  const path = pathIn(host.currentFolder(), `backup-name-${portOf(server)}.txt`);
+  const path = pathIn(host.currentDirectory(), `backup-name-${portOf(server)}.txt`);
   const fallBack = (problem: string): string => {
     const effect = `Backups are stored as ${current}, which changes with the host name`;
     server.log.write('warning', `${problem}. ${effect}; set backup-name to avoid that`);

@@ -12,7 +12,7 @@ import type { BackupStore, StoredFile } from './store.ts';
 
 const partial = '.part';
 
-export class FolderStore implements BackupStore {
+export class DirectoryStore implements BackupStore {
   readonly #disk: Disk;
   readonly #root: string;
 
@@ -22,20 +22,20 @@ export class FolderStore implements BackupStore {
     this.#root = root.replace(/\/+$/, '');
   }
 
-  folders(done: Done<readonly string[]>): void {
+  directories(done: Done<readonly string[]>): void {
     this.#disk.readDirectory(this.#root === '' ? '/' : this.#root, (names) => {
       if (names instanceof Failure) done(names);
-      else done(names.filter((name) => this.#isFolder(`${this.#root}/${name}`)));
+      else done(names.filter((name) => this.#isDirectory(`${this.#root}/${name}`)));
     });
   }
 
-  #isFolder(path: string): boolean {
+  #isDirectory(path: string): boolean {
     const stat = this.#disk.statNow(path);
     return !(stat instanceof Failure) && stat.kind === 'directory';
   }
 
-  list(folder: string, done: Done<readonly StoredFile[]>, after = ''): void {
-    this.#names(folder, (all) => {
+  list(directory: string, done: Done<readonly StoredFile[]>, after = ''): void {
+    this.#names(directory, (all) => {
       if (all instanceof Failure) {
         done(all);
         return;
@@ -47,7 +47,7 @@ export class FolderStore implements BackupStore {
           done(files);
           return;
         }
-        this.#disk.stat(this.#path(folder, names[at]), (stat) => {
+        this.#disk.stat(this.#path(directory, names[at]), (stat) => {
           const isFile = !(stat instanceof Failure) && stat.kind === 'file';
           if (isFile) files.push({ name: names[at], sizeBytes: stat.sizeBytes });
           next(at + 1);
@@ -57,15 +57,15 @@ export class FolderStore implements BackupStore {
     });
   }
 
-  #names(folder: string, done: Done<readonly string[]>): void {
-    this.#disk.readDirectory(`${this.#root}/${folder}`, (names) => {
+  #names(directory: string, done: Done<readonly string[]>): void {
+    this.#disk.readDirectory(`${this.#root}/${directory}`, (names) => {
       const isAbsent = names instanceof Failure && names.code === 'ENOENT';
       done(isAbsent ? [] : names);
     });
   }
 
-  tidy(folder: string, done: Done<undefined>): void {
-    this.#names(folder, (names) => {
+  tidy(directory: string, done: Done<undefined>): void {
+    this.#names(directory, (names) => {
       if (names instanceof Failure) {
         done(names);
         return;
@@ -73,15 +73,15 @@ export class FolderStore implements BackupStore {
       for (const name of names) {
         // `starling-backup run` may be writing a slots file while the first snapshot starts.
         if (name.endsWith(`.slots${partial}`)) continue;
-        if (name.endsWith(partial)) this.#disk.unlinkNow(this.#path(folder, name));
+        if (name.endsWith(partial)) this.#disk.unlinkNow(this.#path(directory, name));
       }
       done(undefined);
     });
   }
 
-  put(folder: string, name: string, bytes: Uint8Array, done: Done<undefined>): void {
-    const path = this.#path(folder, name + partial);
-    const failed = this.#make(folder);
+  put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void {
+    const path = this.#path(directory, name + partial);
+    const failed = this.#make(directory);
     if (failed !== undefined) {
       // The `stat` only makes the callback asynchronous.
       this.#disk.stat(this.#root, () => done(failed));
@@ -96,7 +96,7 @@ export class FolderStore implements BackupStore {
         file.sync((unsynced) =>
           file.close((unclosed) => {
             const wrong = unwritten ?? unsynced ?? unclosed;
-            if (wrong === undefined) this.putFile(folder, name, path, done);
+            if (wrong === undefined) this.putFile(directory, name, path, done);
             else this.#disk.unlink(path, () => done(wrong));
           }),
         ),
@@ -104,30 +104,30 @@ export class FolderStore implements BackupStore {
     });
   }
 
-  stagingFolder(folder: string): string {
-    this.#make(folder);
-    return `${this.#root}/${folder}`;
+  stagingDirectory(directory: string): string {
+    this.#make(directory);
+    return `${this.#root}/${directory}`;
   }
 
-  putFile(folder: string, name: string, path: string, done: Done<undefined>): void {
+  putFile(directory: string, name: string, path: string, done: Done<undefined>): void {
     const disk = this.#disk;
-    disk.rename(path, this.#path(folder, name), (failed) => {
-      if (failed === undefined) disk.syncDirectory(`${this.#root}/${folder}`, done);
+    disk.rename(path, this.#path(directory, name), (failed) => {
+      if (failed === undefined) disk.syncDirectory(`${this.#root}/${directory}`, done);
       else disk.unlink(path, () => done(failed));
     });
   }
 
-  pathOf(folder: string, name: string): string {
-    return this.#path(folder, name);
+  pathOf(directory: string, name: string): string {
+    return this.#path(directory, name);
   }
 
   readAt(
-    folder: string,
+    directory: string,
     name: string,
     { at, bytesMax }: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void {
-    this.#disk.open(this.#path(folder, name), 'read', (file) => {
+    this.#disk.open(this.#path(directory, name), 'read', (file) => {
       if (file instanceof Failure) {
         done(file);
         return;
@@ -139,20 +139,20 @@ export class FolderStore implements BackupStore {
     });
   }
 
-  remove(folder: string, name: string, done: Done<undefined>): void {
-    this.#disk.unlink(this.#path(folder, name), done);
+  remove(directory: string, name: string, done: Done<undefined>): void {
+    this.#disk.unlink(this.#path(directory, name), done);
   }
 
-  #path(folder: string, name: string): string {
-    return `${this.#root}/${folder}/${name}`;
+  #path(directory: string, name: string): string {
+    return `${this.#root}/${directory}/${name}`;
   }
 
   /** Creates the directory. The root must exist, so nothing is written if a disk is not mounted. */
-  #make(folder: string): Failure | undefined {
-    if (!this.#isFolder(this.#root)) {
+  #make(directory: string): Failure | undefined {
+    if (!this.#isDirectory(this.#root)) {
       return new Failure('ENOENT', `The backup directory ${this.#root} does not exist`);
     }
-    const made = this.#disk.mkdirNow(`${this.#root}/${folder}`);
+    const made = this.#disk.mkdirNow(`${this.#root}/${directory}`);
     if (made === undefined) return this.#disk.syncDirectoryNow(this.#root || '/');
     return made.code === 'EEXIST' ? undefined : made;
   }

@@ -46,11 +46,11 @@ export class EncryptedStore implements BackupStore {
     this.#inner = options.store;
   }
 
-  folders(done: Done<readonly string[]>): void {
-    this.#inner.folders(done);
+  directories(done: Done<readonly string[]>): void {
+    this.#inner.directories(done);
   }
 
-  list(folder: string, done: Done<readonly StoredFile[]>, after = ''): void {
+  list(directory: string, done: Done<readonly StoredFile[]>, after = ''): void {
     const listed: Done<readonly StoredFile[]> = (files) => {
       if (files instanceof Failure) {
         done(files);
@@ -60,16 +60,16 @@ export class EncryptedStore implements BackupStore {
       const shown = files.map(({ name, sizeBytes }) => {
         if (!name.endsWith(ending)) return { name, sizeBytes };
         const plain = name.slice(0, -ending.length);
-        this.#encryptedSizes.set(`${folder}/${plain}`, sizeBytes);
+        this.#encryptedSizes.set(`${directory}/${plain}`, sizeBytes);
         return { name: plain, sizeBytes };
       });
       done(shown);
     };
-    this.#inner.list(folder, listed, after);
+    this.#inner.list(directory, listed, after);
   }
 
-  tidy(folder: string, done: Done<undefined>): void {
-    this.#inner.tidy(folder, done);
+  tidy(directory: string, done: Done<undefined>): void {
+    this.#inner.tidy(directory, done);
   }
 
   /** Returns undefined if encryption is off. */
@@ -78,13 +78,13 @@ export class EncryptedStore implements BackupStore {
     return recipients.length === 0 ? undefined : this.#options.encryption.encrypt(recipients);
   }
 
-  put(folder: string, name: string, bytes: Uint8Array, done: Done<undefined>): void {
+  put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void {
     const encryptor = this.#encryptor();
-    if (encryptor === undefined) this.#inner.put(folder, name, bytes, done);
+    if (encryptor === undefined) this.#inner.put(directory, name, bytes, done);
     else if (encryptor instanceof Failure) this.#refuse(encryptor, done);
     else {
       const ciphertext = joinBytes([encryptor.head, encryptor.next(bytes, true)]);
-      this.#inner.put(folder, name + ending, ciphertext, done);
+      this.#inner.put(directory, name + ending, ciphertext, done);
     }
   }
 
@@ -93,27 +93,27 @@ export class EncryptedStore implements BackupStore {
     this.#options.disk.stat('.', () => done(why));
   }
 
-  stagingFolder(folder: string): string | undefined {
-    return this.#inner.stagingFolder(folder);
+  stagingDirectory(directory: string): string | undefined {
+    return this.#inner.stagingDirectory(directory);
   }
 
-  pathOf(folder: string, name: string): string | undefined {
-    return this.#encryptedSizes.has(`${folder}/${name}`)
+  pathOf(directory: string, name: string): string | undefined {
+    return this.#encryptedSizes.has(`${directory}/${name}`)
       ? undefined
-      : this.#inner.pathOf(folder, name);
+      : this.#inner.pathOf(directory, name);
   }
 
-  putFile(folder: string, name: string, path: string, done: Done<undefined>): void {
+  putFile(directory: string, name: string, path: string, done: Done<undefined>): void {
     const { disk } = this.#options;
     const encryptor = this.#encryptor();
     if (encryptor === undefined) {
-      this.#inner.putFile(folder, name, path, done);
+      this.#inner.putFile(directory, name, path, done);
       return;
     }
     const target = `${path}.part`;
     const end = (failed: Failure | undefined): void =>
       disk.unlink(path, () => {
-        if (failed === undefined) this.#inner.putFile(folder, name + ending, target, done);
+        if (failed === undefined) this.#inner.putFile(directory, name + ending, target, done);
         else disk.unlink(target, () => done(failed));
       });
     if (encryptor instanceof Failure) end(encryptor);
@@ -143,18 +143,18 @@ export class EncryptedStore implements BackupStore {
   }
 
   readAt(
-    folder: string,
+    directory: string,
     name: string,
     range: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void {
-    const path = `${folder}/${name}`;
+    const path = `${directory}/${name}`;
     const sizeBytes = this.#encryptedSizes.get(path);
     if (sizeBytes === undefined) {
-      this.#inner.readAt(folder, name, range, done);
+      this.#inner.readAt(directory, name, range, done);
       return;
     }
-    this.#open(folder, name, (decryptor) => {
+    this.#open(directory, name, (decryptor) => {
       if (decryptor instanceof Failure) {
         done(decryptor);
         return;
@@ -167,7 +167,7 @@ export class EncryptedStore implements BackupStore {
         done(new Uint8Array(0));
         return;
       }
-      this.#inner.readAt(folder, name + ending, { at, bytesMax }, (ciphertext) => {
+      this.#inner.readAt(directory, name + ending, { at, bytesMax }, (ciphertext) => {
         if (ciphertext instanceof Failure) {
           done(ciphertext);
           return;
@@ -180,8 +180,8 @@ export class EncryptedStore implements BackupStore {
   }
 
   /** Caches only the last decryptor, because files are read sequentially. */
-  #open(folder: string, name: string, done: Done<Decryptor>): void {
-    const path = `${folder}/${name}`;
+  #open(directory: string, name: string, done: Done<Decryptor>): void {
+    const path = `${directory}/${name}`;
     const { identities, encryption } = this.#options;
     if (this.#opened?.path === path) {
       done(this.#opened.decryptor);
@@ -193,16 +193,16 @@ export class EncryptedStore implements BackupStore {
       this.#refuse(new Failure('EACCES', `The backup is encrypted. ${advice}`), done);
       return;
     }
-    this.#inner.readAt(folder, name + ending, { at: 0, bytesMax: headBytesMax }, (head) => {
+    this.#inner.readAt(directory, name + ending, { at: 0, bytesMax: headBytesMax }, (head) => {
       const decryptor = head instanceof Failure ? head : encryption.decrypt(identities, head);
       if (!(decryptor instanceof Failure)) this.#opened = { path, decryptor };
       done(decryptor);
     });
   }
 
-  remove(folder: string, name: string, done: Done<undefined>): void {
-    const isEncrypted = this.#encryptedSizes.has(`${folder}/${name}`);
-    this.#inner.remove(folder, isEncrypted ? name + ending : name, done);
+  remove(directory: string, name: string, done: Done<undefined>): void {
+    const isEncrypted = this.#encryptedSizes.has(`${directory}/${name}`);
+    this.#inner.remove(directory, isEncrypted ? name + ending : name, done);
   }
 }
 

@@ -117,8 +117,8 @@ export class BackupHealth {
 
   tick(): void {
     const { ageLimitMs = 0, ageMs = 0, health, safeMs } = this.report();
-    const lacksNews = health !== 'unknown' && (safeMs === undefined || ageMs > surveyMs);
-    if (lacksNews && (this.#everyMs > 0 || this.#isSnapshotDue)) this.#target.survey(surveyMs);
+    const isStale = health !== 'unknown' && (safeMs === undefined || ageMs > surveyMs);
+    if (isStale && (this.#everyMs > 0 || this.#isSnapshotDue)) this.#target.survey(surveyMs);
     const isLost = this.#hasLostPrimary;
     if (this.#begins('link', isLost)) this.#warn(`Backups are not advancing: ${noPrimary}`);
     if (this.#begins('skipped', isLost && this.#isSnapshotDue)) {
@@ -219,6 +219,6 @@ export class BackupHealth {
         ? 'no backup has been stored'
         : `the newest safe data is from ${isoText(safeMs)}`;
     if (this.#activity.role !== 'delegated') return fact;
-    return `${fact}; check the replica that makes the backups, and that it uses the name ${this.#target.folder}`;
+    return `${fact}; check the replica that makes the backups, and that it uses the name ${this.#target.directory}`;
   }
 }

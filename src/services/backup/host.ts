@@ -54,7 +54,7 @@ interface ReplicationRole {
   /** `isStamped` makes the replication stream carry the time of each change. */
   readonly stream: { isStamped: boolean };
   /** Writes notes into the replication stream. Returns false if that is not possible now. */
-  tell(texts: readonly string[]): boolean;
+  annotate(texts: readonly string[]): boolean;
 }
 
 interface AttachedReplica {

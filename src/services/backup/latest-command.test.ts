@@ -22,12 +22,16 @@ test('a command is found after a snapshot whose own change log ended before it',
   add(changesName({ atMs: 22_000, stream: first, number: 3 }), 'FLUSHALL');
   const stored = [...contents].map(([name, { length: sizeBytes }]) => ({ name, sizeBytes }));
   const store = {
-    readAt: (_folder, name, { at, bytesMax }, done) =>
+    readAt: (_directory, name, { at, bytesMax }, done) =>
       done((contents.get(name) ?? new Uint8Array(0)).slice(at, at + bytesMax)),
   } as Pick<BackupStore, 'readAt'>;
-  planBefore({ store, folder: 'one', files: backupFiles(stored) }, { name: 'FLUSHALL' }, (plan) => {
-    assert('snapshot' in plan, String(plan));
-    assert.equal(plan.snapshot.atMs, 10_000);
-    assert.equal(plan.changes.at(-1)?.atMs, 22_000);
-  });
+  planBefore(
+    { store, directory: 'one', files: backupFiles(stored) },
+    { name: 'FLUSHALL' },
+    (plan) => {
+      assert('snapshot' in plan, String(plan));
+      assert.equal(plan.snapshot.atMs, 10_000);
+      assert.equal(plan.changes.at(-1)?.atMs, 22_000);
+    },
+  );
 });

@@ -50,7 +50,7 @@ export function planBefore(
 
 /** `done` receives the number of files up to and including the one with the last match. */
 function scanFiles(
-  { folder, store }: BackupSource,
+  { directory, store }: BackupSource,
   { files, scan }: { readonly scan: ChangesScan; readonly files: readonly ChangesFile[] },
   done: Done<number>,
 ): void {
@@ -60,7 +60,7 @@ function scanFiles(
       done(count);
       return;
     }
-    readWholeFile(store, folder, files[index], (bytes) => {
+    readWholeFile(store, directory, files[index], (bytes) => {
       const { found } = scan;
       const fault = bytes instanceof Failure ? bytes : scan.addFile(files[index], bytes);
       if (scan.found !== found) count = index + 1;

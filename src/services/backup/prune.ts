@@ -4,23 +4,24 @@ import { dayMs } from '../../base/calendar.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import { backupFiles } from './catalog.ts';
 import type { BackupHost } from './host.ts';
-import { type Retention, superfluous } from './retention.ts';
+import { filesToPrune, type Retention } from './retention.ts';
 import type { Target } from './target.ts';
 
 /** Stops at the first file that cannot be removed. */
 export function prune(server: BackupHost, target: Target, done: Done<undefined>): void {
-  const { folder, store } = target;
-  store.list(folder, (stored) => {
+  const { directory, store } = target;
+  store.list(directory, (stored) => {
     if (stored instanceof Failure) {
       done(stored);
       return;
     }
     target.learn(stored);
     const { nowMs } = server.engine.keyspace;
-    const files = superfluous(backupFiles(stored), retentionOf(server), nowMs);
+    const files = filesToPrune(backupFiles(stored), retentionOf(server), nowMs);
     const next = (at: number): void => {
       if (at === files.length) done(undefined);
-      else store.remove(folder, files[at].name, (failed) => (failed ? done(failed) : next(at + 1)));
+      else
+        store.remove(directory, files[at].name, (failed) => (failed ? done(failed) : next(at + 1)));
     };
     next(0);
   });

@@ -13,7 +13,7 @@ import type { BackupStore } from './store.ts';
 
 export interface StoredSnapshot {
   readonly store: BackupStore;
-  readonly folder: string;
+  readonly directory: string;
   readonly name: string;
   readonly sizeBytes: number;
 }
@@ -23,18 +23,18 @@ export const damaged = 'EBROKEN';
 
 /** `done` receives undefined if the snapshot is valid. */
 export function readBack(server: BackupHost, stored: StoredSnapshot, done: Done<undefined>): void {
-  const { folder, name, sizeBytes, store } = stored;
-  const path = store.pathOf(folder, name);
+  const { directory, name, sizeBytes, store } = stored;
+  const path = store.pathOf(directory, name);
   if (path !== undefined) {
     load(server, path, done);
     return;
   }
   const { disk, host } = server.platform;
-  const copy = pathIn(host.currentFolder(), `temp-backup-${folder}.trial`);
+  const copy = pathIn(host.currentDirectory(), `temp-backup-${directory}.trial`);
   const [snapshot] = backupFiles([{ name, sizeBytes }]);
   if (snapshot?.is !== 'snapshot') return;
   const plan = { snapshot, changes: [], toSecond: undefined };
-  new Restore(disk, { store, folder, plan }).toFile(copy, (failed) => {
+  new Restore(disk, { store, directory, plan }).toFile(copy, (failed) => {
     if (failed !== undefined) {
       done(failed);
       return;
@@ -45,11 +45,11 @@ export function readBack(server: BackupHost, stored: StoredSnapshot, done: Done<
 
 function load({ engine, platform }: BackupHost, path: string, done: Done<undefined>): void {
   const { databases, nowMs } = engine.keyspace;
-  const said: string[] = [];
-  const owner = { reported: (line: unknown) => void said.push(String(line)) };
+  const messages: string[] = [];
+  const owner = { reported: (line: unknown) => void messages.push(String(line)) };
   const data = { path, databases: databases.length, nowMs };
   const job = platform.threads.run(trialLoadJob, data, owner, (failed) =>
-    done(failed ?? (said.length === 0 ? undefined : new Failure(damaged, said[0]))),
+    done(failed ?? (messages.length === 0 ? undefined : new Failure(damaged, messages[0]))),
   );
   if (job instanceof Failure) done(job);
 }

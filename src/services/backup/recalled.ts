@@ -27,8 +27,8 @@ export function recall(
 ): Recalled | undefined {
   const { cuts } = loading;
   const last = cuts.at(-1);
-  const { folder, manifest } = aof.log;
-  const paths = loadedFiles(manifest).map(({ name }) => folder.pathOf(name));
+  const { directory, manifest } = aof.log;
+  const paths = loadedFiles(manifest).map(({ name }) => directory.pathOf(name));
   const between = (from: LogCut, to?: LogCut): Uint8Array | undefined =>
     readBetween(platform.disk, paths, { from, to, bytesMax });
   const rest = last && between(last);

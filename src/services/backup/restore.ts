@@ -33,7 +33,7 @@ const pieceBytes = 8 * 1024 * 1024;
 export interface RestoreSource {
   readonly store: Pick<BackupStore, 'readAt'>;
   /** The server's directory in the store. */
-  readonly folder: string;
+  readonly directory: string;
   /** All files in that directory, if they are known. */
   readonly files?: readonly BackupFile[];
   readonly plan: RestorePlan;
@@ -79,21 +79,24 @@ export class Restore {
   }
 
   /** Writes an append-only directory, which must be empty or absent. */
-  toLog(folder: string, logName: string, done: Done<RestoredLog>): void {
+  toLog(directory: string, logName: string, done: Done<RestoredLog>): void {
     const disk = this.#disk;
-    const made = disk.mkdirNow(folder);
-    const names = disk.readDirectoryNow(folder);
+    const made = disk.mkdirNow(directory);
+    const names = disk.readDirectoryNow(directory);
     if (names instanceof Failure || names.length > 0) {
       const failed = names instanceof Failure ? (made ?? names) : failure('ENOTEMPTY');
-      disk.stat(folder, () => done(failed));
+      disk.stat(directory, () => done(failed));
       return;
     }
     const { base, increment, manifest } = restoredLog(logName);
-    this.toParts({ base: `${folder}/${base}`, increment: `${folder}/${increment}` }, (result) => {
-      const text = formatManifest(manifest);
-      if (result instanceof Failure) done(result);
-      else done(disk.replaceTextNow(`${folder}/${manifestName(logName)}`, text) ?? result);
-    });
+    this.toParts(
+      { base: `${directory}/${base}`, increment: `${directory}/${increment}` },
+      (result) => {
+        const text = formatManifest(manifest);
+        if (result instanceof Failure) done(result);
+        else done(disk.replaceTextNow(`${directory}/${manifestName(logName)}`, text) ?? result);
+      },
+    );
   }
 
   /** Writes the base and the incremental file, replacing files at these paths. */
@@ -117,7 +120,7 @@ export class Restore {
 
   /** Concatenates the change files and truncates the result at the recovery point. */
   #copyChanges(path: string, done: Done<number>): void {
-    const { before, folder, plan, store } = this.#source;
+    const { before, directory, plan, store } = this.#source;
     const scan = new ChangesScan(plan.toSecond, before);
     let bytesKept = 0;
     const ended = (failed: Failure | undefined): void => done(failed ?? bytesKept);
@@ -133,7 +136,7 @@ export class Restore {
           file.truncate(bytesKept, end);
           return;
         }
-        readWholeFile(store, folder, one, (bytes) => {
+        readWholeFile(store, directory, one, (bytes) => {
           if (bytes instanceof Failure) {
             end(bytes);
             return;
@@ -189,8 +192,8 @@ class SnapshotCopy {
   }
 
   run(): void {
-    const { folder, plan, store } = this.#source;
-    store.readAt(folder, plan.snapshot.name, { at: this.#at, bytesMax: pieceBytes }, (bytes) => {
+    const { directory, plan, store } = this.#source;
+    store.readAt(directory, plan.snapshot.name, { at: this.#at, bytesMax: pieceBytes }, (bytes) => {
       this.#next = bytes;
       if (!this.#isWriting) this.#writeNext();
     });

@@ -19,7 +19,7 @@ export interface Retention {
 const hourMs = 3_600_000;
 
 /** Returns the files to delete, in a safe order. */
-export function superfluous(
+export function filesToPrune(
   files: readonly BackupFile[],
   retention: Retention,
   nowMs: number,

@@ -1,7 +1,7 @@
 /** Locates a server's backup in a destination, and plans its restore to a point in time. */
 
 import { isoText } from '../../base/calendar.ts';
-import { isOfWindows } from '../../base/paths.ts';
+import { isWindowsPath } from '../../base/paths.ts';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { backupFiles, planRestore, type RestorePlan, recoveryPointMs } from './catalog.ts';
@@ -12,11 +12,11 @@ import { isTop, openStore, type StoreAccess } from './stores.ts';
 
 export interface BackupSource {
   readonly store: Pick<BackupStore, 'readAt'>;
-  readonly folder: string;
+  readonly directory: string;
   readonly files: readonly BackupFile[];
 }
 
-type Destination = StoreAccess & { readonly place: string };
+type Destination = StoreAccess & { readonly destination: string };
 
 /** The code of a Failure that the user can accept, at the price of an earlier recovery point. */
 export const gapCode = 'EGAP';
@@ -26,49 +26,56 @@ export const idleMsMax = 120_000;
 /** The stream id of snapshots that were taken without a change log. */
 const noChangeLog = /^0+$/;
 
-/** Finds the only backup in a destination, or the one whose directory `place` names. */
+/** Finds the only backup in a destination, or the one whose directory `destination` names. */
 export function findSource(platform: Platform, where: Destination, done: Done<BackupSource>): void {
   findSources(platform, where, (sources) => {
     if (sources instanceof Failure) done(sources);
-    else done(sources.length === 1 ? sources[0] : severalBackups(where.place, sources));
+    else done(sources.length === 1 ? sources[0] : severalBackups(where.destination, sources));
   });
 }
 
-export function severalBackups(place: string, sources: readonly BackupSource[]): Failure {
-  const list = sources.map(({ folder }) => `${place.replace(/\/+$/, '')}/${folder}`).join(', ');
+export function severalBackups(destination: string, sources: readonly BackupSource[]): Failure {
+  const list = sources
+    .map(({ directory }) => `${destination.replace(/\/+$/, '')}/${directory}`)
+    .join(', ');
   return new Failure('EMANY', `The destination holds several backups. Specify one of: ${list}`);
 }
 
-/** Finds all backups in a destination, or the one whose directory `place` names. At least one. */
+/**
+ * Finds all backups in a destination, or the one whose directory `destination` names. At least one.
+ */
 export function findSources(
   platform: Platform,
-  { place, ...access }: Destination,
+  { destination, ...access }: Destination,
   done: Done<readonly BackupSource[]>,
 ): void {
-  const hasBackslashes = isOfWindows(platform.host.currentFolder());
-  const path = (hasBackslashes ? place.replaceAll('\\', '/') : place).replace(/\/+$/, '');
+  const hasBackslashes = isWindowsPath(platform.host.currentDirectory());
+  const path = (hasBackslashes ? destination.replaceAll('\\', '/') : destination).replace(
+    /\/+$/,
+    '',
+  );
   const cut = path.lastIndexOf('/');
   const found: BackupSource[] = [];
   // Each directory gets its own store, which remembers the encrypted files of its last listing.
-  const read = (parent: string, folder: string, next: () => void): void => {
+  const read = (parent: string, directory: string, next: () => void): void => {
     const store = openStore(platform, parent, access);
-    store.list(folder, (stored) => {
+    store.list(directory, (stored) => {
       if (stored instanceof Failure && !isMissing(stored)) {
         done(stored);
         return;
       }
       const files = stored instanceof Failure ? [] : backupFiles(stored);
-      if (files.length > 0) found.push({ store, folder, files });
+      if (files.length > 0) found.push({ store, directory, files });
       next();
     });
   };
   const readEach = (names: readonly string[], at: number): void => {
     if (at < names.length) read(path || '/', names[at], () => readEach(names, at + 1));
-    else done(found.length > 0 ? found : noBackup(place));
+    else done(found.length > 0 ? found : noBackup(destination));
   };
   const readChildren = (): void =>
-    openStore(platform, path || '/', access).folders((names) => {
-      if (names instanceof Failure) done(isMissing(names) ? noBackup(place) : names);
+    openStore(platform, path || '/', access).directories((names) => {
+      if (names instanceof Failure) done(isMissing(names) ? noBackup(destination) : names);
       else readEach(names.toSorted(), 0);
     });
   if (isTop(path)) readChildren();
@@ -82,8 +89,8 @@ function isMissing({ code }: Failure): boolean {
   return code === 'ENOENT' || code === 'ENOTDIR';
 }
 
-function noBackup(place: string): Failure {
-  return new Failure('ENOENT', `No backup was found in ${place}`);
+function noBackup(destination: string): Failure {
+  return new Failure('ENOENT', `No backup was found in ${destination}`);
 }
 
 /**

@@ -14,29 +14,29 @@ export interface StoredFile {
 
 export interface BackupStore {
   /** Lists the directories of the servers that have backups here. */
-  folders(done: Done<readonly string[]>): void;
+  directories(done: Done<readonly string[]>): void;
   /**
    * Lists a directory's files; a missing directory is empty. Only names that sort after `after` are
    * needed.
    */
-  list(folder: string, done: Done<readonly StoredFile[]>, after?: string): void;
+  list(directory: string, done: Done<readonly StoredFile[]>, after?: string): void;
   /** Removes the remains of interrupted uploads. Must not run during an upload to the directory. */
-  tidy(folder: string, done: Done<undefined>): void;
-  put(folder: string, name: string, bytes: Uint8Array, done: Done<undefined>): void;
+  tidy(directory: string, done: Done<undefined>): void;
+  put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void;
   /**
    * Returns the best directory in which to write a file for `putFile`; undefined if any will do.
    */
-  stagingFolder(folder: string): string | undefined;
+  stagingDirectory(directory: string): string | undefined;
   /** Moves a local file into the store. The local file is removed even on failure. */
-  putFile(folder: string, name: string, path: string, done: Done<undefined>): void;
+  putFile(directory: string, name: string, path: string, done: Done<undefined>): void;
   /** Returns a local path at which the file can be read directly, if there is one. */
-  pathOf(folder: string, name: string): string | undefined;
+  pathOf(directory: string, name: string): string | undefined;
   /** Reads `bytesMax` bytes from offset `at`, or fewer at the end of the file. */
   readAt(
-    folder: string,
+    directory: string,
     name: string,
     range: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void;
-  remove(folder: string, name: string, done: Done<undefined>): void;
+  remove(directory: string, name: string, done: Done<undefined>): void;
 }

@@ -1,12 +1,12 @@
 /** Opens a backup destination: a directory or `s3://BUCKET/PREFIX`. */
 
-import { splitBlanks } from '../../base/ascii.ts';
+import { splitOnWhitespace } from '../../base/ascii.ts';
 import { fileLines } from '../../base/byte-text.ts';
 import { absolutePath } from '../../base/paths.ts';
 import type { Config } from '../../engine/config/config.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { FolderStore } from './directory-store.ts';
+import { DirectoryStore } from './directory-store.ts';
 import { EncryptedStore } from './encrypted-store.ts';
 import { type S3Directive, s3Settings } from './s3/settings.ts';
 import { S3Store } from './s3/store.ts';
@@ -26,13 +26,13 @@ export interface StoreAccess {
 
 export function openStore(
   platform: Platform,
-  place: string,
+  destination: string,
   { directive = () => '', identities = [], recipients = () => [] }: StoreAccess,
 ): BackupStore {
   const { disk, host, encryption } = platform;
-  const store = place.startsWith(scheme)
-    ? new S3Store(platform, s3Settings(platform, directive), place.slice(scheme.length))
-    : new FolderStore(disk, absolutePath(host.currentFolder(), place));
+  const store = destination.startsWith(scheme)
+    ? new S3Store(platform, s3Settings(platform, directive), destination.slice(scheme.length))
+    : new DirectoryStore(disk, absolutePath(host.currentDirectory(), destination));
   if (encryption === undefined) return store;
   return new EncryptedStore({ store, disk, encryption, recipients, identities });
 }
@@ -41,7 +41,7 @@ export function openStore(
 export function accessOf(config: Config): StoreAccess {
   return {
     directive: (name) => config.textOf(`backup-s3-${name}`),
-    recipients: () => splitBlanks(config.text('backup-recipients')),
+    recipients: () => splitOnWhitespace(config.text('backup-recipients')),
   };
 }
 
@@ -51,10 +51,10 @@ export function identitiesIn({ disk }: Platform, path: string): readonly string[
   if (text instanceof Failure) return new Failure(text.code, `${path}: ${text.message}`);
   return fileLines(text)
     .split('\n')
-    .flatMap((line) => (line.startsWith('#') ? [] : splitBlanks(line)));
+    .flatMap((line) => (line.startsWith('#') ? [] : splitOnWhitespace(line)));
 }
 
 /** Returns true if the destination is the root of an S3 bucket. */
-export function isTop(place: string): boolean {
-  return place.startsWith(scheme) && !place.slice(scheme.length).includes('/');
+export function isTop(destination: string): boolean {
+  return destination.startsWith(scheme) && !destination.slice(scheme.length).includes('/');
 }

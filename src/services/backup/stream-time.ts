@@ -15,29 +15,29 @@ const silentUsMax = 5_000_000;
 
 export class StreamTime implements StreamClock {
   readonly #server: BackupHost;
-  #toldMs: number | undefined;
-  #toldUs = 0;
+  #markedMs: number | undefined;
+  #markedUs = 0;
 
   constructor(server: BackupHost) {
     this.#server = server;
   }
 
   /** True if this server is a replica whose primary sends times. */
-  get isTold(): boolean {
-    return this.#toldMs !== undefined && this.#server.replication.isReplica;
+  get hasMark(): boolean {
+    return this.#markedMs !== undefined && this.#server.replication.isReplica;
   }
 
   get nowMs(): number {
     const { engine, replication } = this.#server;
-    return (replication.isReplica ? this.#toldMs : undefined) ?? engine.keyspace.nowMs;
+    return (replication.isReplica ? this.#markedMs : undefined) ?? engine.keyspace.nowMs;
   }
 
   /** Handles a time sent by the primary. */
-  tell(text: string): void {
+  applyMark(text: string): void {
     const { engine, replication } = this.#server;
     if (!replication.isReplica || !/^\d{12,14}$/.test(text)) return;
-    this.#toldMs = Number(text);
-    this.#toldUs = engine.monotonicUs();
+    this.#markedMs = Number(text);
+    this.#markedUs = engine.monotonicUs();
   }
 
   /** `hasChanged` is true if the data has changed since the last tick. */
@@ -46,8 +46,8 @@ export class StreamTime implements StreamClock {
     const nowUs = engine.monotonicUs();
     if (!replication.isReplica) {
       // If this server becomes a replica, it has all changes up to this time.
-      this.#toldMs = engine.keyspace.nowMs;
-      this.#toldUs = nowUs;
-    } else if (hasChanged && nowUs - this.#toldUs > silentUsMax) this.#toldMs = undefined;
+      this.#markedMs = engine.keyspace.nowMs;
+      this.#markedUs = nowUs;
+    } else if (hasChanged && nowUs - this.#markedUs > silentUsMax) this.#markedMs = undefined;
   }
 }

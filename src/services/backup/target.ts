@@ -39,7 +39,7 @@ const noRival = { name: '', stream: '', atMs: Number.NEGATIVE_INFINITY };
 
 export class Target {
   readonly store: BackupStore;
-  readonly folder: string;
+  readonly directory: string;
   /** The monotonic time of the last listing, or undefined before the first. */
   listedUs: number | undefined;
   /** The start time of the latest snapshot. */
@@ -85,13 +85,13 @@ export class Target {
     this.isShareable = name !== '' || config.bool('cluster-enabled');
     const address = hostAndPort(server);
     const own = this.isShareable ? address : defaultName(server);
-    this.folder = name || shardFolder(server) || own;
+    this.directory = name || shardDirectory(server) || own;
     const digitsOf = (text: string): string => {
       const identity = latin1Bytes(`${text} ${cluster?.cluster.myself.id ?? ''}`);
       return crc16(identity, 0, identity.length).toString(16).padStart(serverDigits, '0');
     };
     this.#digits = digitsOf(own);
-    this.temporaryName = `temp-backup-${this.folder}-${digitsOf(address)}.part`;
+    this.temporaryName = `temp-backup-${this.directory}-${digitsOf(address)}.part`;
     this.#surveyedUs = engine.monotonicUs();
   }
 
@@ -112,10 +112,10 @@ export class Target {
     const isFirst = this.listedUs === undefined;
     // A server that uploads changes starts with a snapshot regardless, so it can skip the full
     // listing.
-    const isHasty = isFirst && this.#server.config.integer('backup-changes-every') > 0;
-    const knownMs = isHasty ? engine.keyspace.nowMs : (this.lastMs ?? 0);
+    const isImmediate = isFirst && this.#server.config.integer('backup-changes-every') > 0;
+    const knownMs = isImmediate ? engine.keyspace.nowMs : (this.lastMs ?? 0);
     const fromMs = Math.min(knownMs, wantedMs, engine.keyspace.nowMs - silentMsMax);
-    const after = (isFirst && !isHasty) || fromMs <= 0 ? '' : stamp(fromMs);
+    const after = (isFirst && !isImmediate) || fromMs <= 0 ? '' : stamp(fromMs);
     const listed: Done<readonly StoredFile[]> = (stored) => {
       if (stored instanceof Failure) {
         if (!isFirst) this.listedUs = engine.monotonicUs();
@@ -126,10 +126,10 @@ export class Target {
       // Skip the cleanup if another server may be uploading. Its failure is ignored, because not
       // every store can list incomplete uploads and no backup depends on it.
       if (isFirst && !this.isCovered(engine.keyspace.nowMs))
-        this.store.tidy(this.folder, () => done(undefined));
+        this.store.tidy(this.directory, () => done(undefined));
       else done(undefined);
     };
-    this.store.list(this.folder, listed, after);
+    this.store.list(this.directory, listed, after);
   }
 
   learn(stored: readonly StoredFile[]): void {
@@ -153,7 +153,7 @@ export class Target {
     this.#rival = other ?? noRival;
     // The other server may have died, so even its latest file may be old.
     const everySeconds = this.#server.config.integer('backup-changes-every');
-    const isLate = this.#changedMs > this.#rival.atMs + lateAfter(everySeconds);
+    const isLate = this.#changedMs > this.#rival.atMs + overdueAfterMs(everySeconds);
     this.#unsentMs = isLate ? this.#rival.atMs : undefined;
   }
 
@@ -174,7 +174,7 @@ export class Target {
       this.#noteSafe(files);
       this.lastMs = files.findLast(({ is }) => is === 'snapshot')?.atMs ?? this.lastMs;
     };
-    this.store.list(this.folder, listed, this.safeMs === undefined ? '' : stamp(this.safeMs));
+    this.store.list(this.directory, listed, this.safeMs === undefined ? '' : stamp(this.safeMs));
   }
 
   /** Changes count only if their stream has a snapshot. */
@@ -210,7 +210,7 @@ export class Target {
   /** When the other server's upload of the local changes is due. */
   get #dueMs(): number {
     const everySeconds = this.#server.config.integer('backup-changes-every');
-    return (this.#unsentMs ?? Number.POSITIVE_INFINITY) + lateAfter(everySeconds);
+    return (this.#unsentMs ?? Number.POSITIVE_INFINITY) + overdueAfterMs(everySeconds);
   }
 
   /**
@@ -234,14 +234,14 @@ export class Target {
     if (this.#leaving.has(stream)) return;
     remember(this.#leaving, stream);
     const name = handoverName({ atMs: this.#server.engine.keyspace.nowMs, stream });
-    this.store.put(this.folder, name, new Uint8Array(0), (failed) => {
+    this.store.put(this.directory, name, new Uint8Array(0), (failed) => {
       // The next tick tries again.
       if (failed !== undefined) this.#leaving.delete(stream);
     });
   }
 
   /** In a cluster, uploads the shard's slots and epoch if they have changed. */
-  tellSlots(stream: string): void {
+  uploadSlots(stream: string): void {
     const { cluster, engine } = this.#server;
     if (cluster === undefined) return;
     const { myself } = cluster.cluster;
@@ -251,7 +251,7 @@ export class Target {
     if (told === this.#slots) return;
     this.#slots = told;
     const name = slotsName({ atMs: engine.keyspace.nowMs, stream, number });
-    this.store.put(this.folder, name, latin1Bytes(text + nameLine(name)), (failed) => {
+    this.store.put(this.directory, name, latin1Bytes(text + nameLine(name)), (failed) => {
       // The next tick tries again.
       if (failed !== undefined) this.#slots = '';
     });
@@ -266,11 +266,11 @@ function remember(streams: Set<string>, stream: string): void {
 }
 
 /** Returns the time in milliseconds after which a change that is not stored is overdue. */
-export function lateAfter(everySeconds: number): number {
+export function overdueAfterMs(everySeconds: number): number {
   return lateIntervals * everySeconds * 1000 + lateMs;
 }
 
 /** Returns the directory shared by the servers of this shard; empty outside a cluster. */
-export function shardFolder({ cluster }: BackupHost): string {
+export function shardDirectory({ cluster }: BackupHost): string {
   return cluster === undefined ? '' : `shard-${cluster.cluster.myself.shardId.slice(0, 12)}`;
 }

@@ -56,7 +56,7 @@ export class Verification {
       const fail = (): void =>
         done(new Failure(wrong.code, `it can't be read back: ${wrong.message}`));
       // Remove the damaged file, or a restore would choose it.
-      if (wrong.code === damaged) snapshot.store.remove(snapshot.folder, snapshot.name, fail);
+      if (wrong.code === damaged) snapshot.store.remove(snapshot.directory, snapshot.name, fail);
       else fail();
     });
   }

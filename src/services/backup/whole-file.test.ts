@@ -9,7 +9,7 @@ test('a file of any size is read in ranges that any store supports', () => {
   for (const sizeBytes of [0, 1, 8 * mebibyte, 20 * mebibyte]) {
     const content = new Uint8Array(sizeBytes).fill(7);
     const store = {
-      readAt(_folder, _name, { at, bytesMax }, done) {
+      readAt(_directory, _name, { at, bytesMax }, done) {
         assert(bytesMax <= 8 * mebibyte);
         done(content.subarray(at, at + bytesMax));
       },

@@ -8,14 +8,14 @@ const pieceBytes = 8 * 1024 * 1024;
 
 export function readWholeFile(
   store: Pick<BackupStore, 'readAt'>,
-  folder: string,
+  directory: string,
   { name, sizeBytes }: StoredFile,
   done: Done<Uint8Array>,
 ): void {
   const pieces: Uint8Array[] = [];
   const next = (at: number): void => {
     const bytesMax = Math.min(pieceBytes, Math.max(1, sizeBytes));
-    store.readAt(folder, name, { at, bytesMax }, (bytes) => {
+    store.readAt(directory, name, { at, bytesMax }, (bytes) => {
       if (bytes instanceof Failure) {
         done(bytes);
         return;

@@ -9,7 +9,7 @@ import { readSlotRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import type { ConsoleHost } from './host.ts';
 import { fieldOf, fieldsOf, itemsOf, type Json } from './json.ts';
 import type { RemoteNodes } from './remote-nodes.ts';
-import { type KnownNode, placeText, type SlotMove } from './subject.ts';
+import { endpointText, type KnownNode, type SlotMove } from './subject.ts';
 
 const askedMax = 100;
 const freshMs = 2000;
@@ -23,7 +23,7 @@ export interface NodeReport {
 
 interface Row extends NodeReport {
   readonly askedMs: number;
-  readonly isUnderWay: boolean;
+  readonly isInProgress: boolean;
 }
 
 const sections = ['INFO', 'server', 'memory', 'stats', 'replication'];
@@ -40,39 +40,40 @@ export class Census {
     this.#others = others;
   }
 
-  of({ place }: KnownNode): NodeReport | undefined {
-    return this.#rows.get(placeText(place));
+  of({ endpoint }: KnownNode): NodeReport | undefined {
+    return this.#rows.get(endpointText(endpoint));
   }
 
   /** Polls the nodes that are due, least recently polled first. */
   ask(nodes: readonly KnownNode[]): void {
     const nowMs = this.#host.platform.clock.nowMs();
-    const names = new Set(nodes.map(({ place }) => placeText(place)));
+    const names = new Set(nodes.map(({ endpoint }) => endpointText(endpoint)));
     for (const name of this.#rows.keys()) if (!names.has(name)) this.#rows.delete(name);
-    const underWay = [...this.#rows.values()].filter(({ isUnderWay }) => isUnderWay).length;
-    const rowOf = ({ place }: KnownNode): Row => this.#rows.get(placeText(place)) ?? unknown;
+    const inProgress = [...this.#rows.values()].filter(({ isInProgress }) => isInProgress).length;
+    const rowOf = ({ endpoint }: KnownNode): Row =>
+      this.#rows.get(endpointText(endpoint)) ?? unknown;
     const due = nodes
-      .filter((node) => !node.isHere && !rowOf(node).isUnderWay)
+      .filter((node) => !node.isHere && !rowOf(node).isInProgress)
       .filter((node) => nowMs - rowOf(node).askedMs >= freshMs)
       .sort((one, other) => rowOf(one).askedMs - rowOf(other).askedMs);
-    for (const node of due.slice(0, askedMax - underWay)) this.#ask(node, nowMs);
+    for (const node of due.slice(0, askedMax - inProgress)) this.#ask(node, nowMs);
   }
 
   #ask(node: KnownNode, askedMs: number): void {
-    const name = placeText(node.place);
+    const name = endpointText(node.endpoint);
     const before = this.#rows.get(name) ?? unknown;
-    this.#rows.set(name, { ...before, askedMs, isUnderWay: true });
+    this.#rows.set(name, { ...before, askedMs, isInProgress: true });
     const commands = node.slots.length > 0 ? [sections, migrations] : [sections];
-    this.#others.run(node.place, commands, ([info, moving = []]) => {
+    this.#others.run(node.endpoint, commands, ([info, moving = []]) => {
       if (!this.#rows.has(name)) return;
       const moves = itemsOf(moving).flatMap(moveOf);
-      this.#rows.set(name, { ...reportOf(info), moves, askedMs, isUnderWay: false });
+      this.#rows.set(name, { ...reportOf(info), moves, askedMs, isInProgress: false });
     });
   }
 }
 
 const nothing = { fields: new Map<string, string>(), why: undefined, moves: [] };
-const unknown: Row = { ...nothing, askedMs: 0, isUnderWay: false };
+const unknown: Row = { ...nothing, askedMs: 0, isInProgress: false };
 
 /** Converts an entry of CLUSTER GETSLOTMIGRATIONS, if it is a running export. */
 function moveOf(reply: Json): SlotMove[] {

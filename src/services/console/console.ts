@@ -20,22 +20,22 @@ import type { ConsoleLogin, Credentials } from './login.ts';
 import { ConsoleLogins } from './logins.ts';
 import { Pages } from './pages.ts';
 import type { NodeAddress } from './remote-nodes.ts';
-import { placeText, type Subject } from './subject.ts';
+import { endpointText, type Subject } from './subject.ts';
 import { askForTimeLine } from './time-line.ts';
 
 const loginBytesMax = 4096;
 const requestBytesMax = 2 * 1024 * 1024;
 const commandsMax = 1000;
 
-type Say = (status: number, value: Json, headers?: Readonly<Record<string, string>>) => void;
+type Respond = (status: number, value: Json, headers?: Readonly<Record<string, string>>) => void;
 
 interface Call {
   readonly request: HttpRequest;
-  readonly say: Say;
+  readonly respond: Respond;
 }
 
 /** A request from a logged-in user. */
-interface Question extends Call {
+interface AuthenticatedCall extends Call {
   readonly consoleLogin: ConsoleLogin;
   /** This node's address as the user reaches it. */
   readonly here: NodeAddress;
@@ -55,11 +55,11 @@ export class Console implements HttpRoutes {
     this.#subject = subject;
     this.#pages = new Pages(host.platform.packageFiles);
     this.consoleLogins = new ConsoleLogins(host, subject);
-    host.config.watch(['http-console', 'http-port'], () => this.follow());
+    host.config.watch(['http-console', 'http-port'], () => this.applyConfig());
   }
 
   /** Starts or stops the console according to the configuration. */
-  follow(): void {
+  applyConfig(): void {
     const { config } = this.#host;
     const isOn = config.bool('http-console') && config.integer('http-port') !== 0;
     if (isOn) this.#history ??= new History(this.#host, this.#subject.figures);
@@ -83,17 +83,17 @@ export class Console implements HttpRoutes {
   }
 
   handle(request: HttpRequest, reply: HttpReply): void {
-    const say: Say = (status, value, headers = {}) => {
+    const respond: Respond = (status, value, headers = {}) => {
       reply.send({ status, type: 'application/json', body: jsonBytes(value), headers });
     };
-    const wrong = this.#strangeness(request);
-    if (wrong !== undefined) say(403, { error: wrong });
+    const wrong = this.#crossSiteProblem(request);
+    if (wrong !== undefined) respond(403, { error: wrong });
     else if (Pages.isPage(request.path)) this.#pages.handle(request, reply);
-    else this.#call({ request, say });
+    else this.#call({ request, respond });
   }
 
   /** Returns an error if the request cannot have come from the console's own page. */
-  #strangeness({ headers, method }: HttpRequest): string | undefined {
+  #crossSiteProblem({ headers, method }: HttpRequest): string | undefined {
     const host = headers.get('host') ?? '';
     if (!this.#isOwnName(host)) {
       return `The host name ${host} is not listed in http-names`;
@@ -114,56 +114,59 @@ export class Console implements HttpRoutes {
   }
 
   #call(call: Call): void {
-    const { request, say } = call;
+    const { request, respond } = call;
     const consoleLogin = this.#loginOf(request);
     const what = `${request.method} ${request.path}`;
     if (what === 'POST /api/login') this.#login(call);
     else if (what === 'POST /api/logout') {
       consoleLogin?.leave();
-      say(200, {}, { 'Set-Cookie': `${this.#cookie}=; Path=/; Max-Age=0` });
+      respond(200, {}, { 'Set-Cookie': `${this.#cookie}=; Path=/; Max-Age=0` });
     } else if (consoleLogin === undefined) {
-      say(401, { error: 'Not logged in', needsPassword: !this.#host.engine.allowsUnauthenticated });
+      respond(401, {
+        error: 'Not logged in',
+        needsPassword: !this.#host.engine.allowsUnauthenticated,
+      });
     } else this.#answer(what, { ...call, consoleLogin, here: this.#placeFor(request) });
   }
 
-  #answer(what: string, question: Question): void {
+  #answer(what: string, question: AuthenticatedCall): void {
     switch (what) {
       case 'GET /api/session':
-        question.say(200, this.#session(question));
+        question.respond(200, this.#session(question));
         return;
       case 'POST /api/commands':
         this.#run(question);
         return;
       case 'GET /api/history':
-        if (!mayNot(question, 'info')) {
+        if (!rejectIfForbidden(question, 'info')) {
           const since = numberIn(question.request.query, 'since');
           const step = numberIn(question.request.query, 'step');
-          question.say(200, this.#history?.since(since, step) ?? {});
+          question.respond(200, this.#history?.since(since, step) ?? {});
         }
         return;
       case 'GET /api/topology':
-        if (!mayNot(question, 'info')) {
-          question.say(200, question.consoleLogin.topology.json(question.here, { version }));
+        if (!rejectIfForbidden(question, 'info')) {
+          question.respond(200, question.consoleLogin.topology.json(question.here, { version }));
         }
         return;
       case 'POST /api/watch':
-        if (!mayNot(question, 'monitor')) this.#watch(question);
+        if (!rejectIfForbidden(question, 'monitor')) this.#watch(question);
         return;
       case 'GET /api/watch':
-        question.say(
+        question.respond(
           200,
           question.consoleLogin.watch.json(numberIn(question.request.query, 'after')),
         );
         return;
       case 'GET /api/events':
-        if (!mayNot(question, 'journal')) this.#tellEvents(question);
+        if (!rejectIfForbidden(question, 'journal')) this.#respondWithEvents(question);
         return;
       default:
-        question.say(404, { error: `Not found: ${question.request.path}` });
+        question.respond(404, { error: `Not found: ${question.request.path}` });
     }
   }
 
-  #tellEvents({ here, request, say, consoleLogin }: Question): void {
+  #respondWithEvents({ here, request, respond, consoleLogin }: AuthenticatedCall): void {
     const fromMs = numberIn(request.query, 'from');
     const toMs = numberIn(request.query, 'to') || this.#host.platform.clock.nowMs();
     const options = {
@@ -173,21 +176,21 @@ export class Console implements HttpRoutes {
       others: consoleLogin.others,
       nodes: consoleLogin.topology.nodes(here),
       events: this.#host.events(this.#subject.journal(), [fromMs, toMs]),
-      names: this.#subject.knowledge(here).names,
+      names: this.#subject.knownTopology(here).names,
     };
-    askForTimeLine(options, (line) => say(200, line));
+    askForTimeLine(options, (line) => respond(200, line));
   }
 
-  #watch({ request, say, consoleLogin }: Question): void {
+  #watch({ request, respond, consoleLogin }: AuthenticatedCall): void {
     const value = (jsonIn(request) ?? {}) as Readonly<Record<string, unknown>>;
     const { client, seconds } = value;
     const isKnown = client === undefined || typeof client === 'number';
     if (!isKnown || typeof seconds !== 'number' || !(seconds >= 0)) {
-      say(400, { error: 'Expected {"client": 7, "seconds": 10}' });
+      respond(400, { error: 'Expected {"client": 7, "seconds": 10}' });
       return;
     }
     consoleLogin.watch.begin(client, seconds, consoleLogin.session);
-    say(200, consoleLogin.watch.json(0));
+    respond(200, consoleLogin.watch.json(0));
   }
 
   get #cookie(): string {
@@ -205,10 +208,10 @@ export class Console implements HttpRoutes {
     return { host: local.kind === 'tcp' ? local.host : '', port: this.#host.ownPort() };
   }
 
-  #login({ request, say }: Call): void {
+  #login({ request, respond }: Call): void {
     const credentials = this.#credentialsOf(jsonIn(request));
     if (typeof credentials === 'string') {
-      say(400, { error: credentials });
+      respond(400, { error: credentials });
       return;
     }
     const { local, remote } = request;
@@ -217,11 +220,11 @@ export class Console implements HttpRoutes {
       if (result.is === 'in') {
         const secure = isTls ? '; Secure' : '';
         const cookie = `${this.#cookie}=${result.secret}; Path=/; HttpOnly; SameSite=Strict`;
-        say(200, { user: credentials.user }, { 'Set-Cookie': cookie + secure });
-      } else if (result.is === 'refused') say(401, { error: result.error });
+        respond(200, { user: credentials.user }, { 'Set-Cookie': cookie + secure });
+      } else if (result.is === 'refused') respond(401, { error: result.error });
       else {
         const error = `Too many failed logins. Try again in ${result.seconds} s`;
-        say(429, { error, retryAfter: result.seconds }, { 'Retry-After': `${result.seconds}` });
+        respond(429, { error, retryAfter: result.seconds }, { 'Retry-After': `${result.seconds}` });
       }
     });
   }
@@ -235,48 +238,48 @@ export class Console implements HttpRoutes {
     return isWhole ? { user, password } : 'Expected {"user": "…", "password": "…"}';
   }
 
-  #session({ here, consoleLogin }: Question): Json {
+  #session({ here, consoleLogin }: AuthenticatedCall): Json {
     const { config, engine, platform } = this.#host;
     return {
       user: consoleLogin.credentials.user,
-      kind: this.#subject.knowledge(here).kind,
+      kind: this.#subject.knownTopology(here).kind,
       version,
-      address: placeText(here),
+      address: endpointText(here),
       name: config.text('cluster-announce-human-nodename') || platform.host.hostname,
       needsPassword: !engine.allowsUnauthenticated,
       commands: consoleLogin.commands(),
     };
   }
 
-  #run({ here, request, say, consoleLogin }: Question): void {
+  #run({ here, request, respond, consoleLogin }: AuthenticatedCall): void {
     const { commands, node } = (jsonIn(request) ?? {}) as Readonly<Record<string, unknown>>;
     if (!areCommands(commands)) {
-      say(400, { error: 'Expected {"commands": [["PING"], ...]}, one character per byte' });
+      respond(400, { error: 'Expected {"commands": [["PING"], ...]}, one character per byte' });
       return;
     }
     if (commands.length > commandsMax) {
-      say(413, { error: `A request may contain at most ${commandsMax} commands` });
+      respond(413, { error: `A request may contain at most ${commandsMax} commands` });
       return;
     }
-    const done = (replies: readonly Json[]): void => say(200, { replies });
+    const done = (replies: readonly Json[]): void => respond(200, { replies });
     const at = typeof node === 'string' ? consoleLogin.topology.find(here, node) : undefined;
     if (node !== undefined && at === undefined) {
-      say(404, { error: `Node ${String(node)} is not part of this topology` });
+      respond(404, { error: `Node ${String(node)} is not part of this topology` });
       return;
     }
     const isTaken =
       at === undefined || at.isHere
         ? consoleLogin.here.run(commands, done)
-        : consoleLogin.others.run(at.place, commands, done);
-    if (!isTaken) say(429, { error: 'Too many concurrent requests' });
+        : consoleLogin.others.run(at.endpoint, commands, done);
+    if (!isTaken) respond(429, { error: 'Too many concurrent requests' });
   }
 }
 
 /** Responds with 403 and returns true if the user may not run the command. */
-function mayNot({ say, consoleLogin }: Question, command: string): boolean {
+function rejectIfForbidden({ respond, consoleLogin }: AuthenticatedCall, command: string): boolean {
   if (consoleLogin.mayRun(command)) return false;
   const { user } = consoleLogin.credentials;
-  say(403, { error: `NOPERM User ${user} has no permissions to run the '${command}' command` });
+  respond(403, { error: `NOPERM User ${user} has no permissions to run the '${command}' command` });
   return true;
 }
 

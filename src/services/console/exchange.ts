@@ -30,7 +30,7 @@ export class Exchange {
   readonly #waiting: Waiting[] = [];
   /** The bytes received of the current reply. */
   #replyBytes = 0;
-  #farewell: string | undefined;
+  #closeReason: string | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -42,8 +42,8 @@ export class Exchange {
   }
 
   /** The unsolicited error, if any, with which the peer explained why it closed the connection. */
-  get farewell(): string | undefined {
-    return this.#farewell;
+  get closeReason(): string | undefined {
+    return this.#closeReason;
   }
 
   expect(bytesMax: number, replied: Replied): void {
@@ -52,7 +52,7 @@ export class Exchange {
   }
 
   /** Parses received bytes. Returns false on a protocol error or an unsolicited reply. */
-  heard(bytes: Uint8Array, start: number, end: number): boolean {
+  received(bytes: Uint8Array, start: number, end: number): boolean {
     const parser = this.#parser;
     for (let at = start; at < end; at = parser.position) {
       const reply = parser.next(bytes, at, end);
@@ -61,7 +61,7 @@ export class Exchange {
       const waiting = reply.is === 'push' ? undefined : this.#waiting.shift();
       if (reply.is === 'broken') return false;
       if (reply.is !== 'push' && waiting === undefined) {
-        this.#farewell = reply.is === 'error' ? reply.text : undefined;
+        this.#closeReason = reply.is === 'error' ? reply.text : undefined;
         return false;
       }
       const json = replyJson(reply);

@@ -9,7 +9,7 @@ import type { Timer } from '../../platform/clock.ts';
 import type { ConsoleHost } from './host.ts';
 import type { Json } from './json.ts';
 import { Series } from './series.ts';
-import type { NodeFigures } from './subject.ts';
+import type { NodeMetrics } from './subject.ts';
 
 const secondMs = 1000;
 const minuteMs = 60 * secondMs;
@@ -59,7 +59,7 @@ interface Counts {
 
 export class History {
   readonly #host: ConsoleHost;
-  readonly #figures: () => NodeFigures;
+  readonly #figures: () => NodeMetrics;
   readonly #seconds = new Series(secondMs, secondsSpanMs, names.length);
   readonly #minutes = new Series(minuteMs, minutesSpanMs, names.length);
   /** The rows of the current minute. */
@@ -70,9 +70,9 @@ export class History {
   readonly #latest = new LatencyHistogram();
   #timer: Timer;
 
-  constructor(host: ConsoleHost, nodeFigures: () => NodeFigures) {
+  constructor(host: ConsoleHost, nodeMetrics: () => NodeMetrics) {
     this.#host = host;
-    this.#figures = nodeFigures;
+    this.#figures = nodeMetrics;
     this.#before = this.#count();
     this.#calls.sum(host.engine.histograms.all());
     this.#timer = this.#wait();
@@ -84,8 +84,8 @@ export class History {
 
   /** A `stepMs` of 0 selects the finest series that reaches back to `afterMs`. */
   since(afterMs: number, stepMs: number): Json {
-    const isLately = afterMs >= this.#host.platform.clock.nowMs() - this.#seconds.spanMs;
-    const isFine = stepMs === 0 ? isLately : stepMs < minuteMs;
+    const isRecent = afterMs >= this.#host.platform.clock.nowMs() - this.#seconds.spanMs;
+    const isFine = stepMs === 0 ? isRecent : stepMs < minuteMs;
     const series = isFine ? this.#seconds : this.#minutes;
     return { step: series.stepMs, names, rows: series.since(afterMs) };
   }

@@ -6,7 +6,7 @@ import type { Session } from '../../engine/session.ts';
 import type { Connection } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { NodeEvent } from '../journal/events.ts';
-import type { Witnessed } from '../journal/timeline.ts';
+import type { ObservedEvent } from '../journal/timeline.ts';
 
 export interface ConsoleHost {
   readonly platform: Platform;
@@ -19,7 +19,7 @@ export interface ConsoleHost {
   commandsPerSecond(): number;
   /** This node's events in a time range, oldest first. */
   events(
-    journal: readonly Witnessed[],
+    journal: readonly ObservedEvent[],
     range: readonly [fromMs: number, toMs: number],
   ): NodeEvent[];
 }

@@ -25,7 +25,7 @@ export interface ConsoleLoginOptions extends OwnClientOptions {
   readonly subject: Subject;
 }
 
-const greetingBytesMax = 64 * 1024;
+const loginReplyBytesMax = 64 * 1024;
 
 export class ConsoleLogin {
   readonly credentials: Credentials;
@@ -63,7 +63,7 @@ export class ConsoleLogin {
     const { password, user } = this.credentials;
     this.session = this.#host.accept(this.#client);
     const words = ['HELLO', '3', 'AUTH', user, password, 'SETNAME', 'console'];
-    this.#client.send(words, greetingBytesMax, (reply) => {
+    this.#client.send(words, loginReplyBytesMax, (reply) => {
       const closed = this.#client.refusal ?? 'ERR The server closed the connection';
       done(reply === undefined ? closed : errorOf(reply));
     });

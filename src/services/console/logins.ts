@@ -6,14 +6,14 @@
  */
 import type { Session } from '../../engine/session.ts';
 import type { Address } from '../../platform/network.ts';
-import { GuessLimit } from './guesses.ts';
+import { GuessLimit } from './guess-limit.ts';
 import type { ConsoleHost } from './host.ts';
 import { ConsoleLogin, type Credentials } from './login.ts';
 import type { Subject } from './subject.ts';
 
 const idleMsMax = 15 * 60_000;
 const loginsMax = 64;
-const lookEveryMs = 30_000;
+const checkIntervalMs = 30_000;
 const secretBytes = 24;
 
 export interface ConnectionInfo {
@@ -128,7 +128,7 @@ export class ConsoleLogins {
   #watch(): void {
     if (this.#isWatching) return;
     this.#isWatching = true;
-    this.#host.platform.clock.after(lookEveryMs, () => {
+    this.#host.platform.clock.after(checkIntervalMs, () => {
       this.#isWatching = false;
       for (const consoleLogin of this.#all.values()) {
         if (this.#nowMs - consoleLogin.lastSeenMs > idleMsMax) consoleLogin.leave();

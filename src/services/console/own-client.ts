@@ -9,7 +9,7 @@ import type { Address, Connection, ConnectionHandler } from '../../platform/netw
 import { encodeRequest } from '../../resp/request-writer.ts';
 import { type Commander, Exchange, type Replied } from './exchange.ts';
 
-const nobody: ConnectionHandler = { received() {}, drained() {}, closed() {} };
+const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
 export interface OwnClientOptions {
   readonly clock: Clock;
@@ -22,7 +22,7 @@ export interface OwnClientOptions {
 }
 
 export class OwnClient implements Connection, Commander {
-  handler = nobody;
+  handler = noHandler;
   readonly descriptor = -1;
   readonly pendingBytes = 0;
   readonly #options: OwnClientOptions;
@@ -48,7 +48,7 @@ export class OwnClient implements Connection, Commander {
 
   /** The error with which the server rejected the connection, if any. */
   get refusal(): string | undefined {
-    return this.#exchange.farewell;
+    return this.#exchange.closeReason;
   }
 
   send(words: readonly string[], bytesMax: number, replied: Replied): void {
@@ -68,7 +68,7 @@ export class OwnClient implements Connection, Commander {
   // Called by the server.
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.#isOpen && !this.#exchange.heard(bytes, start, end)) this.destroy();
+    if (this.#isOpen && !this.#exchange.received(bytes, start, end)) this.destroy();
     return true;
   }
 

@@ -16,7 +16,7 @@ import type { Credentials } from './login.ts';
 
 const connectMsMax = 2000;
 const replyMsMax = 30_000;
-const greetingBytesMax = 64 * 1024;
+const loginReplyBytesMax = 64 * 1024;
 
 interface Early {
   readonly words: readonly string[];
@@ -49,7 +49,7 @@ export class RemoteClient implements Commander {
     this.#limit = this.#limited(connectMsMax);
     const handler = {
       received: (bytes: Uint8Array, end: number) => {
-        if (!this.#exchange.heard(bytes, 0, end)) this.close();
+        if (!this.#exchange.received(bytes, 0, end)) this.close();
       },
       drained() {},
       closed: () => this.close(),
@@ -58,7 +58,7 @@ export class RemoteClient implements Commander {
       this.#connecting = undefined;
       if (this.#isOver && !(result instanceof Failure)) result.destroy();
       else if (result instanceof Failure) this.close();
-      else this.#greet(result);
+      else this.#logIn(result);
     });
   }
 
@@ -73,8 +73,8 @@ export class RemoteClient implements Commander {
   /** Resets the connection to its state right after the login. */
   reset(): void {
     if (this.#connection === undefined || this.#isOver) return;
-    this.#send(['RESET'], greetingBytesMax, () => {});
-    this.#send(this.#greeting, greetingBytesMax, () => {});
+    this.#send(['RESET'], loginReplyBytesMax, () => {});
+    this.#send(this.#greeting, loginReplyBytesMax, () => {});
   }
 
   close(): void {
@@ -99,9 +99,9 @@ export class RemoteClient implements Commander {
     return ['HELLO', '3', 'AUTH', user, password, 'SETNAME', 'console'];
   }
 
-  #greet(connection: Connection): void {
+  #logIn(connection: Connection): void {
     this.#connection = connection;
-    this.#send(this.#greeting, greetingBytesMax, (reply) => {
+    this.#send(this.#greeting, loginReplyBytesMax, (reply) => {
       const early = this.#early ?? [];
       this.#early = undefined;
       if (typeof reply === 'object' && reply !== null && 'error' in reply) {

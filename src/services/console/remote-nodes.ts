@@ -47,8 +47,8 @@ export class RemoteNodes {
   }
 
   /** Queues commands for a node. Returns false if its queue is full. */
-  run(place: NodeAddress, commands: Commands, done: RepliedAll): boolean {
-    const remote = this.#remote(place);
+  run(endpoint: NodeAddress, commands: Commands, done: RepliedAll): boolean {
+    const remote = this.#remote(endpoint);
     remote.usedMs = this.#host.platform.clock.nowMs();
     return remote.queue.run(commands, done);
   }

@@ -4,13 +4,13 @@ import type { State } from '../../sentinel/state.ts';
 import type { AnyWatched, Primary } from '../../sentinel/watched.ts';
 import { sentinelJournal } from '../journal/journals.ts';
 import type { NodeAddress } from './remote-nodes.ts';
-import { type KnownNode, placeText, type Subject } from './subject.ts';
+import { endpointText, type KnownNode, type Subject } from './subject.ts';
 
 export function sentinelSubject(state: State): Subject {
   return {
     journal: () => sentinelJournal(state),
     figures: () => ({ memoryBytes: Number.NaN, lagBytes: Number.NaN }),
-    knowledge(here) {
+    knownTopology(here) {
       const nodes = new Map<string, KnownNode>();
       const add = (node: KnownNode): void => {
         if (!nodes.has(node.id)) nodes.set(node.id, node);
@@ -30,20 +30,20 @@ export function sentinelSubject(state: State): Subject {
 function namesOf({ myId, primaries }: State, here: NodeAddress): ReadonlyMap<string, string> {
   const peers = [...primaries.values()].flatMap((primary) => [...primary.peers.values()]);
   return new Map([
-    [myId, placeText(here)],
-    ...peers.map(({ address, runId }) => [runId, placeText(placeOf(address))] as const),
+    [myId, endpointText(here)],
+    ...peers.map(({ address, runId }) => [runId, endpointText(endpointOf(address))] as const),
   ]);
 }
 
-const placeOf = ({ host, ip, port }: Address): NodeAddress => ({
+const endpointOf = ({ host, ip, port }: Address): NodeAddress => ({
   host: ip === '' ? host : ip,
   port,
 });
 
-function ownNode(place: NodeAddress): KnownNode {
+function ownNode(endpoint: NodeAddress): KnownNode {
   return {
-    id: placeText(place),
-    place,
+    id: endpointText(endpoint),
+    endpoint,
     role: 'sentinel',
     primary: null,
     offset: null,
@@ -56,15 +56,15 @@ function ownNode(place: NodeAddress): KnownNode {
 
 function watchedBy(primary: Primary): KnownNode[] {
   const nodeOf = (about: AnyWatched): KnownNode => {
-    const place = placeOf(about.address);
+    const endpoint = endpointOf(about.address);
     return {
-      id: placeText(place),
-      place,
+      id: endpointText(endpoint),
+      endpoint,
       lag: null,
       slots: [],
       isHere: false,
       role: about.kind,
-      primary: about.kind === 'replica' ? placeText(placeOf(primary.address)) : null,
+      primary: about.kind === 'replica' ? endpointText(endpointOf(primary.address)) : null,
       offset: about.kind === 'replica' ? about.offset : null,
       state: stateOf(about),
     };

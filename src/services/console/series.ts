@@ -25,7 +25,7 @@ export class Series {
 
   /** Appends a row. NaN marks a missing value. */
   add(atMs: number, figures: readonly number[]): void {
-    if (this.#count > 0 && atMs <= this.#cells[this.#place(this.#count - 1)]) this.#count = 0;
+    if (this.#count > 0 && atMs <= this.#cells[this.#rowAt(this.#count - 1)]) this.#count = 0;
     const at = this.#next * this.#width;
     this.#cells[at] = atMs;
     this.#cells.set(figures, at + 1);
@@ -37,7 +37,7 @@ export class Series {
   since(afterMs: number): (number | null)[][] {
     const rows: (number | null)[][] = [];
     for (let i = this.#count - 1; i >= 0; i--) {
-      const at = this.#place(i);
+      const at = this.#rowAt(i);
       if (this.#cells[at] <= afterMs) break;
       const row = [...this.#cells.subarray(at, at + this.#width)];
       rows.push(row.map((cell) => (Number.isNaN(cell) ? null : cell)));
@@ -46,7 +46,7 @@ export class Series {
   }
 
   /** Returns the cell index of row `i`, counted from the oldest. */
-  #place(i: number): number {
+  #rowAt(i: number): number {
     const row = (this.#next - this.#count + i + this.#rowsMax) % this.#rowsMax;
     return row * this.#width;
   }

@@ -1,33 +1,36 @@
 /** The console's view of a standalone server or a cluster node. */
 import type { Cluster } from '../../cluster/cluster.ts';
 import { type ClusterNode, nodeFlags } from '../../cluster/node.ts';
-import type { Witnessed } from '../journal/timeline.ts';
+import type { ObservedEvent } from '../journal/timeline.ts';
 import type { DataServer } from './host.ts';
 import type { NodeAddress } from './remote-nodes.ts';
 import {
-  type Knowledge,
+  endpointText,
   type KnownNode,
-  type NodeFigures,
-  placeText,
+  type KnownTopology,
+  type NodeMetrics,
   type SlotMove,
   type SlotRange,
   type Subject,
 } from './subject.ts';
 
-export function serverSubject(server: DataServer, journal: () => readonly Witnessed[]): Subject {
+export function serverSubject(
+  server: DataServer,
+  journal: () => readonly ObservedEvent[],
+): Subject {
   return {
-    figures: () => figuresOf(server),
+    figures: () => metricsOf(server),
     journal,
-    knowledge: (here) => {
+    knownTopology: (here) => {
       const { cluster } = server;
       return cluster === undefined
-        ? aloneWith(server, here)
+        ? standaloneTopology(server, here)
         : clusterOf(cluster.cluster, here, server.config.bool('tls-cluster'));
     },
   };
 }
 
-function figuresOf({ memory, replication }: DataServer): NodeFigures {
+function metricsOf({ memory, replication }: DataServer): NodeMetrics {
   const { link, offset, replicas } = replication;
   let lagBytes = Number.NaN;
   if (link === undefined) {
@@ -39,26 +42,29 @@ function figuresOf({ memory, replication }: DataServer): NodeFigures {
 }
 
 /** Returns the topology of a standalone server: itself, its primary and its replicas. */
-function aloneWith({ config, engine, replication }: DataServer, place: NodeAddress): Knowledge {
+function standaloneTopology(
+  { config, engine, replication }: DataServer,
+  endpoint: NodeAddress,
+): KnownTopology {
   const { link, offset, replicas } = replication;
-  const id = placeText(place);
+  const id = endpointText(endpoint);
   const primary = link === undefined ? undefined : { host: link.host, port: link.port };
   const here: KnownNode = {
     id,
-    place,
+    endpoint,
     offset,
     slots: [],
     isHere: true,
     role: link === undefined ? 'primary' : 'replica',
-    primary: primary === undefined ? null : placeText(primary),
+    primary: primary === undefined ? null : endpointText(primary),
     lag: link === undefined || link.state !== 'connected' ? null : link.readOffset - offset,
     state: engine.isLoading || link?.isSyncing === true ? 'loading' : 'online',
   };
   const nodes = [here];
   if (link !== undefined && primary !== undefined) {
     nodes.unshift({
-      id: placeText(primary),
-      place: primary,
+      id: endpointText(primary),
+      endpoint: primary,
       role: 'primary',
       primary: null,
       offset: null,
@@ -71,8 +77,8 @@ function aloneWith({ config, engine, replication }: DataServer, place: NodeAddre
   for (const { ackOffset, host, isOnline, port } of replicas.all()) {
     const at = { host, port };
     nodes.push({
-      id: placeText(at),
-      place: at,
+      id: endpointText(at),
+      endpoint: at,
       role: 'replica',
       primary: id,
       slots: [],
@@ -83,9 +89,9 @@ function aloneWith({ config, engine, replication }: DataServer, place: NodeAddre
     });
   }
   const host = config.text('replica-announce-ip') || hostOf(link?.session.carrier.localAddress);
-  const port = config.integer('replica-announce-port') || place.port;
-  const hereThere = placeText({ host, port });
-  const askAlso = primary === undefined ? undefined : placeText(primary);
+  const port = config.integer('replica-announce-port') || endpoint.port;
+  const hereThere = endpointText({ host, port });
+  const askAlso = primary === undefined ? undefined : endpointText(primary);
   return { kind: 'server', nodes, moves: [], askAlso, hereThere, names: new Map() };
 }
 
@@ -93,9 +99,10 @@ function hostOf(address = ''): string {
   return address.slice(0, Math.max(0, address.lastIndexOf(':'))).replace(/[[\]]/g, '');
 }
 
-function clusterOf(cluster: Cluster, here: NodeAddress, isTls: boolean): Knowledge {
-  const { holdings, members, myself } = cluster;
-  const offsetOf = (node: ClusterNode): number => (node === myself ? holdings.offset : node.offset);
+function clusterOf(cluster: Cluster, here: NodeAddress, isTls: boolean): KnownTopology {
+  const { dataState, members, myself } = cluster;
+  const offsetOf = (node: ClusterNode): number =>
+    node === myself ? dataState.offset : node.offset;
   const nodes = members.all
     .filter(({ isInHandshake }) => !isInHandshake)
     .map((node): KnownNode => {
@@ -109,14 +116,14 @@ function clusterOf(cluster: Cluster, here: NodeAddress, isTls: boolean): Knowled
         lag,
         slots: node.slots.ranges(),
         isHere: node === myself,
-        place: address.host === '' ? here : { host: address.host, port },
+        endpoint: address.host === '' ? here : { host: address.host, port },
         role: node.isReplica ? 'replica' : 'primary',
         primary: primary?.id ?? null,
         state: stateOf(node, offset),
       };
     });
   const moves = movesOf(cluster);
-  const names = new Map(nodes.map(({ id, place }) => [id, placeText(place)]));
+  const names = new Map(nodes.map(({ id, endpoint }) => [id, endpointText(endpoint)]));
   return { kind: 'cluster', nodes, moves, askAlso: undefined, hereThere: '', names };
 }
 

@@ -1,5 +1,5 @@
 /** What the console needs to know about its node, which differs between kinds of node. */
-import type { Witnessed } from '../journal/timeline.ts';
+import type { ObservedEvent } from '../journal/timeline.ts';
 import type { NodeAddress } from './remote-nodes.ts';
 
 export type SlotRange = readonly [from: number, to: number];
@@ -7,7 +7,7 @@ export type SlotRange = readonly [from: number, to: number];
 /** This node's view of a node in the topology. */
 export interface KnownNode {
   readonly id: string;
-  readonly place: NodeAddress;
+  readonly endpoint: NodeAddress;
   readonly role: 'primary' | 'replica' | 'sentinel';
   /** The ID of its primary. */
   readonly primary: string | null;
@@ -26,7 +26,7 @@ export interface SlotMove {
   readonly done: number | null;
 }
 
-export interface Knowledge {
+export interface KnownTopology {
   readonly kind: 'server' | 'cluster' | 'sentinel';
   readonly nodes: readonly KnownNode[];
   readonly moves: readonly SlotMove[];
@@ -39,19 +39,19 @@ export interface Knowledge {
 }
 
 /** Metrics that depend on the kind of node; NaN if not applicable. */
-export interface NodeFigures {
+export interface NodeMetrics {
   readonly memoryBytes: number;
   readonly lagBytes: number;
 }
 
 export interface Subject {
-  readonly figures: () => NodeFigures;
+  readonly figures: () => NodeMetrics;
   /** `here` is this node's address as the user reaches it. */
-  readonly knowledge: (here: NodeAddress) => Knowledge;
+  readonly knownTopology: (here: NodeAddress) => KnownTopology;
   /** Returns this node's failover journal. */
-  readonly journal: () => readonly Witnessed[];
+  readonly journal: () => readonly ObservedEvent[];
 }
 
-export function placeText({ host, port }: NodeAddress): string {
+export function endpointText({ host, port }: NodeAddress): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

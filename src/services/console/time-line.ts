@@ -9,12 +9,17 @@
  */
 import { asciiLower } from '../../base/ascii.ts';
 import type { NodeEvent } from '../journal/events.ts';
-import { type EventKind, type EventLevel, momentsOf, tell } from '../journal/timeline.ts';
+import {
+  describeEvent,
+  type EventKind,
+  type EventLevel,
+  mergeEvents,
+} from '../journal/timeline.ts';
 import type { ConsoleHost } from './host.ts';
 import { fieldsOf, itemsOf, type Json } from './json.ts';
 import { errorOf } from './login.ts';
 import type { RemoteNodes } from './remote-nodes.ts';
-import { type KnownNode, placeText } from './subject.ts';
+import { endpointText, type KnownNode } from './subject.ts';
 
 const answerMsMax = 2000;
 const askedMax = 100;
@@ -32,7 +37,7 @@ export interface TimeLineOptions {
   readonly toMs: number;
 }
 
-interface Heard {
+interface NodeEvents {
   readonly from: KnownNode;
   readonly events: readonly NodeEvent[];
 }
@@ -44,27 +49,31 @@ interface Missing {
 
 export function askForTimeLine(options: TimeLineOptions, done: (line: Json) => void): void {
   const { events, host, nodes } = options;
-  const heard: Heard[] = nodes.filter(({ isHere }) => isHere).map((from) => ({ from, events }));
+  const collected: NodeEvents[] = nodes
+    .filter(({ isHere }) => isHere)
+    .map((from) => ({ from, events }));
   const missing: Missing[] = [];
   const waiting = new Set(nodes.filter(({ isHere }) => !isHere));
   const finish = (): void => {
     limit.cancel();
-    for (const { place } of waiting) missing.push({ node: placeText(place), why: 'No reply' });
+    for (const { endpoint } of waiting)
+      missing.push({ node: endpointText(endpoint), why: 'No reply' });
     waiting.clear();
-    done(joined(options, heard, missing));
+    done(joined(options, collected, missing));
   };
   const limit = host.platform.clock.after(answerMsMax, finish);
   for (const other of [...waiting].slice(askedMax)) {
     waiting.delete(other);
     missing.push({
-      node: placeText(other.place),
+      node: endpointText(other.endpoint),
       why: `Not queried: the limit is ${askedMax} nodes`,
     });
   }
   const took = (other: KnownNode, result: readonly NodeEvent[] | string): void => {
     if (!waiting.delete(other)) return;
-    if (typeof result === 'string') missing.push({ node: placeText(other.place), why: result });
-    else heard.push({ from: other, events: result });
+    if (typeof result === 'string')
+      missing.push({ node: endpointText(other.endpoint), why: result });
+    else collected.push({ from: other, events: result });
     if (waiting.size === 0) finish();
   };
   for (const other of waiting) ask(options, other, (result) => took(other, result));
@@ -73,15 +82,15 @@ export function askForTimeLine(options: TimeLineOptions, done: (line: Json) => v
 
 function ask(
   { fromMs, others, toMs }: TimeLineOptions,
-  { place }: KnownNode,
+  { endpoint }: KnownNode,
   took: (result: readonly NodeEvent[] | string) => void,
 ): void {
   const journal = ['JOURNAL', String(eventsMax), String(fromMs), String(toMs)];
-  others.run(place, [journal], ([reply]) => {
+  others.run(endpoint, [journal], ([reply]) => {
     const error = errorOf(reply);
     if (error === undefined) took(itemsOf(reply).map(eventOf).reverse());
     else if (error.startsWith('ERR unknown command')) {
-      others.run(place, [['SLOWLOG', 'GET', '128']], ([slow]) => {
+      others.run(endpoint, [['SLOWLOG', 'GET', '128']], ([slow]) => {
         took(errorOf(slow) ?? slowEvents(slow, fromMs, toMs));
       });
     } else took(error.replace(/^ERR /, ''));
@@ -91,34 +100,34 @@ function ask(
 /** Builds the timeline, merging events that several nodes have reported. */
 function joined(
   { names }: TimeLineOptions,
-  heard: readonly Heard[],
+  collected: readonly NodeEvents[],
   missing: readonly Missing[],
 ): Json {
-  const own = heard.flatMap(({ events, from }) =>
+  const own = collected.flatMap(({ events, from }) =>
     events
       .filter(({ event }) => event === '')
       .map(({ atMs, kind, level, reason, text }) => ({
         at: atMs,
-        node: placeText(from.place),
+        node: endpointText(from.endpoint),
         kind,
         level,
         text,
         reason,
       })),
   );
-  const places = new Map(names);
-  const witnessed = heard.flatMap(({ events, from }) => {
-    places.set(from.id, placeText(from.place));
+  const addresses = new Map(names);
+  const observedEvent = collected.flatMap(({ events, from }) => {
+    addresses.set(from.id, endpointText(from.endpoint));
     const noted = events.filter(({ event }) => event !== '');
     // A name that is not a 40-digit ID is already an address.
     for (const { node } of noted) {
-      if (!places.has(node) && !/^[\da-f]{40}$/.test(node)) places.set(node, node);
+      if (!addresses.has(node) && !/^[\da-f]{40}$/.test(node)) addresses.set(node, node);
     }
     return noted.map((event) => ({ ...event, witness: from.id }));
   });
-  const common = momentsOf(witnessed).map((moment) => {
-    const { kind, level, reason, text } = tell(moment, places);
-    const node = places.get(moment.witness) ?? '';
+  const common = mergeEvents(observedEvent).map((moment) => {
+    const { kind, level, reason, text } = describeEvent(moment, addresses);
+    const node = addresses.get(moment.witness) ?? '';
     return { at: moment.atMs, node, kind, level, text: quiet(text), reason };
   });
   const all = [...own, ...common].sort((one, other) => one.at - other.at);

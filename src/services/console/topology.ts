@@ -11,9 +11,9 @@ import type { ConsoleHost } from './host.ts';
 import type { Json } from './json.ts';
 import type { NodeAddress, RemoteNodes } from './remote-nodes.ts';
 import {
-  type Knowledge,
+  endpointText,
   type KnownNode,
-  placeText,
+  type KnownTopology,
   type SlotMove,
   type Subject,
 } from './subject.ts';
@@ -31,35 +31,40 @@ export class Topology {
 
   /** `here` is this node's address as the user reaches it. */
   nodes(here: NodeAddress): readonly KnownNode[] {
-    return this.#wholeOf(this.#subject.knowledge(here));
+    return this.#wholeOf(this.#subject.knownTopology(here));
   }
 
   /** Returns the node with this address, if it is in the topology. */
   find(here: NodeAddress, address: string): KnownNode | undefined {
-    return this.nodes(here).find(({ place }) => placeText(place) === address);
+    return this.nodes(here).find(({ endpoint }) => endpointText(endpoint) === address);
   }
 
   json(here: NodeAddress, own: { readonly version: string }): Json {
-    const knowledge = this.#subject.knowledge(here);
-    const nodes = this.#wholeOf(knowledge);
+    const knownTopology = this.#subject.knownTopology(here);
+    const nodes = this.#wholeOf(knownTopology);
     this.#census.ask(nodes);
     const missing: Json[] = [];
     const shown = nodes.map((node): Json => {
       const report = this.#census.of(node);
-      const address = placeText(node.place);
+      const address = endpointText(node.endpoint);
       if (report?.why !== undefined) missing.push({ node: address, why: report.why });
-      const more = node.isHere ? this.#ownFigures(own.version) : figuresOf(report);
-      return { ...node, ...more, place: undefined, address };
+      const more = node.isHere ? this.#ownMetrics(own.version) : metricsOf(report);
+      return { ...node, ...more, endpoint: undefined, address };
     });
     const moves = new Map<string, SlotMove>();
-    const told = nodes.flatMap((node) => this.#census.of(node)?.moves ?? []);
-    for (const move of [...told, ...knowledge.moves]) {
+    const reported = nodes.flatMap((node) => this.#census.of(node)?.moves ?? []);
+    for (const move of [...reported, ...knownTopology.moves]) {
       moves.set(`${move.from} ${move.to} ${String(move.slots)}`, move);
     }
-    return { kind: knowledge.kind, nodes: shown, moves: [...moves.values()].map(jsonOf), missing };
+    return {
+      kind: knownTopology.kind,
+      nodes: shown,
+      moves: [...moves.values()].map(jsonOf),
+      missing,
+    };
   }
 
-  #ownFigures(version: string): { readonly [name: string]: Json } {
+  #ownMetrics(version: string): { readonly [name: string]: Json } {
     const { memoryBytes } = this.#subject.figures();
     return {
       memory: Number.isNaN(memoryBytes) ? null : memoryBytes,
@@ -69,15 +74,17 @@ export class Topology {
   }
 
   /** Adds the primary's other replicas to the known nodes; see (1). */
-  #wholeOf({ askAlso, hereThere, nodes }: Knowledge): readonly KnownNode[] {
-    const teller = nodes.find(({ id }) => id === askAlso);
-    const report = teller === undefined ? undefined : this.#census.of(teller);
-    if (teller === undefined || report === undefined) return nodes;
+  #wholeOf({ askAlso, hereThere, nodes }: KnownTopology): readonly KnownNode[] {
+    const reporter = nodes.find(({ id }) => id === askAlso);
+    const report = reporter === undefined ? undefined : this.#census.of(reporter);
+    if (reporter === undefined || report === undefined) return nodes;
     const known = new Set([hereThere, ...nodes.map(({ id }) => id)]);
-    const tellerOffset = numberOf(report.fields.get('master_repl_offset'));
-    const others = replicasIn(report, tellerOffset, teller.id).filter(({ id }) => !known.has(id));
+    const reporterOffset = numberOf(report.fields.get('master_repl_offset'));
+    const others = replicasIn(report, reporterOffset, reporter.id).filter(
+      ({ id }) => !known.has(id),
+    );
     return [
-      ...nodes.map((node) => (node === teller ? { ...node, offset: tellerOffset } : node)),
+      ...nodes.map((node) => (node === reporter ? { ...node, offset: reporterOffset } : node)),
       ...others,
     ];
   }
@@ -90,7 +97,7 @@ const jsonOf = ({ done, from, slots, to }: SlotMove): Json => ({
   to,
 });
 
-function figuresOf(report: NodeReport | undefined): { readonly [name: string]: Json } {
+function metricsOf(report: NodeReport | undefined): { readonly [name: string]: Json } {
   const fields = report?.fields;
   const version = fields?.get('starling_version') ?? fields?.get('valkey_version');
   return {
@@ -101,22 +108,26 @@ function figuresOf(report: NodeReport | undefined): { readonly [name: string]: J
 }
 
 /** `slave0:ip=10.0.0.1,port=6379,state=online,offset=17,lag=0` */
-function replicasIn({ fields }: NodeReport, tellerOffset: number | null, id: string): KnownNode[] {
+function replicasIn(
+  { fields }: NodeReport,
+  reporterOffset: number | null,
+  id: string,
+): KnownNode[] {
   return [...fields].flatMap(([name, value]): KnownNode[] => {
     const found = /^ip=(.+),port=(\d+),state=(\w+),offset=(\d+)/.exec(value);
     if (!/^slave\d+$/.test(name) || found === null) return [];
-    const place = { host: found[1], port: Number(found[2]) };
+    const endpoint = { host: found[1], port: Number(found[2]) };
     const offset = Number(found[4]);
     return [
       {
-        id: placeText(place),
-        place,
+        id: endpointText(endpoint),
+        endpoint,
         role: 'replica',
         primary: id,
         slots: [],
         isHere: false,
         offset,
-        lag: tellerOffset === null ? null : Math.max(0, tellerOffset - offset),
+        lag: reporterOffset === null ? null : Math.max(0, reporterOffset - offset),
         state: found[3] === 'online' ? 'online' : 'loading',
       },
     ];

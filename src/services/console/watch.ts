@@ -50,13 +50,13 @@ export class Watch {
     const ms = Math.min(seconds, secondsMax) * secondMs;
     this.#untilMs = platform.clock.nowMs() + ms;
     if (ms === 0) return;
-    engine.monitors.addWitness(this.#take);
+    engine.monitors.addObserver(this.#take);
     this.#timer = platform.clock.after(ms, () => this.end());
   }
 
   end(): void {
     this.#timer?.cancel();
-    this.#host.engine.monitors.dropWitness(this.#take);
+    this.#host.engine.monitors.removeObserver(this.#take);
   }
 
   json(after: number): Json {

@@ -4,12 +4,12 @@
  */
 import type { CommandLogEntry } from '../../engine/stats/command-log.ts';
 import type { JournalHost } from './host.ts';
-import { toldByLog } from './log-events.ts';
+import { eventOfLogLine } from './log-events.ts';
 import type { Note } from './notes.ts';
-import { momentsOf, type Told, tell, type Witnessed } from './timeline.ts';
+import { describeEvent, type EventText, mergeEvents, type ObservedEvent } from './timeline.ts';
 
 /** `event`, `node` and `detail` come from a failover journal and are empty for local events. */
-export interface NodeEvent extends Told {
+export interface NodeEvent extends EventText {
   readonly atMs: number;
   readonly event: string;
   readonly node: string;
@@ -21,29 +21,29 @@ const wordsMax = 200;
 const secondMs = 1000;
 const usPerMs = 1000;
 /** Latency events that the slow log already covers. */
-const toldElsewhere: ReadonlySet<string> = new Set(['command', 'fast-command']);
+const reportedElsewhere: ReadonlySet<string> = new Set(['command', 'fast-command']);
 
 /** Returns the events of the range, oldest first. */
 export function eventsOf(
   { engine, log }: JournalHost,
-  journal: readonly Witnessed[],
+  journal: readonly ObservedEvent[],
   [fromMs, toMs]: readonly [fromMs: number, toMs: number],
 ): NodeEvent[] {
   const isThen = ({ atMs }: { readonly atMs: number }): boolean => atMs >= fromMs && atMs <= toMs;
-  const moments = momentsOf(journal.filter(isThen));
+  const moments = mergeEvents(journal.filter(isThen));
   const pauses = [...engine.latency.events].flatMap(([name, { samples }]) =>
-    toldElsewhere.has(name) ? [] : samples.map((sample) => heldUp(name, sample)),
+    reportedElsewhere.has(name) ? [] : samples.map((sample) => heldUp(name, sample)),
   );
   return [
-    ...moments.map((moment) => ({ ...moment, ...tell(moment, new Map()) })),
+    ...moments.map((moment) => ({ ...moment, ...describeEvent(moment, new Map()) })),
     ...log.notes.between(fromMs, toMs).flatMap(noted),
     ...engine.logs.slow.latest(slowMax).map(slow).filter(isThen),
     ...pauses.filter(isThen),
   ].sort((one, other) => one.atMs - other.atMs);
 }
 
-function own(atMs: number, told: Told): NodeEvent {
-  return { atMs, event: '', node: '', detail: '', ...told };
+function own(atMs: number, eventText: EventText): NodeEvent {
+  return { atMs, event: '', node: '', detail: '', ...eventText };
 }
 
 function slow({ address, atMs, name, value, words }: CommandLogEntry): NodeEvent {
@@ -64,12 +64,12 @@ function heldUp(name: string, { atSeconds, ms }: { atSeconds: number; ms: number
 }
 
 function noted({ atMs, count, event, text }: Note): NodeEvent[] {
-  const of = (told: Told): NodeEvent[] => [own(atMs, told)];
+  const of = (eventText: EventText): NodeEvent[] => [own(atMs, eventText)];
   switch (event) {
     case 'notice':
     case 'warning': {
-      const told = toldByLog(event === 'warning', text);
-      return told === undefined ? [] : of(told);
+      const eventText = eventOfLogLine(event === 'warning', text);
+      return eventText === undefined ? [] : of(eventText);
     }
     case 'config':
       return of({ kind: 'config', level: 'info', text, reason: '' });

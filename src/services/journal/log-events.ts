@@ -1,5 +1,5 @@
 /** Classifies log lines as journal events. Warnings that match no pattern get the kind `state`. */
-import type { EventKind, EventLevel, Told } from './timeline.ts';
+import type { EventKind, EventLevel, EventText } from './timeline.ts';
 
 const lines: readonly (readonly [EventKind, EventLevel, RegExp])[] = [
   ['life', 'info', /^(Ready to accept|DB loaded from|User requested shutdown)/],
@@ -22,7 +22,7 @@ const lines: readonly (readonly [EventKind, EventLevel, RegExp])[] = [
 ];
 
 /** Returns the event for a log line, or undefined if the line is not significant. */
-export function toldByLog(isWarning: boolean, line: string): Told | undefined {
+export function eventOfLogLine(isWarning: boolean, line: string): EventText | undefined {
   const [kind, level] = lines.find(([, , pattern]) => pattern.test(line)) ?? [];
   if (kind === undefined || level === undefined) {
     return isWarning ? { kind: 'state', level: 'warning', text: line, reason: '' } : undefined;

@@ -4,12 +4,12 @@
  *   +odown  master mymaster 10.0.0.1 6379 #quorum 2/2   ──▶   failed  mymaster (10.0.0.1:6379)
  *
  * (1) An event without a timeline equivalent, such as a discovery or an intermediate state, is left
- *     out by `sentinelTimeline` and passed through unchanged by `witnessed`.
+ *     out by `sentinelTimeline` and passed through unchanged by `observedEvent`.
  * (2) A server counts as down until it replies. After a failover, a Sentinel resets its state, so
  *     it reports unreachable servers as down again and the old primary as no longer ODOWN. Both
  *     events are dropped.
  */
-import type { Witnessed } from './timeline.ts';
+import type { ObservedEvent } from './timeline.ts';
 
 export interface SentinelEntry {
   readonly atMs: number;
@@ -49,7 +49,7 @@ const answers: ReadonlySet<string> = new Set([
  * A repeated +sdown is reported if it comes later than this after a failover, because the server
  * may have been up in between.
  */
-const watchedAnewMs = 35_000;
+const rediscoveryMs = 35_000;
 const givenUp = '-failover-abort-';
 /** Marks a primary that counts as down because it reports the replica role. */
 const liveReplica = ' #role slave';
@@ -59,7 +59,10 @@ const liveWords: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns the timeline events of one Sentinel's journal, which must be oldest first. */
-export function sentinelTimeline(entries: readonly SentinelEntry[], witness: string): Witnessed[] {
+export function sentinelTimeline(
+  entries: readonly SentinelEntry[],
+  witness: string,
+): ObservedEvent[] {
   /** The addresses of servers that are down; see (2). */
   const silent = new Set<string>();
   let switchedMs = Number.NEGATIVE_INFINITY;
@@ -73,14 +76,17 @@ export function sentinelTimeline(entries: readonly SentinelEntry[], witness: str
       return true;
     }
     silent.add(server);
-    return !wasSilent || atMs - switchedMs > watchedAnewMs;
+    return !wasSilent || atMs - switchedMs > rediscoveryMs;
   };
   return entries
-    .filter((entry) => isStory(entry.event) && isNews(entry))
-    .map((entry) => witnessed(entry, witness));
+    .filter((entry) => isTimelineEvent(entry.event) && isNews(entry))
+    .map((entry) => observedEvent(entry, witness));
 }
 
-export function witnessed({ atMs, detail, event }: SentinelEntry, witness: string): Witnessed {
+export function observedEvent(
+  { atMs, detail, event }: SentinelEntry,
+  witness: string,
+): ObservedEvent {
   const parts = detail.split(' ');
   if (event === '+vote-for-leader') {
     return { atMs, event: 'vote-granted', node: parts[0], detail: '', witness };
@@ -119,7 +125,7 @@ function addedTo(event: string, detail: string): string {
 }
 
 /** Returns true if the event belongs in the timeline; see (1). */
-function isStory(event: string): boolean {
+function isTimelineEvent(event: string): boolean {
   const isNamed = words.has(event) || event.startsWith(givenUp);
   return isNamed || event === '+vote-for-leader' || event === '+switch-master';
 }

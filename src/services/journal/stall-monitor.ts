@@ -2,8 +2,8 @@
  * Records events that are not logged: evictions, pauses, stalls of the whole server, and CONFIG SET
  * changes.
  *
- * (1) `look` is called about 10 times a second. If a call is at least `stallMsMin` late, the server
- *     was stalled by a long command, garbage collection or the system.
+ * (1) `check` is called about 10 times a second. If a call is at least `stallMsMin` late, the
+ *     server was stalled by a long command, garbage collection or the system.
  */
 import type { JournalHost } from './host.ts';
 
@@ -17,7 +17,7 @@ export class StallMonitor {
   readonly #host: JournalHost;
   #evicted = 0;
   #isPaused = false;
-  #lookedUs = 0;
+  #checkedUs = 0;
 
   constructor(host: JournalHost) {
     this.#host = host;
@@ -28,7 +28,7 @@ export class StallMonitor {
     };
   }
 
-  look(nowUs: number): void {
+  check(nowUs: number): void {
     const { engine, log } = this.#host;
     const { keyspace, pause } = engine;
     const { nowMs } = keyspace;
@@ -43,8 +43,8 @@ export class StallMonitor {
       log.notes.add('paused', nowMs, '', Math.round(untilMs));
     }
     this.#isPaused = isPaused;
-    const lateMs = this.#lookedUs === 0 ? 0 : (nowUs - this.#lookedUs) / 1000 - periodMs;
-    this.#lookedUs = nowUs;
+    const lateMs = this.#checkedUs === 0 ? 0 : (nowUs - this.#checkedUs) / 1000 - periodMs;
+    this.#checkedUs = nowUs;
     if (lateMs < stallMsMin) return;
     this.stalls++;
     this.stalledMs += lateMs;

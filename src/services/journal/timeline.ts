@@ -1,8 +1,8 @@
 /**
  * Merges the journals of all nodes into one human-readable timeline.
  *
- * (1) Reports of the same event within a short time are merged into one `Moment`, with the time of
- *     the first. A partitioned node's late report of a role change is merged as well.
+ * (1) Reports of the same event within a short time are merged into one `MergedEvent`, with the
+ *     time of the first. A partitioned node's late report of a role change is merged as well.
  * (2) Timestamps come from each node's clock, so clock skew can change the order.
  */
 
@@ -24,7 +24,7 @@ export type EventKind =
 
 export type EventLevel = 'info' | 'warning' | 'error';
 
-export interface Witnessed {
+export interface ObservedEvent {
   readonly atMs: number;
   readonly event: string;
   /** The ID of the node that the event is about. */
@@ -34,11 +34,11 @@ export interface Witnessed {
   readonly witness: string;
 }
 
-export interface Moment extends Witnessed {
+export interface MergedEvent extends ObservedEvent {
   readonly witnesses: readonly string[];
 }
 
-export interface Told {
+export interface EventText {
   readonly kind: EventKind;
   readonly level: EventLevel;
   readonly text: string;
@@ -56,7 +56,7 @@ const shownIdLength = 8;
 const idPattern = /\b[0-9a-f]{40}\b/g;
 
 /** A template: `{node}` is the subject, `{seen}` the witnesses, `{detail}` the event's detail. */
-interface Saying {
+interface EventTemplate {
   readonly kind: EventKind;
   readonly level: EventLevel;
   readonly text: string;
@@ -64,41 +64,41 @@ interface Saying {
   readonly hasReason: boolean;
 }
 
-const says = (kind: EventKind, level: EventLevel, text: string): Saying => ({
+const template = (kind: EventKind, level: EventLevel, text: string): EventTemplate => ({
   kind,
   level,
   text,
   hasReason: false,
 });
-const explains = (kind: EventKind, level: EventLevel, text: string): Saying => ({
+const explains = (kind: EventKind, level: EventLevel, text: string): EventTemplate => ({
   kind,
   level,
   text,
   hasReason: true,
 });
 
-const sayings: ReadonlyMap<string, Saying> = new Map([
-  ['suspected', says('reach', 'warning', '{node} is unreachable from {seen}')],
-  ['reachable', says('reach', 'info', '{node} is reachable from {seen} again')],
-  ['cut-off', says('reach', 'warning', '{node} cannot reach {seen}')],
-  ['rejoined', says('reach', 'info', '{node} can reach {seen} again')],
-  ['reported', says('reach', 'info', '{seen} received a failure report for {node}: {detail}')],
+const templates: ReadonlyMap<string, EventTemplate> = new Map([
+  ['suspected', template('reach', 'warning', '{node} is unreachable from {seen}')],
+  ['reachable', template('reach', 'info', '{node} is reachable from {seen} again')],
+  ['cut-off', template('reach', 'warning', '{node} cannot reach {seen}')],
+  ['rejoined', template('reach', 'info', '{node} can reach {seen} again')],
+  ['reported', template('reach', 'info', '{seen} received a failure report for {node}: {detail}')],
   ['failed', explains('reach', 'error', '{node} IS MARKED AS FAILED')],
-  ['recovered', says('reach', 'info', '{node} is back')],
-  ['election-barred', says('election', 'warning', '{node} CANNOT TAKE OVER: {detail}')],
+  ['recovered', template('reach', 'info', '{node} is back')],
+  ['election-barred', template('election', 'warning', '{node} CANNOT TAKE OVER: {detail}')],
   ['election-planned', explains('election', 'info', '{node} schedules an election')],
   ['election-started', explains('election', 'info', '{node} requests votes')],
-  ['election-expired', says('election', 'warning', '{node} did not get enough votes in time')],
+  ['election-expired', template('election', 'warning', '{node} did not get enough votes in time')],
   ['election-won', explains('election', 'info', '{node} WON THE ELECTION')],
-  ['vote-granted', says('election', 'info', '{node} gets the votes of {seen}')],
-  ['vote-refused', says('election', 'info', '{seen} denies its vote to {node}: {detail}')],
-  ['vote-received', says('election', 'info', '{seen} got the vote of {node}')],
+  ['vote-granted', template('election', 'info', '{node} gets the votes of {seen}')],
+  ['vote-refused', template('election', 'info', '{seen} denies its vote to {node}: {detail}')],
+  ['vote-received', template('election', 'info', '{seen} got the vote of {node}')],
   ['manual-failover', explains('failover', 'info', 'manual failover to {node} requested')],
-  ['promoted', says('failover', 'warning', '{node} is now a primary')],
+  ['promoted', template('failover', 'warning', '{node} is now a primary')],
   ['demoted', explains('failover', 'warning', '{node} is no longer a primary')],
   ['follows', explains('failover', 'info', '{node} is now a replica')],
-  ['converted', says('failover', 'warning', '{node} is converted from a primary to a replica')],
-  ['repointed', says('failover', 'info', '{node} replicates from the new primary')],
+  ['converted', template('failover', 'warning', '{node} is converted from a primary to a replica')],
+  ['repointed', template('failover', 'info', '{node} replicates from the new primary')],
   ['slots-taken', explains('slots', 'info', '{node} serves more slots')],
   ['slots-lost', explains('slots', 'info', '{node} serves fewer slots')],
   [
@@ -127,39 +127,52 @@ const sayings: ReadonlyMap<string, Saying> = new Map([
       'writes on {node} are applied but NOT CONFIRMED: clients get an error',
     ),
   ],
-  ['writes-confirmed', says('writes', 'info', 'replicas confirm writes on {node} again')],
-  ['failover-asked', says('failover', 'info', '{detail} asks {seen} for a failover of {node}')],
-  ['handover-asked', says('failover', 'info', '{seen} requests a coordinated failover to {node}')],
+  ['writes-confirmed', template('writes', 'info', 'replicas confirm writes on {node} again')],
+  ['failover-asked', template('failover', 'info', '{detail} asks {seen} for a failover of {node}')],
+  [
+    'handover-asked',
+    template('failover', 'info', '{seen} requests a coordinated failover to {node}'),
+  ],
   [
     'handover-missed',
-    says('failover', 'warning', '{node} DID NOT HAND OVER: {detail}; forcing the failover'),
+    template('failover', 'warning', '{node} DID NOT HAND OVER: {detail}; forcing the failover'),
   ],
   [
     'requests-joined',
-    says('failover', 'info', '{detail} failover requests for {node} resulted in one failover'),
+    template('failover', 'info', '{detail} failover requests for {node} resulted in one failover'),
   ],
   [
     'still-silent',
-    says('reach', 'warning', '{node}, which did not hand over, is still unreachable from {seen}'),
+    template(
+      'reach',
+      'warning',
+      '{node}, which did not hand over, is still unreachable from {seen}',
+    ),
   ],
-  ['silent-role', says('reach', 'warning', '{node} reports the replica role to {seen}')],
+  ['silent-role', template('reach', 'warning', '{node} reports the replica role to {seen}')],
   ['unseated', explains('failover', 'warning', '{node} IS A REPLICA and must be replaced')],
-  ['chosen', says('failover', 'info', '{seen} selects {node} for promotion')],
-  ['switched', says('failover', 'warning', '{node} MOVES {detail}')],
+  ['chosen', template('failover', 'info', '{seen} selects {node} for promotion')],
+  ['switched', template('failover', 'warning', '{node} MOVES {detail}')],
   ['given-up', explains('failover', 'warning', '{seen} aborts the failover of {node}')],
-  ['clock-jumped', says('pause', 'warning', 'the clock of {node} jumped: it enters TILT mode')],
-  ['state-ok', says('state', 'info', 'the cluster is up for {seen}')],
-  ['state-fail', says('state', 'error', 'the cluster is DOWN for {seen}: requests are rejected')],
+  ['clock-jumped', template('pause', 'warning', 'the clock of {node} jumped: it enters TILT mode')],
+  ['state-ok', template('state', 'info', 'the cluster is up for {seen}')],
+  [
+    'state-fail',
+    template('state', 'error', 'the cluster is DOWN for {seen}: requests are rejected'),
+  ],
 ]);
 
 /** Returns the merged timeline, oldest first. */
-export function momentsOf(entries: readonly Witnessed[]): Moment[] {
+export function mergeEvents(entries: readonly ObservedEvent[]): MergedEvent[] {
   return merge([...entries].sort((one, other) => one.atMs - other.atMs));
 }
 
-/** Returns the description of a moment. `places` maps node IDs to addresses. */
-export function tell(moment: Moment, places: ReadonlyMap<string, string>): Told {
-  const nameOf = (id: string): string => places.get(id) ?? `${id.slice(0, shownIdLength)}...`;
+/** Returns the description of a moment. `addresses` maps node IDs to addresses. */
+export function describeEvent(
+  moment: MergedEvent,
+  addresses: ReadonlyMap<string, string>,
+): EventText {
+  const nameOf = (id: string): string => addresses.get(id) ?? `${id.slice(0, shownIdLength)}...`;
   const { event, witnesses } = moment;
   const parts: Readonly<Record<string, string>> = {
     node: nameOf(moment.node),
@@ -167,7 +180,7 @@ export function tell(moment: Moment, places: ReadonlyMap<string, string>): Told 
     seen: witnesses.map(nameOf).join(', '),
   };
   const unknown = explains('state', 'info', `{node}: ${event}`);
-  const { hasReason, kind, level, text } = sayings.get(event) ?? unknown;
+  const { hasReason, kind, level, text } = templates.get(event) ?? unknown;
   return {
     kind,
     level,
@@ -177,11 +190,11 @@ export function tell(moment: Moment, places: ReadonlyMap<string, string>): Told 
 }
 
 /** Implements (1). */
-function merge(entries: readonly Witnessed[]): Moment[] {
-  const moments: (Moment & { readonly witnesses: string[] })[] = [];
+function merge(entries: readonly ObservedEvent[]): MergedEvent[] {
+  const moments: (MergedEvent & { readonly witnesses: string[] })[] = [];
   const latest = new Map<string, (typeof moments)[number]>();
   /** The latest role event of each node. */
-  const roles = new Map<string, Moment>();
+  const roles = new Map<string, MergedEvent>();
   for (const entry of entries) {
     const { atMs, witness } = entry;
     const role = roles.get(entry.node);
@@ -213,7 +226,7 @@ function sameMs(event: string): number {
 }
 
 /** Returns a key that is equal for reports of the same event. */
-function whatOf({ detail, event, node, witness }: Witnessed): string {
+function whatOf({ detail, event, node, witness }: ObservedEvent): string {
   // Each node records only its own state.
   if (event.startsWith('state-')) return event;
   // Another Sentinel that makes the same decision is running a separate failover.

@@ -19,12 +19,12 @@ export class Locations {
   readonly frameworks: readonly string[];
   readonly #windows: string;
 
-  constructor(host: Pick<Host, 'currentFolder' | 'environment'>) {
+  constructor(host: Pick<Host, 'currentDirectory' | 'environment'>) {
     const directory = (variable: string, fallback: string): string => {
       const path = host.environment(variable) ?? '';
       return /^[a-z]:\\./i.test(path) ? path.replace(/\\$/, '') : fallback;
     };
-    this.data = host.currentFolder();
+    this.data = host.currentDirectory();
     this.#windows = directory('SystemRoot', 'C:\\Windows');
     this.system = `${this.#windows}\\System32`;
     this.hosts = `${directory('ProgramFiles', 'C:\\Program Files')}\\Starling Services`;

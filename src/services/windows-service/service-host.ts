@@ -17,11 +17,11 @@ export interface HostedServer {
   /** The program and its arguments. */
   readonly words: readonly string[];
   /** The working directory. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /** The result is UTF-8, one character per byte. */
-export function hostSource({ folder, name, words }: HostedServer): string {
+export function hostSource({ directory, name, words }: HostedServer): string {
   const [program, ...args] = words;
   return `\
 using System;
@@ -38,7 +38,7 @@ using System.Threading.Tasks;
 class Host : ServiceBase
 {
     const string Id = ${literal(name)};
-    const string Folder = ${literal(folder)};
+    const string Folder = ${literal(directory)};
     const string Program = ${literal(program)};
     const string Arguments = ${literal(commandLine(args))};
 ${body}`;

@@ -37,7 +37,7 @@ test('a service name must be valid in file and pipe names', () => {
 
 test('the arguments of a task are quoted and escaped', () => {
   const words = ['C:\\node.exe', 'C:\\Program Files\\s.js', '--requirepass', 'a"b & c\\', ''];
-  const text = taskText({ description: 'd', words, folder: 'D:\\data' });
+  const text = taskText({ description: 'd', words, directory: 'D:\\data' });
   const [, args] = /<Arguments>(.*)<\/Arguments>/.exec(text) ?? [];
   assert.equal(args, '"C:\\Program Files\\s.js" --requirepass "a\\"b &amp; c\\\\" ""');
   assert.match(text, /<Command>C:\\node.exe<\/Command>/);

@@ -12,7 +12,7 @@
  * (3) Programs are started by full path and never in the data directory (`locations.ts`).
  */
 import { asciiLower } from '../../base/ascii.ts';
-import { isOfWindows } from '../../base/paths.ts';
+import { isWindowsPath } from '../../base/paths.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../../platform/host.ts';
 import type { Connection, ConnectionHandler } from '../../platform/network.ts';
@@ -48,7 +48,7 @@ export interface ServiceOptions {
   readonly platform: Platform;
   readonly args: readonly string[];
   /** Writes to standard error. */
-  readonly complain: (text: string) => void;
+  readonly reportError: (text: string) => void;
 }
 
 export interface WarningLog {
@@ -64,21 +64,21 @@ export function serviceLaunch<Options extends ServiceOptions>(
 ): (Options & { readonly service?: string }) | undefined {
   const command = parseServiceCommand(options.args);
   if (command === undefined) return options;
-  const { complain, platform } = options;
+  const { reportError, platform } = options;
   const finish: Finish = (message, code) => {
     if (code === 0) platform.log.write(message);
-    else complain(`${message}\n`);
+    else reportError(`${message}\n`);
     platform.host.exit(code);
   };
   if (typeof command === 'string') finish(command, 1);
-  else if (!isOfWindows(platform.host.currentFolder())) {
+  else if (!isWindowsPath(platform.host.currentDirectory())) {
     finish(`--service-${command.action} is only available on Windows. Use a systemd unit.`, 1);
   } else if (command.action === 'run') {
     return { ...options, args: command.args, service: command.name };
   } else {
     const locations = new Locations(platform.host);
     // Windows searches the current directory for DLLs, and the compiler for assemblies.
-    const failure = platform.host.changeFolder(locations.system);
+    const failure = platform.host.changeDirectory(locations.system);
     if (failure !== undefined) finish(`Cannot open ${locations.system}: ${failure.message}`, 1);
     else new Service({ platform, command, locations, finish })[command.action]();
   }
@@ -165,7 +165,11 @@ class Service {
       this.#installTask('No C# compiler was found');
       return;
     }
-    const server = { folder: this.#locations.data, name: this.#name, words: this.#serverCommand };
+    const server = {
+      directory: this.#locations.data,
+      name: this.#name,
+      words: this.#serverCommand,
+    };
     const source = `${this.#hostPath}.cs`;
     if (!this.#write(source, hostSource(server))) return;
     const compiler = `${framework}\\csc.exe`;
@@ -214,7 +218,7 @@ class Service {
   #installTask(reason: string): void {
     const { disk, host } = this.#platform;
     const file = `${this.#locations.hosts}\\starling-service-${host.fileMark}.xml`;
-    const task = { description, folder: this.#locations.data, words: this.#serverCommand };
+    const task = { description, directory: this.#locations.data, words: this.#serverCommand };
     if (!this.#write(file, utf16File(taskText(task)))) return;
     this.#runSystem(['schtasks.exe', '/Create', '/F', '/XML', file, '/TN', this.#name], (code) => {
       disk.unlinkNow(file);

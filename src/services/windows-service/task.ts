@@ -7,7 +7,7 @@ export interface Task {
   /** The program and its arguments. */
   readonly words: readonly string[];
   /** The working directory. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /** NETWORK SERVICE: unprivileged and without a password. The Redis ports also use it. */
@@ -17,7 +17,7 @@ export const accountId = 'S-1-5-20';
  * The task starts at boot, before any user signs in. With the default settings it would be stopped
  * after three days or on battery power, and would run at below-normal priority.
  */
-export function taskText({ description, folder, words }: Task): string {
+export function taskText({ description, directory, words }: Task): string {
   const [program, ...args] = words;
   return `<?xml version="1.0" encoding="UTF-16"?>
 <Task version="1.2" xmlns="http://schemas.microsoft.com/windows/2004/02/mit/task">
@@ -48,7 +48,7 @@ export function taskText({ description, folder, words }: Task): string {
     <Exec>
       <Command>${escaped(program)}</Command>
       <Arguments>${escaped(commandLine(args))}</Arguments>
-      <WorkingDirectory>${escaped(folder)}</WorkingDirectory>
+      <WorkingDirectory>${escaped(directory)}</WorkingDirectory>
     </Exec>
   </Actions>
 </Task>

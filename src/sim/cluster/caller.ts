@@ -10,12 +10,12 @@ import { keySlot } from '../../base/crc16.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { type Asker, textOf } from './asker.ts';
 import type { ClusterMember } from './member.ts';
+import { type RequestClient, textOf } from './request-client.ts';
 import { type Kind, kinds, text } from './written-values.ts';
 
 const keysEach = 30;
-const restMsMax = 100;
+const delayMsMax = 100;
 const retryMs = 100;
 const hurriedMsMax = 5;
 const hurriedMax = 400;
@@ -40,7 +40,7 @@ export class ClusterCaller {
   acknowledged = 0;
   isDone = false;
   readonly #name: string;
-  readonly #asker: Asker;
+  readonly #requestClient: RequestClient;
   readonly #random: Prng;
   readonly #members: readonly ClusterMember[];
   readonly #hosts = new Map<number, string>();
@@ -51,12 +51,12 @@ export class ClusterCaller {
 
   constructor(
     name: string,
-    asker: Asker,
+    requestClient: RequestClient,
     random: Prng,
     { members, hasAllKinds }: { members: readonly ClusterMember[]; hasAllKinds: boolean },
   ) {
     this.#name = name;
-    this.#asker = asker;
+    this.#requestClient = requestClient;
     this.#random = random;
     this.#members = members;
     this.#kinds = hasAllKinds ? kinds : [text];
@@ -75,14 +75,14 @@ export class ClusterCaller {
   }
 
   #later(ms: number, number?: number): void {
-    this.#asker.platform.clock.after(ms, () => this.next(number));
+    this.#requestClient.platform.clock.after(ms, () => this.next(number));
   }
 
   #write(write: Write, redirects: number): void {
     const slot = slotOf(write.key);
     const known = this.#hosts.get(slot);
-    const anybody = this.#members[this.#random.below(this.#members.length)].machine.address;
-    this.#asker.ask(known ?? anybody, write.words, (reply) => {
+    const anyMember = this.#members[this.#random.below(this.#members.length)].machine.address;
+    this.#requestClient.ask(known ?? anyMember, write.words, (reply) => {
       this.#answered(write, redirects, reply);
     });
   }
@@ -99,8 +99,8 @@ export class ClusterCaller {
       this.#hosts.set(slot, host);
       this.#write(write, redirects - 1);
     } else if (code === 'ASK' && redirects > 0) {
-      this.#asker.ask(host, ['ASKING'], () => {});
-      this.#asker.ask(host, write.words, (answer) => {
+      this.#requestClient.ask(host, ['ASKING'], () => {});
+      this.#requestClient.ask(host, write.words, (answer) => {
         this.#answered(write, redirects - 1, answer);
       });
     } else {
@@ -116,7 +116,7 @@ export class ClusterCaller {
     if (this.#hurried < hurriedMax && this.#isBeingReplaced(slotOf(key))) {
       this.#hurried++;
       this.#later(1 + this.#random.below(hurriedMsMax), number);
-    } else this.#later(1 + this.#random.below(restMsMax));
+    } else this.#later(1 + this.#random.below(delayMsMax));
   }
 
   /** See (1). */

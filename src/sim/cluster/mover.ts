@@ -9,8 +9,8 @@
 import type { Words } from '../../link/link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { serverPort } from '../simulation.ts';
-import { type Asker, textOf } from './asker.ts';
 import type { ClusterMember } from './member.ts';
+import { type RequestClient, textOf } from './request-client.ts';
 
 const keysAtOnce = 10;
 const moveTimeoutMs = 2000;
@@ -25,13 +25,13 @@ interface KeysMove {
 
 export class Mover {
   moved = 0;
-  readonly #asker: Asker;
+  readonly #requestClient: RequestClient;
   readonly #members: readonly ClusterMember[];
   /** Slots that are being migrated. */
   readonly #slots = new Set<number>();
 
-  constructor(asker: Asker, members: readonly ClusterMember[]) {
-    this.#asker = asker;
+  constructor(requestClient: RequestClient, members: readonly ClusterMember[]) {
+    this.#requestClient = requestClient;
     this.#members = members;
   }
 
@@ -50,7 +50,7 @@ export class Mover {
     next: (reply: Reply) => void,
     failed: () => void = () => {},
   ): void {
-    this.#asker.ask(member.machine.address, words, (reply) => {
+    this.#requestClient.ask(member.machine.address, words, (reply) => {
       if (reply !== undefined && reply.is !== 'error') next(reply);
       else failed();
     });
@@ -104,7 +104,7 @@ export class Mover {
     const [latest] = from.cluster?.slotMigrations.jobs ?? [];
     if (latest?.state === 'success') this.moved += slots.length;
     else if (latest?.isRunning) {
-      this.#asker.platform.clock.after(100, () => this.#watch(from, slots, to));
+      this.#requestClient.platform.clock.after(100, () => this.#watch(from, slots, to));
     }
   }
 
@@ -140,7 +140,7 @@ export class Mover {
         const owner = this.#members.find((each) => this.#idOf(each) === owners[slot]?.id);
         if (owner === undefined) continue;
         if (owner === member) this.#close(member, slot);
-        else this.#bringHome(slot, member, owner);
+        else this.#returnKeys(slot, member, owner);
       }
     }
     return isFixed;
@@ -150,7 +150,7 @@ export class Mover {
     this.#order(member, ['CLUSTER', 'SETSLOT', slot, 'STABLE'], () => {});
   }
 
-  #bringHome(slot: number, from: ClusterMember, owner: ClusterMember): void {
+  #returnKeys(slot: number, from: ClusterMember, owner: ClusterMember): void {
     this.#order(from, ['CLUSTER', 'GETKEYSINSLOT', slot, 1], (reply) => {
       const [key] = reply.is === 'array' ? reply.items.map(textOf) : [];
       if (key === undefined) {
@@ -158,11 +158,11 @@ export class Mover {
         return;
       }
       const place = [owner.machine.address, serverPort, key, 0, moveTimeoutMs];
-      this.#asker.ask(from.machine.address, ['MIGRATE', ...place], (answer) => {
-        const next = (): void => this.#bringHome(slot, from, owner);
+      this.#requestClient.ask(from.machine.address, ['MIGRATE', ...place], (answer) => {
+        const next = (): void => this.#returnKeys(slot, from, owner);
         if (textOf(answer) === 'OK') next();
         if (!textOf(answer).includes('BUSYKEY')) return;
-        this.#asker.ask(from.machine.address, ['ASKING'], () => {});
+        this.#requestClient.ask(from.machine.address, ['ASKING'], () => {});
         this.#order(from, ['DEL', key], next);
       });
     });

@@ -59,7 +59,7 @@ export class ClusterObserver {
   /** Epochs in which the vote was split. */
   readonly splitEpochs = new Set<number>();
   /** The candidate that got the first vote in each epoch. */
-  readonly #favourites = new Map<number, string>();
+  readonly #preferredCandidates = new Map<number, string>();
   /** Maps "voter epoch" to the candidate that got the vote. */
   readonly #votes = new Map<string, string>();
   /** The highest epoch that each node has announced, and when it first did. */
@@ -67,7 +67,7 @@ export class ClusterObserver {
   /** Each server's write counts as of the last check. */
   readonly #counts = new Map<Server, WriteCounter>();
   /** For each suspected node, the voters that reported it and when they last did. */
-  readonly #doubts = new Map<string, Map<string, number>>();
+  readonly #failureReports = new Map<string, Map<string, number>>();
   /** When each node last sent a packet as a voter. */
   readonly #votersUs = new Map<string, number>();
   /** The primary that each member last synchronized with, and the server instance that did so. */
@@ -104,16 +104,16 @@ export class ClusterObserver {
   #told(to: string, bytes: Uint8Array, atUs: number): void {
     const start = readHeader(bytes);
     if (start === undefined) return;
-    this.#toldEpoch(start, atUs);
+    this.#checkEpoch(start, atUs);
     if (mayVote(start)) this.#votersUs.set(start.sender, atUs);
     // Most packets are pings or pongs without failure reports, and need no further decoding.
     const isHeartbeat = isHeartbeatType(packetTypes[readNumber(bytes, frameFields.type.at, 2)]);
-    if (isHeartbeat && !doubtsSomebody(bytes)) return;
+    if (isHeartbeat && !reportsFailure(bytes)) return;
     const packet = decodePacket(bytes);
-    if (typeof packet === 'object') this.#toldMore(to, packet, atUs);
+    if (typeof packet === 'object') this.#checkPacket(to, packet, atUs);
   }
 
-  #toldEpoch({ currentEpoch, sender }: Header, atUs: number): void {
+  #checkEpoch({ currentEpoch, sender }: Header, atUs: number): void {
     // Within a turn, packets are sent connection by connection, not in order of creation.
     const before = this.#epochs.get(sender) ?? { epoch: 0, atUs };
     if (currentEpoch < before.epoch && before.atUs < atUs) {
@@ -123,11 +123,11 @@ export class ClusterObserver {
     if (currentEpoch > before.epoch) this.#epochs.set(sender, { epoch: currentEpoch, atUs });
   }
 
-  #toldMore(to: string, { body, header }: Packet, atUs: number): void {
+  #checkPacket(to: string, { body, header }: Packet, atUs: number): void {
     const { currentEpoch, sender } = header;
-    if (isHeartbeat(body)) this.#heardDoubts(header, body, atUs);
-    if (body.is === 'fail') this.#judgeFailure(header, body.id, atUs);
-    if (body.is === 'auth-req') this.#judgeCandidate(header);
+    if (isHeartbeat(body)) this.#recordFailureReports(header, body, atUs);
+    if (body.is === 'fail') this.#checkFailure(header, body.id, atUs);
+    if (body.is === 'auth-req') this.#checkCandidate(header);
     if (body.is !== 'auth-ack') return;
     this.votes++;
     this.voter = sender;
@@ -135,28 +135,28 @@ export class ClusterObserver {
     const other = this.#votes.get(ballot) ?? to;
     if (other !== to) this.report('I27', `${ballot}: votes for ${other} and ${to}`);
     this.#votes.set(ballot, to);
-    const favourite = this.#favourites.get(currentEpoch) ?? to;
-    this.#favourites.set(currentEpoch, favourite);
-    if (favourite !== to) this.splitEpochs.add(currentEpoch);
+    const preferred = this.#preferredCandidates.get(currentEpoch) ?? to;
+    this.#preferredCandidates.set(currentEpoch, preferred);
+    if (preferred !== to) this.splitEpochs.add(currentEpoch);
   }
 
   #memberOf(id: string): ClusterMember | undefined {
     return this.#members.find(({ cluster }) => cluster?.myself.id === id);
   }
 
-  #heardDoubts(header: Header, { gossip }: Heartbeat, atUs: number): void {
+  #recordFailureReports(header: Header, { gossip }: Heartbeat, atUs: number): void {
     const doubted = gossip.filter(({ flags }) => (flags & failing) !== 0);
     // A node that has recently lost its slots may still count as a voter on other nodes.
     const votedUs = this.#votersUs.get(header.sender) ?? Number.NEGATIVE_INFINITY;
     if (atUs - votedUs > heldMsMax * 1000) return;
     for (const { id } of doubted) {
-      const doubts = this.#doubts.get(id) ?? new Map<string, number>();
-      this.#doubts.set(id, doubts.set(header.sender, atUs));
+      const doubts = this.#failureReports.get(id) ?? new Map<string, number>();
+      this.#failureReports.set(id, doubts.set(header.sender, atUs));
     }
   }
 
   /** I38: a node that sends FAIL must have reports from a majority of the voters that it knows. */
-  #judgeFailure(header: Header, id: string, atUs: number): void {
+  #checkFailure(header: Header, id: string, atUs: number): void {
     const by = header.sender;
     const member = this.#memberOf(by);
     const cluster = member?.cluster;
@@ -165,7 +165,7 @@ export class ClusterObserver {
     // The sender may have learned of more voters between its decision and sending the packet.
     const voters = Math.min(votersOf(cluster), this.#voters[member.index] ?? nodesMax);
     // A report counts even if its author has since lost its slots, possibly in the same turn.
-    const others = [...(this.#doubts.get(id) ?? [])].filter(([who, saidUs]) => {
+    const others = [...(this.#failureReports.get(id) ?? [])].filter(([who, saidUs]) => {
       return who !== by && saidUs >= sinceUs;
     });
     const count = others.length + (mayVote(header) ? 1 : 0);
@@ -175,7 +175,7 @@ export class ClusterObserver {
   }
 
   /** I43: detects a candidate that does not have its primary's data. */
-  #judgeCandidate({ marks: set, primary, sender }: Header): void {
+  #checkCandidate({ marks: set, primary, sender }: Header): void {
     const member = this.#memberOf(sender);
     if ((set & marks.forced) !== 0 || member === undefined) return;
     const synced = this.#synced.get(member);
@@ -186,7 +186,7 @@ export class ClusterObserver {
   }
 
   /** Checks a member. Called after every event. */
-  look(member: ClusterMember): void {
+  check(member: ClusterMember): void {
     const { cluster, server } = member;
     if (cluster === undefined || server === undefined) return;
     const voters = votersOf(cluster);
@@ -200,7 +200,7 @@ export class ClusterObserver {
     // Keys that arrive through a slot migration are not client writes.
     const { imports } = cluster.slotMigrations;
     if (isWritten && cluster.myself.isVoter && imports.open.length === 0)
-      this.#judgeWrite(member, cluster);
+      this.#checkWrite(member, cluster);
   }
 
   #lookAtLink(member: ClusterMember, { myself: { primary } }: Cluster, server: Server): void {
@@ -229,7 +229,7 @@ export class ClusterObserver {
   }
 
   /** I31. A node detects unreachable peers in its tick, which a short pause may delay. */
-  #judgeWrite({ name, server }: ClusterMember, cluster: Cluster): void {
+  #checkWrite({ name, server }: ClusterMember, cluster: Cluster): void {
     const { members, myself, settings, ticks } = cluster;
     const nowMs = server?.cluster?.nowMs ?? 0;
     const voters = members.all.filter(({ isVoter }) => isVoter);
@@ -268,7 +268,7 @@ export class ClusterObserver {
   }
 
   /** Checks the converged view and the placement of keys. */
-  judge(members: readonly ClusterMember[]): void {
+  verify(members: readonly ClusterMember[]): void {
     const [first] = members;
     const { cluster } = first;
     if (cluster === undefined) return;
@@ -279,10 +279,10 @@ export class ClusterObserver {
     for (const node of cluster.members.all) {
       if (node.primary?.isReplica === true) this.report('I35', `${node.id} follows a replica`);
     }
-    for (const member of members) this.#judgeKeys(member);
+    for (const member of members) this.#checkKeys(member);
   }
 
-  #judgeKeys({ cluster, name, server }: ClusterMember): void {
+  #checkKeys({ cluster, name, server }: ClusterMember): void {
     if (cluster === undefined || server === undefined) return;
     const { head } = cluster.myself;
     const [database] = server.engine.keyspace.databases;
@@ -308,7 +308,7 @@ function mayVote({ primary, slots }: Pick<Header, 'primary' | 'slots'>): boolean
 }
 
 /** Returns true if the packet's gossip flags any node as PFAIL or FAIL. */
-function doubtsSomebody(bytes: Uint8Array): boolean {
+function reportsFailure(bytes: Uint8Array): boolean {
   const count = readNumber(bytes, frameFields.count.at, 2);
   for (let i = 0; i < count; i++) {
     const at = headerBytes + i * gossipBytes + gossipFields.flags.at;

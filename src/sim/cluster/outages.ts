@@ -16,15 +16,15 @@
  */
 import { slotCount } from '../../base/crc16.ts';
 import type { ClusterNode } from '../../cluster/node.ts';
-import { together } from '../clique.ts';
+import { largestClique } from '../clique.ts';
 import type { ClusterMember } from './member.ts';
 import type { ClusterObserver } from './observer.ts';
 import type { ClusterScenario } from './scenario.ts';
 
-const lookEachMs = 100;
+const checkIntervalMs = 100;
 const secondMs = 1000;
 /** Time for the result to propagate, including the rejoin delay of a node that was partitioned. */
-const newsMs = 2500;
+const propagationMs = 2500;
 const electionMsMin = 4 * secondMs;
 
 interface Outage {
@@ -40,7 +40,7 @@ export class SlotOutages {
   readonly #scenario: ClusterScenario;
   readonly #slots: readonly number[];
   readonly #open = new Map<number, Outage>();
-  #lookedMs = 0;
+  #checkedMs = 0;
 
   constructor(
     members: readonly ClusterMember[],
@@ -59,13 +59,13 @@ export class SlotOutages {
     this.#open.clear();
   }
 
-  look(nowMs: number): void {
-    if (nowMs - this.#lookedMs < lookEachMs) return;
-    this.#lookedMs = nowMs;
+  check(nowMs: number): void {
+    if (nowMs - this.#checkedMs < checkIntervalMs) return;
+    this.#checkedMs = nowMs;
     const awake = this.#members.filter(({ cluster, machine }) => {
       return cluster !== undefined && !machine.isPaused;
     });
-    const group = together(awake);
+    const group = largestClique(awake);
     const isMajority = group.every(({ cluster }) => {
       const voters = cluster?.members.all.filter(({ isVoter }) => isVoter) ?? [];
       const here = voters.filter(({ id }) => group.some((each) => each.cluster?.myself.id === id));
@@ -117,7 +117,7 @@ export class SlotOutages {
   #limitMs(isRepeated: boolean): number {
     const { nodeTimeoutMs, replicasEach } = this.#scenario;
     const retryMs = isRepeated ? Math.max(4 * nodeTimeoutMs, electionMsMin) : 0;
-    return 2 * nodeTimeoutMs + (1 + replicasEach) * secondMs + newsMs + retryMs;
+    return 2 * nodeTimeoutMs + (1 + replicasEach) * secondMs + propagationMs + retryMs;
   }
 }
 

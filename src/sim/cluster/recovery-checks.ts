@@ -24,12 +24,12 @@ const handoverUsMax = 5_000_000;
 /** After a lost election, the next starts in four node timeouts, but at least four seconds. */
 const electionMsMin = 4000;
 const voteUs = 1_000_000;
-const rumourUs = 300_000;
+const gossipUs = 300_000;
 const outageUs = 200_000;
 /** With fewer voters, no majority remains to replace one (docs/operations/cluster.md). */
 const votersMin = 3;
 
-export interface Course {
+export interface RecoveryContext {
   readonly world: World;
   readonly observer: ClusterObserver;
   readonly members: readonly ClusterMember[];
@@ -40,9 +40,9 @@ export interface Course {
 }
 
 export class RecoveryChecks {
-  readonly #course: Course;
+  readonly #course: RecoveryContext;
 
-  constructor(course: Course) {
+  constructor(course: RecoveryContext) {
     this.#course = course;
   }
 
@@ -72,14 +72,14 @@ export class RecoveryChecks {
   #handOver(how: 'plain' | 'struck' | 'rivals'): boolean {
     const { members, observer, runs, tell } = this.#course;
     const leaders = this.#leaders().slice(0, how === 'rivals' ? 2 : 1);
-    const heirs = leaders.map((leader) => this.#replicasOf(leader)[0]);
+    const successors = leaders.map((leader) => this.#replicasOf(leader)[0]);
     const ids = leaders.map(({ cluster }) => cluster?.myself.id);
-    if (heirs.length === 0) return true;
+    if (successors.length === 0) return true;
     this.#awaitBallot();
     const votes = observer.votes;
-    for (const heir of heirs) {
-      tell(heir.name, 'receives a failover request');
-      heir.order(({ operator }) => operator.failOver(how === 'rivals' ? 'force' : 'plain'));
+    for (const successor of successors) {
+      tell(successor.name, 'receives a failover request');
+      successor.order(({ operator }) => operator.failOver(how === 'rivals' ? 'force' : 'plain'));
     }
     if (how === 'struck') {
       runs(() => observer.votes > votes, handoverUsMax);
@@ -87,12 +87,13 @@ export class RecoveryChecks {
     }
     // Another replica may win, if it got a failover request before the cluster healed.
     const hasLed = (): boolean =>
-      heirs.some(
+      successors.some(
         ({ cluster }, i) => cluster !== undefined && cluster.myself.primary?.id !== ids[i],
       );
     const isDone = runs(hasLed, handoverUsMax);
     if (how === 'rivals') return this.#isWhole(members, 2 * handoverUsMax);
-    if (!isDone) observer.report('I17', `${heirs[0].name} did not complete the requested failover`);
+    if (!isDone)
+      observer.report('I17', `${successors[0].name} did not complete the requested failover`);
     return isDone && this.#isWhole(members, 2 * handoverUsMax);
   }
 
@@ -113,7 +114,7 @@ export class RecoveryChecks {
     const slot = giver?.cluster?.myself.slots.ranges()[0]?.[0];
     const [from, to] = [giver, taker].map((member) => member?.cluster?.myself.id ?? '');
     if (to === '' || slot === undefined) return true;
-    if ((giver.server?.cluster?.holdings.keysInSlot(slot) ?? 0) > 0) return true;
+    if ((giver.server?.cluster?.dataState.keysInSlot(slot) ?? 0) > 0) return true;
     tell(giver.name, `gives slot ${slot} to ${taker.name}`);
     const others = members.filter((member) => member !== giver && member !== taker);
     for (const { machine } of others) world.wire.cut(taker.machine, machine);
@@ -140,16 +141,16 @@ export class RecoveryChecks {
       return undefined;
     });
     const saidUs = world.nowUs;
-    runs(() => world.nowUs > saidUs + rumourUs, handoverUsMax);
+    runs(() => world.nowUs > saidUs + gossipUs, handoverUsMax);
   }
 
   /** Each takeover needs a new epoch, or the other nodes reject it. */
   #seize(): boolean {
     const { members, observer, tell } = this.#course;
     const [leader] = this.#leaders();
-    const [heir] = leader === undefined ? [] : this.#replicasOf(leader);
-    if (heir === undefined) return true;
-    return [heir, leader].every((member) => {
+    const [successor] = leader === undefined ? [] : this.#replicasOf(leader);
+    if (successor === undefined) return true;
+    return [successor, leader].every((member) => {
       tell(member.name, 'takes over without votes');
       member.order(({ operator }) => operator.failOver('takeover'));
       if (!this.#isWhole(members, 2 * handoverUsMax)) return false;

@@ -22,7 +22,7 @@ export const namedProfiles = ['handovers', 'rushes', 'losses', 'confirmed', 'add
 export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[number];
 
 /** A fault or operator action. Nodes are numbered from 0, and `forMs` is the duration. */
-export type ClusterDeed =
+export type ClusterFault =
   /** A one-way partition from `node` to `to`. */
   | { readonly is: 'cut'; readonly node: number; readonly to: number; readonly forMs: number }
   /** Partitions these nodes from the rest. With `isOneWay`, they can still receive. */
@@ -84,7 +84,7 @@ export type ClusterDeed =
   /** Migrates some non-empty slots to another shard. */
   | { readonly is: 'move'; readonly slots: number; readonly to: number };
 
-export type ClusterStep = { readonly atMs: number } & ClusterDeed;
+export type ClusterStep = { readonly atMs: number } & ClusterFault;
 
 export interface ClusterScenario {
   readonly seed: number;
@@ -111,7 +111,7 @@ export interface ClusterScenario {
   readonly loses: 'nobody' | 'one' | 'unheard' | 'joined';
 }
 
-type DeedKind = Exclude<ClusterDeed['is'], 'apart'>;
+type FaultKind = Exclude<ClusterFault['is'], 'apart'>;
 
 const second = 1000;
 const strikeKinds = [
@@ -152,7 +152,7 @@ const losses = ['nobody', 'one', 'unheard', 'joined'] as const;
 /** Newer options use a separate generator, so that existing seeds keep their steps. */
 const lateSeed = 1e12;
 
-const deedsOf: Record<ClusterProfile, readonly DeedKind[]> = {
+const faultsOf: Record<ClusterProfile, readonly FaultKind[]> = {
   all: ['cut', 'split', 'snip', 'pause', 'kill', 'crash', 'skew', 'failover', 'move'],
   moves: ['move', 'failover', 'snip'],
   partitions: ['cut', 'split', 'snip', 'pause'],
@@ -178,13 +178,13 @@ export function clusterScenarioOf(
   const nodes = shards * (1 + replicasEach);
   const isConfirmed = profile === 'confirmed';
   const hasSome = profile === 'all' || isConfirmed;
-  const armed = deedsOf[profile].filter(() => !hasSome || random.chance(0.5));
+  const armed = faultsOf[profile].filter(() => !hasSome || random.chance(0.5));
   const count = armed.length === 0 ? 0 : 1 + random.below(stepsMax);
   const steps = Array.from({ length: count }, (): ClusterStep => {
     const kind = armed[random.below(armed.length)];
-    const deed = deedOf(random, kind, nodes, profile);
+    const fault = faultOf(random, kind, nodes, profile);
     // Leave the last faults some time to take effect before everything heals.
-    return { atMs: random.below(troubleMs * lateMost), ...deed };
+    return { atMs: random.below(troubleMs * lateMost), ...fault };
   });
   const late = new Prng(seed + lateSeed);
   const scenario: ClusterScenario = {
@@ -247,16 +247,21 @@ function withFewer(random: Prng, scenario: ClusterScenario): ClusterScenario {
   let endMs = second;
   const steps = Array.from({ length: 1 + random.below(3) }, (): ClusterStep => {
     const nodes = random.chance(0.7) ? shards : shards * (1 + replicasEach);
-    const drawn = deedOf(random, kinds[random.below(kinds.length)], nodes, profile);
-    const deed = drawn.is === 'split' ? { ...drawn, nodes: [random.below(nodes)] } : drawn;
+    const drawn = faultOf(random, kinds[random.below(kinds.length)], nodes, profile);
+    const fault = drawn.is === 'split' ? { ...drawn, nodes: [random.below(nodes)] } : drawn;
     const atMs = endMs + random.below(second);
-    endMs = atMs + ('forMs' in deed ? deed.forMs : 0) + 2 * second;
-    return { atMs, ...deed };
+    endMs = atMs + ('forMs' in fault ? fault.forMs : 0) + 2 * second;
+    return { atMs, ...fault };
   });
   return { ...scenario, steps, syncReplicas: 1, troubleMs: endMs };
 }
 
-function deedOf(random: Prng, kind: DeedKind, nodes: number, profile: ClusterProfile): ClusterDeed {
+function faultOf(
+  random: Prng,
+  kind: FaultKind,
+  nodes: number,
+  profile: ClusterProfile,
+): ClusterFault {
   const node = random.below(nodes);
   const to = (node + 1 + random.below(nodes - 1)) % nodes;
   // Most faults last long enough to be detected, and many long enough for a failover.

@@ -7,14 +7,14 @@ import type { Machine } from '../machine.ts';
 import type { Violation } from '../replication/observer.ts';
 import { World } from '../world.ts';
 import { AddressPool } from './addresses.ts';
-import { Asker } from './asker.ts';
 import { ClusterCaller, slotOf, type Written } from './caller.ts';
-import { nodesFiles } from './founding.ts';
 import { ClusterMember } from './member.ts';
 import { Mover } from './mover.ts';
+import { nodesFiles } from './nodes-files.ts';
 import { ClusterObserver } from './observer.ts';
 import { SlotOutages } from './outages.ts';
 import { RecoveryChecks } from './recovery-checks.ts';
+import { RequestClient } from './request-client.ts';
 import type { ClusterScenario, ClusterStep } from './scenario.ts';
 import { textKey } from './written-values.ts';
 
@@ -23,9 +23,9 @@ const foundUsMax = 60_000_000;
 type Strike = Extract<ClusterStep, { readonly is: 'strike' }>;
 
 /** Allows for detection, clearing a stale FAIL, three elections, rejoining and a full sync. */
-const calmUsMax = 90_000_000;
+const convergenceUsMax = 90_000_000;
 const fixPeriodUs = 500_000;
-const lookPeriodUs = 100_000;
+const checkIntervalUs = 100_000;
 const slotCount = 16_384;
 const promotedLine = "I'm the new master.";
 
@@ -48,7 +48,7 @@ export class ClusterStage {
   readonly #scenario: ClusterScenario;
   readonly #callers: readonly ClusterCaller[];
   readonly #mover: Mover;
-  readonly #asker: Asker;
+  readonly #requestClient: RequestClient;
   readonly #trace: ClusterTrace;
   readonly #outages: SlotOutages;
   readonly #addresses = new AddressPool();
@@ -70,14 +70,14 @@ export class ClusterStage {
     });
     this.observer = new ClusterObserver(this.members);
     this.#outages = new SlotOutages(this.members, this.observer, scenario);
-    this.#asker = new Asker(world.addMachine('operator').boot());
-    this.#mover = new Mover(this.#asker, this.members);
+    this.#requestClient = new RequestClient(world.addMachine('operator').boot());
+    this.#mover = new Mover(this.#requestClient, this.members);
     this.#callers = Array.from({ length: scenario.callers }, (_, i) => {
       const name = `c${i + 1}`;
-      const asker = new Asker(world.addMachine(name).boot());
+      const requestClient = new RequestClient(world.addMachine(name).boot());
       const { members } = this;
       const { hasAllKinds } = scenario;
-      return new ClusterCaller(name, asker, world.forkRandom(), { members, hasAllKinds });
+      return new ClusterCaller(name, requestClient, world.forkRandom(), { members, hasAllKinds });
     });
     world.wire.tap = (from, to, bytes) => this.observer.sent(from, to.name, bytes, world.nowUs);
   }
@@ -105,16 +105,16 @@ export class ClusterStage {
     const { world } = this;
     if (!this.#found()) return;
     world.turnUs = turnUs;
-    this.#tell('', 'founded');
+    this.#record('', 'founded');
     this.#isFounded = true;
     for (const caller of this.#callers) caller.next();
     const beginUs = world.nowUs;
     for (const step of steps) world.after(step.atMs * usPerMs, () => this.#do(step));
-    this.#run(() => world.nowUs >= beginUs + troubleMs * usPerMs, calmUsMax);
-    if (this.observer.violations.length === 0) this.#comeTogether();
+    this.#run(() => world.nowUs >= beginUs + troubleMs * usPerMs, convergenceUsMax);
+    if (this.observer.violations.length === 0) this.#converge();
   }
 
-  #tell(who: string, text: string): void {
+  #record(who: string, text: string): void {
     this.#trace(this.world.nowUs, who, text);
   }
 
@@ -124,11 +124,11 @@ export class ClusterStage {
       const { acting } = this.world;
       for (const member of this.members) {
         if (acting !== undefined && acting !== member.machine) continue;
-        this.observer.look(member);
+        this.observer.check(member);
         if (this.#strikes.length > 0) this.#strike(member);
         this.#readLines(member);
       }
-      if (this.#isFounded) this.#outages.look(this.world.nowUs / usPerMs);
+      if (this.#isFounded) this.#outages.check(this.world.nowUs / usPerMs);
       return violations.length > 0 || condition();
     }, limitUs);
   }
@@ -138,7 +138,7 @@ export class ClusterStage {
     let nextUs = 0;
     return this.#run(() => {
       if (this.world.nowUs < nextUs) return false;
-      nextUs = this.world.nowUs + lookPeriodUs;
+      nextUs = this.world.nowUs + checkIntervalUs;
       return condition();
     }, limitUs);
   }
@@ -149,7 +149,7 @@ export class ClusterStage {
     if (from === lines.length) return;
     for (const line of lines.slice(from)) {
       if (line.endsWith(promotedLine)) this.#failovers++;
-      this.#tell(member.name, line);
+      this.#record(member.name, line);
     }
     this.#linesRead[member.index] = lines.length;
   }
@@ -177,7 +177,7 @@ export class ClusterStage {
   #do(step: ClusterStep): void {
     if (this.#isHealed) return;
     const { members, world } = this;
-    this.#tell('', `⚡ ${JSON.stringify(step)}`);
+    this.#record('', `⚡ ${JSON.stringify(step)}`);
     this.#outages.disturbed();
     switch (step.is) {
       case 'cut':
@@ -187,7 +187,7 @@ export class ClusterStage {
         this.#split(step.nodes, step.isOneWay, step.forMs);
         return;
       case 'apart':
-        this.#cutApart(step);
+        this.#partition(step);
         return;
       case 'snip':
         world.wire.snip(members[step.node].machine, members[step.to].machine, step.bytes);
@@ -232,21 +232,24 @@ export class ClusterStage {
     }
   }
 
-  #cutApart({ forMs, isOneWay, mates, node }: Extract<ClusterStep, { is: 'apart' }>): void {
-    const { heirs, primary } = this.#shardOf(this.members[node]);
+  #partition({ forMs, isOneWay, mates, node }: Extract<ClusterStep, { is: 'apart' }>): void {
+    const { successors, primary } = this.#shardOf(this.members[node]);
     if (primary === undefined) return;
     for (const other of this.members) {
-      if (other === primary || heirs.includes(other, mates)) continue;
+      if (other === primary || successors.includes(other, mates)) continue;
       this.#cut(primary.machine, other.machine, forMs);
       if (!isOneWay) this.#cut(other.machine, primary.machine, forMs);
     }
   }
 
-  #shardOf(member: ClusterMember): { primary: ClusterMember | undefined; heirs: ClusterMember[] } {
+  #shardOf(member: ClusterMember): {
+    primary: ClusterMember | undefined;
+    successors: ClusterMember[];
+  } {
     const id = member.cluster?.myself.head.id;
     return {
       primary: this.members.find(({ cluster }) => cluster?.myself.id === id),
-      heirs: this.members.filter(({ cluster }) => cluster?.myself.primary?.id === id),
+      successors: this.members.filter(({ cluster }) => cluster?.myself.primary?.id === id),
     };
   }
 
@@ -257,7 +260,7 @@ export class ClusterStage {
     if (how === 'pause') machine.pause();
     else if (how === 'kill') machine.stop();
     else machine.crash();
-    this.#inTrouble(forMs, () => {
+    this.#duringFaults(forMs, () => {
       if (how === 'pause') machine.resume();
       else member.boot();
     });
@@ -271,7 +274,7 @@ export class ClusterStage {
     }
     const machines = moving.map(({ machine }) => machine);
     this.#addresses.reassign(machines, step.reusesAddresses);
-    for (const { address, name } of machines) this.#tell(name, `moves to ${address}`);
+    for (const { address, name } of machines) this.#record(name, `moves to ${address}`);
   }
 
   /** Injects a pending fault if the member's migration has reached that fault's state. */
@@ -283,7 +286,7 @@ export class ClusterStage {
     });
     if (at < 0) return;
     const [{ forMs, how }] = this.#strikes.splice(at, 1);
-    this.#tell(member.name, `⚡ ${how} at ${job.state}`);
+    this.#record(member.name, `⚡ ${how} at ${job.state}`);
     const otherId = job.operation === 'export' ? job.targetId : job.sourceId;
     const other = this.members.find(({ cluster }) => cluster?.myself.id === otherId);
     const { world } = this;
@@ -302,10 +305,14 @@ export class ClusterStage {
             ?.order(({ operator }) => operator.failOver('plain'));
           return;
         case 'flush':
-          this.#asker.ask(member.machine.address, ['FLUSHALL'], () => {});
+          this.#requestClient.ask(member.machine.address, ['FLUSHALL'], () => {});
           return;
         case 'cancel':
-          this.#asker.ask(member.machine.address, ['CLUSTER', 'CANCELSLOTMIGRATIONS'], () => {});
+          this.#requestClient.ask(
+            member.machine.address,
+            ['CLUSTER', 'CANCELSLOTMIGRATIONS'],
+            () => {},
+          );
           return;
         default:
           this.#stop(member, how, forMs);
@@ -314,7 +321,7 @@ export class ClusterStage {
   }
 
   /** Runs `run` after a delay, unless all faults have been healed by then. */
-  #inTrouble(afterMs: number, run: () => void): void {
+  #duringFaults(afterMs: number, run: () => void): void {
     this.world.after(afterMs * usPerMs, () => {
       if (this.#isHealed) return;
       run();
@@ -371,11 +378,11 @@ export class ClusterStage {
 
   // Healing and final checks.
 
-  #comeTogether(): void {
+  #converge(): void {
     const { members, observer, world } = this;
     this.#isHealed = true;
     this.#outages.disturbed();
-    this.#tell('', 'all faults are healed');
+    this.#record('', 'all faults are healed');
     world.wire.healAll();
     for (const { machine } of members) machine.resume();
     for (const member of members) member.boot();
@@ -383,16 +390,16 @@ export class ClusterStage {
     for (const caller of this.#callers) caller.isDone = true;
     let nextFixUs = world.nowUs;
     let isFixed = false;
-    const isMended = this.#run(() => {
+    const isRepaired = this.#run(() => {
       if (world.nowUs < nextFixUs) return false;
       nextFixUs = world.nowUs + fixPeriodUs;
       const wasFixed = isFixed;
       isFixed = this.#mover.fix();
       return isFixed && wasFixed;
-    }, calmUsMax);
-    if (!isMended) observer.report('L', 'slots remain open');
+    }, convergenceUsMax);
+    if (!isRepaired) observer.report('L', 'slots remain open');
     if (observer.violations.length > 0 || !this.#settles()) return;
-    observer.judge(members);
+    observer.verify(members);
     if (this.#losesNothing || this.#keepsMemory) this.#checkWrites();
     if (observer.violations.length > 0) return;
     const recoveryChecks = new RecoveryChecks({
@@ -400,7 +407,7 @@ export class ClusterStage {
       observer,
       world,
       scenario: this.#scenario,
-      tell: (who, text) => this.#tell(who, text),
+      tell: (who, text) => this.#record(who, text),
       runs: (condition, limitUs) => this.#runSlowly(condition, limitUs),
     });
     recoveryChecks.play();
@@ -414,7 +421,7 @@ export class ClusterStage {
       if (observer.convergenceProblem(members) !== undefined) sinceUs = 0;
       else if (sinceUs === 0) sinceUs = world.nowUs;
       return sinceUs > 0 && world.nowUs - sinceUs > fixPeriodUs;
-    }, calmUsMax);
+    }, convergenceUsMax);
     if (!isSettled)
       observer.report(
         'L',
@@ -425,10 +432,10 @@ export class ClusterStage {
 
   #rush({ afterUs, forMs, hangAfterUs, node }: Extract<ClusterStep, { is: 'rush' }>): void {
     const { members, world } = this;
-    const { heirs, primary } = this.#shardOf(members[node]);
-    for (const [i, heir] of heirs.entries()) {
+    const { successors, primary } = this.#shardOf(members[node]);
+    for (const [i, successor] of successors.entries()) {
       world.after(afterUs[i % afterUs.length], () => {
-        if (!this.#isHealed) heir.order(({ operator }) => operator.failOver('plain'));
+        if (!this.#isHealed) successor.order(({ operator }) => operator.failOver('plain'));
       });
     }
     if (forMs === 0 || primary === undefined) return;
@@ -457,7 +464,7 @@ export class ClusterStage {
   /** Checks that every acknowledged write exists or is accounted for. */
   #checkWrites(): void {
     // Use new connections, because the old ones may lead to machines that lost power.
-    const asker = new Asker(this.#asker.platform);
+    const requestClient = new RequestClient(this.#requestClient.platform);
     let waiting = 0;
     for (const { written } of this.#callers) {
       for (const [key, entry] of written) {
@@ -466,13 +473,13 @@ export class ClusterStage {
         if (member === undefined || entry.kept.length === 0) continue;
         waiting++;
         const { kind, sent } = entry;
-        asker.ask(member.machine.address, kind.read(key, sent), (reply) => {
+        requestClient.ask(member.machine.address, kind.read(key, sent), (reply) => {
           waiting--;
           this.#checkValues(key, entry, kind.values(reply, sent));
         });
       }
     }
-    this.#run(() => waiting === 0, calmUsMax);
+    this.#run(() => waiting === 0, convergenceUsMax);
   }
 
   #checkValues(key: string, { kept, sent }: Written, values: readonly string[]): void {

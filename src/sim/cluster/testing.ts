@@ -2,11 +2,11 @@
 import { assert } from '../../base/assert.ts';
 import type { Words } from '../../link/link.ts';
 import { World } from '../world.ts';
-import { Asker, textOf } from './asker.ts';
-import { nodesFiles } from './founding.ts';
 import { drawCluster } from './main.ts';
 import { ClusterMember } from './member.ts';
+import { nodesFiles } from './nodes-files.ts';
 import { ClusterObserver } from './observer.ts';
+import { RequestClient, textOf } from './request-client.ts';
 
 const shards = 3;
 /** Its slot belongs to the first shard. */
@@ -34,7 +34,7 @@ export class TestCluster {
   /** Returns the text of the reply, or an empty string if the connection was closed instead. */
   ask({ machine }: ClusterMember, ...words: Words): string {
     let text: string | undefined;
-    new Asker(this.#operator).ask(machine.address, words, (reply) => {
+    new RequestClient(this.#operator).ask(machine.address, words, (reply) => {
       text = textOf(reply);
     });
     this.until(() => text !== undefined);

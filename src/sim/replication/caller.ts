@@ -20,9 +20,9 @@ import type { CallerPlan } from './scenario.ts';
 import type { Stream, StreamPosition } from './streams.ts';
 
 /** A write that WAIT reported on `replicas` replicas, and its position in the stream. */
-export interface Promised {
+export interface AcknowledgedWrite {
   readonly value: string;
-  readonly place: StreamPosition;
+  readonly position: StreamPosition;
   readonly replicas: number;
 }
 
@@ -32,12 +32,12 @@ interface Written {
 }
 
 /** State shared by all clients. */
-export interface Company {
+export interface SharedState {
   readonly observer: Observer;
   /** The primary, according to the operator. */
   readonly primary: Member;
   readonly members: readonly Member[];
-  readonly promised: Promised[];
+  readonly promised: AcknowledgedWrite[];
   /** Queue elements that have been delivered to a client. */
   readonly taken: Set<string>;
   readonly marks: Marks;
@@ -49,7 +49,7 @@ export interface Company {
 
 const usPerMs = 1000;
 /** Longer than any request may block. */
-const patienceUs = 5_000_000;
+const timeoutUs = 5_000_000;
 /** Allows for lag being measured in whole seconds, once a second, and for network latency. */
 const lagToleranceMs = 2300;
 
@@ -61,7 +61,7 @@ export class Caller implements ClientPlan {
   readonly client: SimClient;
   readonly #plan: CallerPlan;
   readonly #machine: Machine;
-  readonly #company: Company;
+  readonly #shared: SharedState;
   #member: Member;
   #queue: Words[] = [];
   #written = 0;
@@ -71,11 +71,11 @@ export class Caller implements ClientPlan {
   /** The latest value of the key that only this client writes. */
   #own = '';
 
-  constructor(plan: CallerPlan, machine: Machine, random: Prng, company: Company) {
+  constructor(plan: CallerPlan, machine: Machine, random: Prng, shared: SharedState) {
     this.#plan = plan;
     this.#machine = machine;
-    this.#company = company;
-    this.#member = company.members[plan.server];
+    this.#shared = shared;
+    this.#member = shared.members[plan.server];
     this.requests = plan.requests;
     this.pipelineMax = plan.pipelineMax;
     this.restMsMax = plan.restMsMax;
@@ -92,16 +92,16 @@ export class Caller implements ClientPlan {
     this.#queue = [];
     this.#latest = undefined;
     this.#own = '';
-    const { members, primary } = this.#company;
+    const { members, primary } = this.#shared;
     this.#member = this.#plan.is === 'writer' ? primary : members[this.#plan.server];
     return { host: this.#member.machine.address, port: serverPort };
   }
 
   /** Reconnects after a timeout, because a machine without power does not close connections. */
-  losePatience(): void {
+  checkTimeout(): void {
     const { waitsSinceUs } = this.client;
     if (waitsSinceUs === undefined) return;
-    if (this.#machine.world.nowUs - waitsSinceUs > patienceUs) this.client.reconnect();
+    if (this.#machine.world.nowUs - waitsSinceUs > timeoutUs) this.client.reconnect();
   }
 
   /** Schedules one write of `bytes` bytes after the current group of requests. */
@@ -136,7 +136,7 @@ export class Caller implements ClientPlan {
     }
     const [name, key] = words;
     const isWritten = reply.is === 'integer' || (reply.is === 'simple' && reply.text === 'OK');
-    if ((name === 'SET' || name === 'RPUSH') && isWritten) this.#judgeLag();
+    if ((name === 'SET' || name === 'RPUSH') && isWritten) this.#checkLag();
     if (name === 'MGET') this.#readPair(reply);
     else if (name === 'GET' && String(key).startsWith('until')) this.#readUntil(reply, exchange);
     else if (name === 'SET' && String(key).startsWith('w:')) this.#wrote(String(words[2]));
@@ -149,13 +149,13 @@ export class Caller implements ClientPlan {
   /** A writer reconnects if its server has become a replica. */
   #refused(text: string): void {
     const isUnblocked = text.startsWith('UNBLOCKED');
-    if (isUnblocked) this.#company.marks.count('blocked client sent away', 1);
+    if (isUnblocked) this.#shared.marks.count('blocked client sent away', 1);
     const isReplica = isUnblocked || text.startsWith('READONLY');
     if (isReplica && this.#plan.is === 'writer') this.client.reconnect();
   }
 
   #report(invariant: string, text: string): void {
-    this.#company.observer.report(invariant, `${this.name} at ${this.#member.name}: ${text}`);
+    this.#shared.observer.report(invariant, `${this.name} at ${this.#member.name}: ${text}`);
   }
 
   /** The two keys are written in one transaction, so they must be equal (I7). */
@@ -179,7 +179,7 @@ export class Caller implements ClientPlan {
   }
 
   #wrote(value: string): void {
-    const { stream } = this.#company.observer.sightOf(this.#member);
+    const { stream } = this.#shared.observer.lastSeenOf(this.#member);
     if (stream === undefined) return;
     this.#latest = { value, stream };
     const { config } = this.#member.server ?? {};
@@ -189,9 +189,9 @@ export class Caller implements ClientPlan {
   }
 
   /** A primary that hears from no replica stops accepting writes in time (I16). */
-  #judgeLag(): void {
+  #checkLag(): void {
     const { heardUs, machine, server } = this.#member;
-    if (server === undefined || !this.#company.hasTrueClocks) return;
+    if (server === undefined || !this.#shared.hasTrueClocks) return;
     const { config, engine, replication } = server;
     const lagMs = config.integer('min-replicas-max-lag') * 1000;
     if (config.integer('min-replicas-to-write') === 0 || lagMs === 0) return;
@@ -222,9 +222,9 @@ export class Caller implements ClientPlan {
       item.is === 'integer' ? +`${item.value}` : 0,
     );
     if (here + elsewhere === 0) return;
-    const { members, observer } = this.#company;
+    const { members, observer } = this.#shared;
     // A write made before the backlog existed has no offset that a replica could have reached.
-    const { stream } = observer.sightOf(this.#member);
+    const { stream } = observer.lastSeenOf(this.#member);
     const told = stream?.slice(stream.from, stream.end) ?? new Uint8Array(0);
     if (!latin1(told, 0, told.length).includes(value)) return;
     const keeping = members.filter(({ machine }) => machine.disk.keeps(value));
@@ -238,25 +238,25 @@ export class Caller implements ClientPlan {
 
   /** Checks that at least `replicas` replicas had the write before the reply (I13). */
   #promised({ stream, value }: Written, replicas: number): void {
-    const { observer, promised } = this.#company;
+    const { observer, promised } = this.#shared;
     // A primary that has freed its backlog starts a new stream, which lacks the earlier writes.
-    if (observer.sightOf(this.#member).stream !== stream) return;
+    if (observer.lastSeenOf(this.#member).stream !== stream) return;
     const bytes = stream.slice(stream.from, stream.end);
     const at = latin1(bytes, 0, bytes.length).lastIndexOf(value);
     if (at < 0) return;
-    const place = { stream, offset: stream.from + at + value.length };
+    const position = { stream, offset: stream.from + at + value.length };
     // Do not count the primary.
-    const count = observer.countAt(place) - 1;
+    const count = observer.countAt(position) - 1;
     if (count < replicas) {
       this.#report('I13', `${value} is reported on ${replicas} replicas, but is on ${count}`);
     }
-    promised.push({ value, place, replicas });
+    promised.push({ value, position, replicas });
   }
 
   /** Each element is delivered only once (I11). */
   #took(reply: Reply): void {
     if (reply.is !== 'array') return;
-    const { isUndisturbed, taken } = this.#company;
+    const { isUndisturbed, taken } = this.#shared;
     const element = textOf(reply.items[1]);
     if (taken.has(element) && isUndisturbed) this.#report('I11', `${element} is delivered twice`);
     taken.add(element);

@@ -23,9 +23,9 @@ export function dataOf(keyspace: Keyspace): Data {
   let lost: string | undefined;
   for (const db of databases) {
     if (db.size === 0) continue;
-    for (let place = 0; place >= 0; ) {
+    for (let cursor = 0; cursor >= 0; ) {
       const found: number[] = [];
-      place = db.collect(place, found);
+      cursor = db.collect(cursor, found);
       for (const ref of found) {
         const bytes = arena.bytes(ref);
         const start = arena.base(ref) + keyAt(arena, ref);

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { play } from './ensemble.ts';
 import type { Scenario } from './scenario.ts';
+import { play } from './seed-runner.ts';
 
 const args = Object.entries({
   'repl-diskless-sync-delay': '0',

@@ -14,7 +14,7 @@ interface Stage {
   readonly members: readonly Member[];
   /** There are no clock jumps or pauses, so timing can be checked. */
   readonly hasTrueClocks: boolean;
-  tell(member: Member, text: string): void;
+  record(member: Member, text: string): void;
 }
 
 const secondMs = 1000;
@@ -67,7 +67,7 @@ export class Journal {
     const { marks, observer } = this.#stage;
     const { member } = this;
     marks.read(line);
-    this.#stage.tell(member, line.replace(prefix, '$1 $2 '));
+    this.#stage.record(member, line.replace(prefix, '$1 $2 '));
     this.#mark(line);
     if (line.includes('(request ')) {
       const [, id = '', offset] = asking.exec(line) ?? [];
@@ -77,16 +77,16 @@ export class Journal {
     } else if (line.includes('Full resync from master: ')) {
       this.fullSyncs++;
       const [, id = '', offset] = full.exec(line) ?? [];
-      if (this.#asked !== undefined) this.#judge(this.#asked, id, Number(offset));
+      if (this.#asked !== undefined) this.#verify(this.#asked, id, Number(offset));
     } else if (line.includes(noPlace)) {
       this.#asked = undefined;
-      this.#judgeForgotten();
+      this.#checkForgotten();
     } else if (line.includes(waiting)) {
       this.#endsSinceUs = member.machine.world.nowUs;
     } else if (line.includes(inSync)) {
-      this.#judgeEnd(line);
+      this.#checkEnd(line);
     } else if (line.includes(backlogFreed)) {
-      this.#judgeFreed();
+      this.#checkFreed();
     } else if (line.includes('CRITICAL')) {
       observer.report('I1', `${member.name} cannot apply what its primary sends: ${line}`);
     }
@@ -107,14 +107,14 @@ export class Journal {
   }
 
   /** A replica gets no full sync if the backlog holds all the data that it is missing (I5). */
-  #judge([id, first]: readonly [string, number], given: string, offset: number): void {
+  #verify([id, first]: readonly [string, number], given: string, offset: number): void {
     const { members, observer } = this.#stage;
     const above = members.find(({ name }) => name === this.member.follows?.name);
     const stream = observer.streams.get(given);
     if (above?.server === undefined || stream === undefined) return;
-    const sight = observer.sightOf(above);
+    const seen = observer.lastSeenOf(above);
     const { config, replication } = above.server;
-    if (sight.stream !== stream || replication.history.backlog === undefined) return;
+    if (seen.stream !== stream || replication.history.backlog === undefined) return;
     const known = observer.streams.get(id);
     const isKnown =
       id === given || (stream.owner === above.life && stream.parent?.stream === known);
@@ -123,20 +123,20 @@ export class Journal {
     const isShared = positionOf(known, had).stream === positionOf(stream, had).stream;
     const missing = offset - had;
     const keptBytes = Math.min(above.backlogBytesMin, config.integer('repl-backlog-size'));
-    const isKept = had >= sight.bornAt && missing <= keptBytes;
+    const isKept = had >= seen.bornAt && missing <= keptBytes;
     if (!isShared || !isKept || missing < 0) return;
     observer.report('I5', `${this.member.name} misses ${missing} bytes but gets a full sync`);
   }
 
   /** A replica that knows its replication offset requests a partial resync (I5). */
-  #judgeForgotten(): void {
+  #checkForgotten(): void {
     const { backlog } = this.member.latest?.replication.history ?? {};
     if (backlog === undefined || this.#isFresh) return;
     this.#stage.observer.report('I5', `${this.member.name} has lost its replication offset`);
   }
 
   /** A server that shuts down once its replicas are in sync writes nothing after that (I17). */
-  #judgeEnd(line: string): void {
+  #checkEnd(line: string): void {
     const [, synced, all] = /(\d+) of (\d+) replicas are in sync/.exec(line) ?? [];
     const waitedUs = this.member.machine.world.nowUs - this.#endsSinceUs;
     const hasWaited = this.#endsSinceUs > 0 && waitedUs < shutdownUsMax;
@@ -146,7 +146,7 @@ export class Journal {
   }
 
   /** The backlog is kept for `repl-backlog-ttl` after the last replica disconnects (I5). */
-  #judgeFreed(): void {
+  #checkFreed(): void {
     const { machine, server } = this.member;
     const ttlMs = (server?.config.integer('repl-backlog-ttl') ?? 0) * secondMs;
     const sinceMs = (machine.world.nowUs - this.#followedUs) / 1000;

@@ -70,13 +70,13 @@ export class Member {
         this.backlogBytesMin = server.config.integer('repl-backlog-size');
         this.heardUs = this.machine.world.nowUs;
         // The operator may have changed its primary while it was loading.
-        if (this.follows !== follows) this.follow(this.follows);
+        if (this.follows !== follows) this.replicateFrom(this.follows);
       },
       [...plan.args, ...(replicaOf ?? [])],
     );
   }
 
-  follow(primary: Member | undefined): void {
+  replicateFrom(primary: Member | undefined): void {
     this.follows = primary;
     const { server } = this;
     server?.event(() => {
@@ -84,8 +84,8 @@ export class Member {
       const address = primary?.machine.address;
       // REPLICAOF is refused while a failover is in progress.
       replication.handover.abort('the operator decides otherwise');
-      if (address === undefined) replication.lead();
-      else if (replication.link?.host !== address) replication.follow(address, serverPort);
+      if (address === undefined) replication.promote();
+      else if (replication.link?.host !== address) replication.replicateFrom(address, serverPort);
     });
   }
 

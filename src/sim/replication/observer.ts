@@ -28,7 +28,7 @@ export interface Violation {
 }
 
 /** A server's state at its last inspection. */
-class Sight {
+class LastSeen {
   life = '';
   backlog: Backlog | undefined;
   stream: Stream | undefined;
@@ -53,93 +53,93 @@ export class Observer {
   readonly violations: Violation[] = [];
   /** Number of data sets compared. */
   compared = 0;
-  readonly #sights = new Map<Member, Sight>();
+  readonly #lastSeen = new Map<Member, LastSeen>();
   readonly #data = new Map<string, { readonly word: string; readonly whose: string }>();
 
   report(invariant: string, text: string): void {
     this.violations.push({ invariant, text });
   }
 
-  sightOf(member: Member): Sight {
-    let sight = this.#sights.get(member);
-    if (sight === undefined) {
-      sight = new Sight();
-      this.#sights.set(member, sight);
+  lastSeenOf(member: Member): LastSeen {
+    let seen = this.#lastSeen.get(member);
+    if (seen === undefined) {
+      seen = new LastSeen();
+      this.#lastSeen.set(member, seen);
     }
-    return sight;
+    return seen;
   }
 
-  look(member: Member): void {
+  check(member: Member): void {
     // Include what a server did in its final event before exiting.
     const server = member.latest;
     if (server === undefined) return;
-    const sight = this.sightOf(member);
+    const seen = this.lastSeenOf(member);
     const { history, isReplica } = server.replication;
     const { backlog, id } = history;
-    const isSame = backlog === sight.backlog && id === sight.id && isReplica === sight.isReplica;
-    if (isSame && (backlog === undefined || backlog.end === sight.offset)) return;
+    const isSame = backlog === seen.backlog && id === seen.id && isReplica === seen.isReplica;
+    if (isSame && (backlog === undefined || backlog.end === seen.offset)) return;
     if (backlog !== undefined) {
-      if (backlog !== sight.backlog) this.#begins(member, sight, server, backlog);
-      else if (id !== sight.id) this.#isRenamed(member, sight, history);
+      if (backlog !== seen.backlog) this.#begins(member, seen, server, backlog);
+      else if (id !== seen.id) this.#isRenamed(member, seen, history);
       const { end } = backlog;
-      if (end > sight.offset) this.#grows(member, sight, backlog, end, !isReplica);
-      this.#compare(member, sight, server);
+      if (end > seen.offset) this.#grows(member, seen, backlog, end, !isReplica);
+      this.#compare(member, seen, server);
     }
-    sight.life = member.life;
-    sight.backlog = backlog;
-    sight.id = id;
-    sight.isReplica = isReplica;
+    seen.life = member.life;
+    seen.backlog = backlog;
+    seen.id = id;
+    seen.isReplica = isReplica;
   }
 
   /** Handles a new backlog: a new history, or one resumed from a file or a full sync. */
-  #begins(member: Member, sight: Sight, { engine, replication }: Server, backlog: Backlog): void {
+  #begins(member: Member, seen: LastSeen, { engine, replication }: Server, backlog: Backlog): void {
     const { history, isReplica } = replication;
     const { id, secondId, secondOffset } = history;
     const known = this.streams.get(id);
-    sight.offset = backlog.start;
+    seen.offset = backlog.start;
     if (known === undefined) {
       const before = this.streams.get(secondId);
-      if (before !== undefined) sight.offset = secondOffset - 1;
-      const begin = before === undefined ? backlog.start : { stream: before, offset: sight.offset };
-      sight.stream = this.streams.begin(id, member.life, begin);
+      if (before !== undefined) seen.offset = secondOffset - 1;
+      const begin = before === undefined ? backlog.start : { stream: before, offset: seen.offset };
+      seen.stream = this.streams.begin(id, member.life, begin);
       // Data that predates the stream cannot be replayed.
       const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
-      const isKnown = before === undefined ? isEmpty : sight.offset <= before.end;
-      if (!isKnown) sight.stream.isWhole = false;
+      const isKnown = before === undefined ? isEmpty : seen.offset <= before.end;
+      if (!isKnown) seen.stream.isWhole = false;
     } else {
-      sight.stream = known;
+      seen.stream = known;
       if (!isReplica && known.owner !== member.life) {
         this.report('I6', `${member.name} writes as ${id}, which is ${known.owner}`);
       }
     }
-    sight.bornAt = sight.offset;
-    this.#reached(sight);
+    seen.bornAt = seen.offset;
+    this.#reached(seen);
   }
 
   /** Handles a change of replication ID, after a promotion of this server or of its primary. */
-  #isRenamed(member: Member, sight: Sight, history: History): void {
+  #isRenamed(member: Member, seen: LastSeen, history: History): void {
     const { id, secondId, secondOffset } = history;
-    const old = sight.stream as Stream;
-    const leftAt = secondId === old.id ? secondOffset - 1 : sight.offset;
+    const old = seen.stream as Stream;
+    const leftAt = secondId === old.id ? secondOffset - 1 : seen.offset;
     const { backlog } = history;
-    if (leftAt > sight.offset && backlog !== undefined) {
-      this.#grows(member, sight, backlog, leftAt, !sight.isReplica);
+    if (leftAt > seen.offset && backlog !== undefined) {
+      this.#grows(member, seen, backlog, leftAt, !seen.isReplica);
     }
     const left: StreamPosition = { stream: old, offset: leftAt };
     const next = this.streams.get(id) ?? this.streams.begin(id, member.life, left);
     if (!isSamePosition(left, { stream: next, offset: leftAt })) {
       this.report('I4', `${member.name} continues as ${id} at ${leftAt}, but comes from ${old.id}`);
     }
-    sight.stream = next;
-    sight.offset = leftAt;
-    this.#reached(sight);
+    seen.stream = next;
+    seen.offset = leftAt;
+    this.#reached(seen);
   }
 
   /** Handles the bytes up to `end` that have been added to its backlog. */
-  #grows(member: Member, sight: Sight, backlog: Backlog, end: number, isPrimary: boolean): void {
-    const stream = sight.stream as Stream;
-    const isOwner = stream.owner === member.life && (isPrimary || !sight.isReplica);
-    let at = Math.max(sight.offset, backlog.start);
+  #grows(member: Member, seen: LastSeen, backlog: Backlog, end: number, isPrimary: boolean): void {
+    const stream = seen.stream as Stream;
+    const isOwner = stream.owner === member.life && (isPrimary || !seen.isReplica);
+    let at = Math.max(seen.offset, backlog.start);
     if (isOwner && at > stream.end) stream.skipTo(at);
     if (isOwner && at < stream.end) {
       this.report('I6', `${member.name} rewrites the stream after offset ${at} of ${stream.id}`);
@@ -151,8 +151,8 @@ export class Observer {
       else this.#check(member, stream, at, bytes.subarray(at - start, until - start), isPrimary);
       at = until;
     }
-    sight.offset = end;
-    this.#reached(sight);
+    seen.offset = end;
+    this.#reached(seen);
   }
 
   /** Checks that replicated bytes match what the stream's owner wrote. */
@@ -173,34 +173,34 @@ export class Observer {
     }
   }
 
-  #reached({ offset, peaks, stream }: Sight): void {
+  #reached({ offset, peaks, stream }: LastSeen): void {
     if (stream !== undefined) peaks.set(stream, Math.max(peaks.get(stream) ?? 0, offset));
   }
 
   // Data sets.
 
-  #compare(member: Member, sight: Sight, server: Server): void {
-    const chosen = Math.imul(sight.offset, 0x9e3779b1) >>> 0;
+  #compare(member: Member, seen: LastSeen, server: Server): void {
+    const chosen = Math.imul(seen.offset, 0x9e3779b1) >>> 0;
     if (chosen % compareEvery === 0) this.compareData(member, server);
   }
 
   /** Servers at the same stream position have the same data (I2). */
   compareData(member: Member, server: Server): void {
     const { replication } = server;
-    const { backlog, stream } = this.sightOf(member);
+    const { backlog, stream } = this.lastSeenOf(member);
     // Without a backlog it has no position, and in the middle of a turn its data is ahead of its
     // offset.
     if (backlog === undefined || backlog !== replication.history.backlog) return;
     if (stream === undefined || replication.stream.length > 0) return;
-    const place = positionOf(stream, replication.history.offset);
-    const key = `${place.stream.number} ${place.offset}`;
+    const position = positionOf(stream, replication.history.offset);
+    const key = `${position.stream.number} ${position.offset}`;
     const { lost, word } = dataOf(server.engine.keyspace);
     const other = this.#data.get(key);
     this.compared++;
     if (lost !== undefined) this.report('I2', `${member.life} does not find its key ${lost}`);
     if (other === undefined) this.#data.set(key, { word, whose: member.life });
     else if (other.word !== word) {
-      const where = `${place.stream.id}:${place.offset}`;
+      const where = `${position.stream.id}:${position.offset}`;
       const what = `${member.life} has different data than ${other.whose} had at ${where}`;
       this.report('I2', `${what}: ${word}, not ${other.word}`);
     }
@@ -222,10 +222,10 @@ export class Observer {
   }
 
   /** Returns how many servers have ever reached this position. */
-  countAt(place: StreamPosition): number {
+  countAt(position: StreamPosition): number {
     let count = 0;
-    for (const { peaks } of this.#sights.values()) {
-      const has = [...peaks].some(([stream, offset]) => leadsTo(place, { stream, offset }));
+    for (const { peaks } of this.#lastSeen.values()) {
+      const has = [...peaks].some(([stream, offset]) => leadsTo(position, { stream, offset }));
       if (has) count++;
     }
     return count;

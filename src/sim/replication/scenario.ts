@@ -40,9 +40,9 @@ export interface CallerPlan {
 }
 
 /** A timed fault or operator action. Servers are numbered from 0, and `forMs` is the duration. */
-export type Step = { readonly atMs: number } & Deed;
+export type Step = { readonly atMs: number } & Fault;
 
-export type Deed =
+export type Fault =
   /** A one-way partition. */
   | { readonly is: 'cut'; readonly from: number; readonly to: number; readonly forMs: number }
   /** Partitions the server from all other servers, but not from its clients. */
@@ -86,17 +86,17 @@ export interface Scenario {
 }
 
 type Directive = readonly [name: string, value: string];
-type DeedKind = Deed['is'];
+type FaultKind = Fault['is'];
 
 const second = 1000;
 const serversMax = 5;
 const stepsMax = 14;
 
-const faultsOf: Record<Profile, readonly DeedKind[]> = {
+const faultsOf: Record<Profile, readonly FaultKind[]> = {
   all: [
     ...['cut', 'isolate', 'snip', 'tear', 'stall', 'disconnect', 'pause', 'skew', 'kill', 'crash'],
     ...['end', 'save', 'follow', 'promote', 'failover', 'burst', 'configure'],
-  ] as DeedKind[],
+  ] as FaultKind[],
   calm: [],
   links: ['cut', 'isolate', 'snip', 'tear', 'stall', 'disconnect', 'pause', 'burst'],
   isolation: ['isolate'],
@@ -180,12 +180,12 @@ function stepsOf(random: Prng, servers: number, troubleMs: number, profile: Prof
   const count = profile === 'promotion' ? 1 + random.below(3) : 1 + random.below(stepsMax);
   const steps = Array.from({ length: count }, (): Step => {
     const kind = armed[random.below(armed.length)];
-    return { atMs: random.below(troubleMs), ...deedOf(random, kind, servers) };
+    return { atMs: random.below(troubleMs), ...faultOf(random, kind, servers) };
   });
   return steps.sort((a, b) => a.atMs - b.atMs);
 }
 
-function deedOf(random: Prng, kind: DeedKind, servers: number): Deed {
+function faultOf(random: Prng, kind: FaultKind, servers: number): Fault {
   // Favour the first server, which is the initial primary.
   const server = random.chance(0.3) ? 0 : random.below(servers);
   const other = (server + 1 + random.below(servers - 1)) % servers;

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { draw, Ensemble, play } from './ensemble.ts';
 import { type Profile, profiles, type Scenario } from './scenario.ts';
+import { draw, play, SeedRunner } from './seed-runner.ts';
 
 const first = Number(process.env.SEED ?? 1);
 const count = Number(process.env.SEEDS ?? 40);
@@ -40,7 +40,7 @@ test('the same seed twice gives the same hash over all effects', () => {
 });
 
 test('a run of many seeds reaches rare branches of replication', () => {
-  const ensemble = new Ensemble();
-  for (let seed = 1; seed <= 12; seed++) ensemble.play(draw(seed, 'all'));
-  assert.ok(ensemble.marks.missing.length < ensemble.marks.counts.size / 2);
+  const runner = new SeedRunner();
+  for (let seed = 1; seed <= 12; seed++) runner.play(draw(seed, 'all'));
+  assert.ok(runner.marks.missing.length < runner.marks.counts.size / 2);
 });

@@ -2,8 +2,9 @@
  * Shrinks a failing scenario: removes steps, clients and requests for as long as the rest still
  * violates the same invariant.
  */
-import { play } from './ensemble.ts';
+
 import type { Scenario } from './scenario.ts';
+import { play } from './seed-runner.ts';
 
 /** Maximum number of scenarios to try. */
 const triesMax = 300;

@@ -5,12 +5,12 @@
  *   faults ──▶ heal into one tree ──▶ all reach one offset ──▶ compare all data sets
  *
  * (1) The operator sees only what a real one could: which servers run, and the offsets in INFO.
- * (2) After the faults end, everything must converge within `calmUsMax`.
+ * (2) After the faults end, everything must converge within `convergenceUsMax`.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Machine } from '../machine.ts';
 import { World } from '../world.ts';
-import { Caller, type Company, type Promised } from './caller.ts';
+import { type AcknowledgedWrite, Caller, type SharedState } from './caller.ts';
 import { violationIn } from './grammar.ts';
 import { Journal } from './journal.ts';
 import { Marks } from './marks.ts';
@@ -23,7 +23,7 @@ import { repeatHistory } from './witness.ts';
 const usPerMs = 1000;
 const dollar = 36;
 const sampleUs = 100_000;
-const calmUsMax = 240_000_000;
+const convergenceUsMax = 240_000_000;
 /** Commands sent before the faults ended may still arrive for this long. */
 const lateUs = 100_000;
 /** Full syncs allowed per server after healing, plus one for each server upstream of it. */
@@ -41,12 +41,12 @@ export interface Outcome {
 
 export type Trace = (atUs: number, column: number, text: string) => void;
 
-export class Stage implements Company {
+export class Stage implements SharedState {
   readonly world: World;
   readonly members: readonly Member[];
   readonly observer = new Observer();
   readonly marks = new Marks();
-  readonly promised: Promised[] = [];
+  readonly promised: AcknowledgedWrite[] = [];
   readonly taken = new Set<string>();
   readonly isUndisturbed: boolean;
   readonly hasTrueClocks: boolean;
@@ -96,7 +96,7 @@ export class Stage implements Company {
     const { stallsForMs } = receiver;
     if (stallsForMs > 0) {
       receiver.stallsForMs = 0;
-      this.tell(receiver, `✂ the RDB transfer, for ${stallsForMs} ms`);
+      this.record(receiver, `✂ the RDB transfer, for ${stallsForMs} ms`);
       this.#cutFor(stallsForMs, from, to);
     }
     if (receiver.tearsAt === undefined) return;
@@ -105,7 +105,7 @@ export class Stage implements Company {
     const passing = Number.isNaN(total) ? receiver.tearsAt : total - receiver.tearsAt;
     if (passing <= 0) return;
     receiver.tearsAt = undefined;
-    this.tell(receiver, `✂ the RDB transfer, after ${passing} bytes`);
+    this.record(receiver, `✂ the RDB transfer, after ${passing} bytes`);
     wire.snip(from, to, bytes.length + passing);
   }
 
@@ -114,7 +114,7 @@ export class Stage implements Company {
     this.world.after(forMs * usPerMs, () => this.world.wire.heal(from, to));
   }
 
-  tell(member: Member | undefined, text: string): void {
+  record(member: Member | undefined, text: string): void {
     this.#trace(this.world.nowUs, member?.index ?? -1, text);
   }
 
@@ -148,8 +148,8 @@ export class Stage implements Company {
     for (const { client } of this.#callers) client.start();
     for (const step of steps) world.after(step.atMs * usPerMs, () => this.#do(step));
     world.after(sampleUs, () => this.#sample());
-    this.#run(() => world.nowUs >= troubleMs * usPerMs, calmUsMax);
-    if (this.observer.violations.length === 0) this.#comeTogether();
+    this.#run(() => world.nowUs >= troubleMs * usPerMs, convergenceUsMax);
+    if (this.observer.violations.length === 0) this.#converge();
   }
 
   /** Runs with checks until the condition holds or an invariant is violated. */
@@ -157,7 +157,7 @@ export class Stage implements Company {
     const { violations } = this.observer;
     const isOver = (): boolean => {
       for (let i = 0; i < this.members.length; i++) {
-        this.observer.look(this.members[i]);
+        this.observer.check(this.members[i]);
         this.#journals[i].read();
       }
       return violations.length > 0 || condition();
@@ -167,7 +167,7 @@ export class Stage implements Company {
 
   #sample(): void {
     for (const journal of this.#journals) journal.sample();
-    for (const caller of this.#callers) caller.losePatience();
+    for (const caller of this.#callers) caller.checkTimeout();
     this.world.after(sampleUs, () => this.#sample());
   }
 
@@ -180,16 +180,16 @@ export class Stage implements Company {
     switch (step.is) {
       case 'cut': {
         const [from, to] = [machineOf(step.from), machineOf(step.to)];
-        this.tell(members[step.from], `✂ no traffic reaches ${to.name} for ${step.forMs} ms`);
+        this.record(members[step.from], `✂ no traffic reaches ${to.name} for ${step.forMs} ms`);
         this.#cutFor(step.forMs, from, to);
         break;
       }
       case 'snip':
-        this.tell(members[step.from], `✂ link to s${step.to + 1} in ${step.afterBytes} bytes`);
+        this.record(members[step.from], `✂ link to s${step.to + 1} in ${step.afterBytes} bytes`);
         this.world.wire.snip(machineOf(step.from), machineOf(step.to), step.afterBytes);
         break;
       case 'follow':
-        this.#follow(members[step.server], step.whom < 0 ? undefined : members[step.whom]);
+        this.#replicateFrom(members[step.server], step.whom < 0 ? undefined : members[step.whom]);
         break;
       case 'promote':
         this.#promote(step.how, step.forMs);
@@ -208,7 +208,7 @@ export class Stage implements Company {
   #doAt(member: Member, step: Extract<Step, { readonly server: number }>): void {
     const { machine, server } = member;
     const { world } = this;
-    this.tell(member, `⚡ ${step.is}${'forMs' in step ? ` for ${step.forMs} ms` : ''}`);
+    this.record(member, `⚡ ${step.is}${'forMs' in step ? ` for ${step.forMs} ms` : ''}`);
     switch (step.is) {
       case 'disconnect':
         server?.event(() => server.replication.replicas.disconnectAll());
@@ -266,15 +266,15 @@ export class Stage implements Company {
   #burst(bytes: number): void {
     const { server } = this.primary;
     if (server === undefined || server.replication.isReplica) return;
-    this.tell(this.primary, `⚡ ${bytes} bytes are written in one burst`);
+    this.record(this.primary, `⚡ ${bytes} bytes are written in one burst`);
     this.#callers[0].burst(bytes);
   }
 
   // Roles.
 
-  #follow(member: Member, whom: Member | undefined): void {
-    this.tell(member, `⚡ replicaof ${whom?.name ?? 'no one'}`);
-    member.follow(whom);
+  #replicateFrom(member: Member, whom: Member | undefined): void {
+    this.record(member, `⚡ replicaof ${whom?.name ?? 'no one'}`);
+    member.replicateFrom(whom);
     if (whom === undefined) this.primary = member;
   }
 
@@ -288,8 +288,8 @@ export class Stage implements Company {
     if (furthest === undefined) return;
     this.marks.count('promotion', 1);
     this.#promotedAt = furthest.server?.replication.offset ?? 0;
-    this.#follow(furthest, undefined);
-    for (const member of this.members) if (member !== furthest) member.follow(furthest);
+    this.#replicateFrom(furthest, undefined);
+    for (const member of this.members) if (member !== furthest) member.replicateFrom(furthest);
   }
 
   /** Runs FAILOVER on the primary, which aborts it after the timeout. */
@@ -298,7 +298,7 @@ export class Stage implements Company {
     const { server } = before;
     if (server === undefined) return;
     const { handover } = server.replication;
-    this.tell(before, `⚡ failover timeout ${timeoutMs}`);
+    this.record(before, `⚡ failover timeout ${timeoutMs}`);
     let refusal: string | undefined;
     server.event(() => {
       refusal = handover.begin({
@@ -309,10 +309,10 @@ export class Stage implements Company {
       });
     });
     if (refusal !== undefined) return;
-    const look = (): void => {
+    const check = (): void => {
       if (this.#isHealed || before.server !== server || this.primary !== before) return;
       if (!handover.failover.isIdle) {
-        this.world.after(sampleUs, look);
+        this.world.after(sampleUs, check);
         return;
       }
       const { link } = server.replication;
@@ -324,12 +324,12 @@ export class Stage implements Company {
       before.follows = after;
       this.primary = after;
     };
-    this.world.after(sampleUs, look);
+    this.world.after(sampleUs, check);
   }
 
   /** A handover loses no bytes of the old primary's stream (I17). */
   #checkHandover(before: Member, after: Member): void {
-    const { stream } = this.observer.sightOf(after);
+    const { stream } = this.observer.lastSeenOf(after);
     const left = stream?.owner === after.life ? stream.parent : undefined;
     if (left === undefined || left.stream.owner !== before.life) return;
     const lostBytes = left.stream.end - left.offset;
@@ -366,18 +366,18 @@ export class Stage implements Company {
 
   // Healing and final checks.
 
-  #comeTogether(): void {
+  #converge(): void {
     this.#heal();
     const settledUs = this.world.nowUs + lateUs;
-    this.#run(() => this.world.nowUs >= settledUs, calmUsMax);
+    this.#run(() => this.world.nowUs >= settledUs, convergenceUsMax);
     this.#arrange();
     const isDone = this.#run(
       () => this.#callers.every(({ client }) => client.isDone) && this.#isTogether,
-      calmUsMax,
+      convergenceUsMax,
     );
     if (this.observer.violations.length > 0) return;
     if (!isDone) {
-      this.#tellWhoIsLate();
+      this.#traceLaggingMembers();
       return;
     }
     for (const member of this.members) {
@@ -396,7 +396,7 @@ export class Stage implements Company {
   #heal(): void {
     this.#isHealed = true;
     const { members, world } = this;
-    this.tell(undefined, 'all faults are healed');
+    this.record(undefined, 'all faults are healed');
     world.wire.healAll();
     for (const member of members) {
       member.tearsAt = undefined;
@@ -411,17 +411,17 @@ export class Stage implements Company {
     const { members } = this;
     const isPrimary = this.primary.follows === undefined;
     const leader = isPrimary ? this.primary : (this.#furthest(undefined) ?? this.primary);
-    this.#follow(leader, undefined);
+    this.#replicateFrom(leader, undefined);
     let above = leader;
     for (const member of members) {
       if (member === leader) continue;
-      this.#follow(member, above);
+      this.#replicateFrom(member, above);
       if (this.#scenario.endsAsChain) above = member;
     }
     for (const journal of this.#journals) journal.fullSyncs = 0;
   }
 
-  #tellWhoIsLate(): void {
+  #traceLaggingMembers(): void {
     for (const { client, name } of this.#callers) {
       if (!client.isDone) this.observer.report('L', `${name} received no reply`);
     }
@@ -444,10 +444,10 @@ export class Stage implements Company {
 
   /** A write confirmed by WAIT survives the promotion of the most advanced replica (I14). */
   #checkPromises(): void {
-    const { offset, stream } = this.observer.sightOf(this.primary);
+    const { offset, stream } = this.observer.lastSeenOf(this.primary);
     if (this.#scenario.profile !== 'promotion' || stream === undefined) return;
-    for (const { place, replicas, value } of this.promised) {
-      if (leadsTo(place, { stream, offset })) continue;
+    for (const { position, replicas, value } of this.promised) {
+      if (leadsTo(position, { stream, offset })) continue;
       this.observer.report('I14', `${value} was on ${replicas} replicas, and is lost`);
     }
   }

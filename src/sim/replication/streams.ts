@@ -101,11 +101,11 @@ export class Streams {
 
 /** Returns the same point in history on the oldest stream that contains it (1). */
 export function positionOf(stream: Stream, offset: number): StreamPosition {
-  let place: StreamPosition = { stream, offset };
-  while (place.stream.parent !== undefined && offset <= place.stream.parent.offset) {
-    place = { stream: place.stream.parent.stream, offset };
+  let position: StreamPosition = { stream, offset };
+  while (position.stream.parent !== undefined && offset <= position.stream.parent.offset) {
+    position = { stream: position.stream.parent.stream, offset };
   }
-  return place;
+  return position;
 }
 
 export function isSamePosition(a: StreamPosition, b: StreamPosition): boolean {

@@ -26,16 +26,16 @@ interface Stage {
 
 /** Replays the primary's history on a witness. Returns false if the history is incomplete. */
 export function repeatHistory({ primary, world }: Stage, observer: Observer): boolean {
-  const { stream } = observer.sightOf(primary);
+  const { stream } = observer.lastSeenOf(primary);
   const { server } = primary;
   if (stream === undefined || server === undefined) return false;
   const path = pathTo({ stream, offset: server.replication.history.offset });
-  if (path.some((place) => !place.stream.isWhole)) return false;
+  if (path.some((position) => !position.stream.isWhole)) return false;
   const expected = dataOf(server.engine.keyspace).word;
   let from = path[0].stream.from;
-  const pieces = path.map((place) => {
-    const piece = place.stream.slice(from, place.offset).slice();
-    from = place.offset;
+  const pieces = path.map((position) => {
+    const piece = position.stream.slice(from, position.offset).slice();
+    from = position.offset;
     return piece;
   });
   const found = dataAfter(world, [...pieces, encodeRequest(['ECHO', lastWord])]);
@@ -64,11 +64,15 @@ function dataAfter(world: World, pieces: readonly Uint8Array[]): string {
     drained() {},
     closed() {},
   };
-  const asker = world.addMachine('asker').boot();
-  asker.network.connect({ host: machine.address, port: serverPort }, handler, (connection) => {
-    if (connection instanceof Failure) return;
-    for (const piece of pieces) connection.write(piece, 0, piece.length);
-  });
+  const requestClient = world.addMachine('asker').boot();
+  requestClient.network.connect(
+    { host: machine.address, port: serverPort },
+    handler,
+    (connection) => {
+      if (connection instanceof Failure) return;
+      for (const piece of pieces) connection.write(piece, 0, piece.length);
+    },
+  );
   const isDone = world.runUntil(() => answer.startsWith(lastWord), limitUs);
   if (witness === undefined || !isDone) return 'none';
   return dataOf(witness.engine.keyspace).word;

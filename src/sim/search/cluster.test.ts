@@ -7,9 +7,9 @@ import { Prng } from '../../base/prng.ts';
 import type { RequestWord } from '../../resp/request-writer.ts';
 import { catalogOf } from '../../types/search/catalog/catalog.ts';
 import { schemaDump } from '../../types/search/storage/testing.ts';
-import { Asker } from '../cluster/asker.ts';
 import { drawCluster } from '../cluster/main.ts';
 import { ClusterMember } from '../cluster/member.ts';
+import { RequestClient } from '../cluster/request-client.ts';
 import { isPrimary, TestCluster } from '../cluster/testing.ts';
 import { serverPort } from '../simulation.ts';
 import { type Answer, answerOf } from '../testing.ts';
@@ -19,13 +19,13 @@ const seeds = Number(process.env.STARLING_SEARCH_SEEDS ?? 1);
 
 class SearchCluster extends TestCluster {
   readonly #platform = this.world.addMachine('client').boot();
-  #asker = new Asker(this.#platform);
+  #requestClient = new RequestClient(this.#platform);
 
-  /** A client of one node. A new `asker` is a new connection. */
-  on({ machine }: ClusterMember, asker = this.#asker): Ask {
+  /** A client of one node. A new `requestClient` is a new connection. */
+  on({ machine }: ClusterMember, requestClient = this.#requestClient): Ask {
     return (...words) => {
       let answer: Answer | undefined;
-      asker.ask(machine.address, words, (reply) => {
+      requestClient.ask(machine.address, words, (reply) => {
         answer = reply === undefined ? '-lost' : answerOf(reply);
       });
       this.until(() => answer !== undefined);
@@ -44,7 +44,7 @@ class SearchCluster extends TestCluster {
   /** Sends a command without waiting. The list receives its reply. */
   start({ machine }: ClusterMember, line: string): Answer[] {
     const answers: Answer[] = [];
-    new Asker(this.#platform).ask(machine.address, line.split(' '), (reply) => {
+    new RequestClient(this.#platform).ask(machine.address, line.split(' '), (reply) => {
       answers.push(reply === undefined ? '-lost' : answerOf(reply));
     });
     return answers;
@@ -52,11 +52,11 @@ class SearchCluster extends TestCluster {
 
   boot(member: ClusterMember): void {
     member.boot();
-    this.#asker = new Asker(this.#platform);
+    this.#requestClient = new RequestClient(this.#platform);
   }
 
   login(member: ClusterMember, user: string): Ask {
-    const ask = this.on(member, new Asker(this.#platform));
+    const ask = this.on(member, new RequestClient(this.#platform));
     assert.equal(ask('AUTH', user, 'any'), 'OK');
     return ask;
   }

@@ -1,8 +1,8 @@
 /** Sentinel failovers, each triggered by a specific fault. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BlockingClient } from '../blocking-client.ts';
 import { serverPort } from '../simulation.ts';
-import { Talker } from '../talker.ts';
 import { Group, primaryName, type SentinelMember, sentinelPort } from './group.ts';
 
 test('a primary dies, a replica takes over, and the old one comes back as a replica', () => {
@@ -24,16 +24,16 @@ test('a primary dies, a replica takes over, and the old one comes back as a repl
 test('the old primary continues if the new one restarts empty and replicates from it', () => {
   const group = new Group(9, { shards: [2] });
   group.settle();
-  const [old, heir] = group.servers;
+  const [old, successor] = group.servers;
   group.order(old.machine, serverPort, ['SET', 'k', 'v']);
   group.advance(100);
-  const { address } = heir.machine;
+  const { address } = successor.machine;
   group.order(old.machine, serverPort, ['FAILOVER', 'TO', address, String(serverPort)]);
-  group.until(() => heir.isPrimary && !old.isPrimary);
-  heir.machine.stop();
-  heir.boot();
-  group.until(() => heir.server !== undefined);
-  assert.deepEqual([old.isPrimary, heir.isPrimary], [false, false]);
+  group.until(() => successor.isPrimary && !old.isPrimary);
+  successor.machine.stop();
+  successor.boot();
+  group.until(() => successor.server !== undefined);
+  assert.deepEqual([old.isPrimary, successor.isPrimary], [false, false]);
   group.until(() => group.isAgreed());
   assert.equal(old.isPrimary, true);
 });
@@ -42,19 +42,19 @@ test('servers whose roles an operator swapped keep them, whatever their priority
   const serverLines = (i: number): string[] => [`replica-priority ${i === 0 ? 100 : 0}`];
   const group = new Group(10, { shards: [2], serverLines });
   group.settle();
-  const [old, heir] = group.servers;
-  const { address } = heir.machine;
+  const [old, successor] = group.servers;
+  const { address } = successor.machine;
   group.order(old.machine, serverPort, ['REPLICAOF', address, String(serverPort)]);
-  group.order(heir.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
-  group.until(() => heir.isPrimary && !old.isPrimary);
+  group.order(successor.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
+  group.until(() => successor.isPrimary && !old.isPrimary);
   group.until(() => group.isAgreed());
-  assert.equal(heir.isPrimary, true);
+  assert.equal(successor.isPrimary, true);
 });
 
 test('a server that is a primary again just before it is marked down for its role stays', () => {
   const group = new Group(13, { shards: [2], sentinels: 1, quorum: 1 });
   group.settle();
-  const [old, heir] = group.servers;
+  const [old, successor] = group.servers;
   const [sentinel] = group.sentinels;
   const state = sentinel.node?.sentinel.state;
   const watched = state?.primaries.get(primaryName);
@@ -64,8 +64,8 @@ test('a server that is a primary again just before it is marked down for its rol
   const dueMs = watched.roleSinceMs + watched.downAfterMs + state.periods.publishMs;
   group.until(() => state.nowMs > dueMs - 150);
   group.order(old.machine, serverPort, ['REPLICAOF', 'NO', 'ONE']);
-  group.until(() => old.isPrimary && !heir.isPrimary);
-  assert.equal(sentinel.told(), old.machine.address);
+  group.until(() => old.isPrimary && !successor.isPrimary);
+  assert.equal(sentinel.reportedPrimary(), old.machine.address);
   assert.ok(sentinel.machine.lines.some((line) => line.includes('-failover-abort-overruled')));
 });
 
@@ -77,7 +77,7 @@ for (const priority of [100, 0]) {
     group.settle();
     const [old, empty] = group.servers;
     const isNamed = (): boolean =>
-      group.sentinels.every((sentinel) => sentinel.told() === empty.machine.address);
+      group.sentinels.every((sentinel) => sentinel.reportedPrimary() === empty.machine.address);
     old.machine.stop();
     empty.machine.stop();
     empty.boot();
@@ -155,14 +155,14 @@ test('a later failover supersedes one whose Sentinel was suspended', () => {
     group.order(machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
   };
   replacePrimaryBy(sleeper);
-  group.until(() => other.told() !== old.machine.address);
+  group.until(() => other.reportedPrimary() !== old.machine.address);
   sleeper.machine.pause();
   const { primaries } = sleeper.node?.sentinel.state ?? {};
   assert.equal(primaries?.get(primaryName)?.failover, 'reconf_slaves');
   group.advance(20_000);
   // The original primary is the best replica, and is promoted again.
   replacePrimaryBy(other);
-  group.until(() => other.told() === old.machine.address);
+  group.until(() => other.reportedPrimary() === old.machine.address);
   sleeper.machine.resume();
   group.until(() => group.isAgreed());
   assert.equal(group.primary, old);
@@ -215,7 +215,7 @@ function handOver(group: Group): void {
   group.settle();
   const old = group.primary;
   const to = { host: old.machine.address, port: serverPort };
-  const writer = Talker.connect(group.world, group.world.addMachine('writer').boot(), to);
+  const writer = BlockingClient.connect(group.world, group.world.addMachine('writer').boot(), to);
   let answered = 0;
   let sent = 0;
   // Write until the server has become a replica or the connection closes.
@@ -232,7 +232,7 @@ function handOver(group: Group): void {
   group.until(() => group.isAgreed());
   assert.notEqual(group.primary, old);
   const at = { host: group.primary.machine.address, port: serverPort };
-  const reader = Talker.connect(group.world, group.world.addMachine('reader').boot(), at);
+  const reader = BlockingClient.connect(group.world, group.world.addMachine('reader').boot(), at);
   const names = Array.from({ length: answered }, (_, i) => `key:${i + 1}`);
   assert.equal(reader.ask('EXISTS', ...names), String(answered));
   const lines = group.sentinels[0].machine.lines.join('\n');
@@ -244,13 +244,15 @@ test('no client stays at a primary that has handed over, whichever Sentinel it a
   group.settle();
   const [leader, , late] = group.sentinels;
   const { address } = group.primary.machine;
-  const told = () => late.node?.sentinel.state.primaries.get(primaryName)?.currentAddress.host;
+  const reportedPrimary = () =>
+    late.node?.sentinel.state.primaries.get(primaryName)?.currentAddress.host;
   const platform = group.world.addMachine('client').boot();
-  const connect = () => Talker.connect(group.world, platform, { host: address, port: serverPort });
+  const connect = () =>
+    BlockingClient.connect(group.world, platform, { host: address, port: serverPort });
   let client = connect();
   group.order(leader.machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
   let connections = 1;
-  while (told() === address) {
+  while (reportedPrimary() === address) {
     if (client.isClosed) {
       client = connect();
       connections++;
@@ -268,7 +270,7 @@ test('a client blocked on a queue is disconnected without an error in a failover
   const [leader] = group.sentinels;
   const { address } = group.primary.machine;
   const platform = group.world.addMachine('worker').boot();
-  const worker = Talker.connect(group.world, platform, { host: address, port: serverPort });
+  const worker = BlockingClient.connect(group.world, platform, { host: address, port: serverPort });
   worker.send(['BRPOP', 'celery', 'celery:3', 'celery:6', 'celery:9', 1000]);
   group.advance(10);
   group.order(leader.machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
@@ -300,18 +302,18 @@ test('a primary that hangs when asked to hand over does not hand over when it re
 function groupWithLostWrite() {
   const group = new Group(4, { shards: [2] });
   group.settle();
-  const [old, heir] = group.servers;
-  group.world.wire.cut(old.machine, heir.machine);
+  const [old, successor] = group.servers;
+  group.world.wire.cut(old.machine, successor.machine);
   group.order(old.machine, serverPort, ['SET', 'lost', '1']);
   group.advance(100);
   old.machine.pause();
-  group.until(() => heir.isPrimary);
-  return { group, heir, old };
+  group.until(() => successor.isPrimary);
+  return { group, heir: successor, old };
 }
 
 test('lost writes are reported once, and later planned failovers lose none', () => {
-  const { group, heir, old } = groupWithLostWrite();
-  group.world.wire.heal(old.machine, heir.machine);
+  const { group, heir: successor, old } = groupWithLostWrite();
+  group.world.wire.heal(old.machine, successor.machine);
   old.machine.resume();
   group.until(() => group.isAgreed());
   group.advance(20_000);
@@ -338,9 +340,9 @@ test('a Sentinel with a full disk does not flood its log', () => {
 });
 
 test('Sentinels report lost writes that a full disk cannot store, and their resolution', () => {
-  const { group, heir, old } = groupWithLostWrite();
+  const { group, heir: successor, old } = groupWithLostWrite();
   old.isDiskFull = true;
-  group.world.wire.heal(old.machine, heir.machine);
+  group.world.wire.heal(old.machine, successor.machine);
   old.machine.resume();
   const areTold = (event: string): boolean =>
     group.sentinels.every(({ machine }) => machine.lines.some((line) => line.includes(event)));
@@ -372,7 +374,7 @@ test('a server of priority 0 is never promoted, and the one with most data is pr
   const [old, unwilling, behind, ahead] = group.servers;
   group.world.wire.cut(old.machine, behind.machine);
   const to = { host: old.machine.address, port: serverPort };
-  const writer = Talker.connect(group.world, group.world.addMachine('writer').boot(), to);
+  const writer = BlockingClient.connect(group.world, group.world.addMachine('writer').boot(), to);
   assert.equal(writer.ask('SET', 'key', 'value'), 'OK');
   group.advance(100);
   old.machine.stop();
@@ -396,5 +398,5 @@ test('Sentinels that use host names follow servers to new addresses', () => {
   group.until(() =>
     replicas.every(({ server }) => server?.replication.link?.state === 'connected'),
   );
-  assert.match(group.sentinels[1].told(), /^10\.0\.1\./);
+  assert.match(group.sentinels[1].reportedPrimary(), /^10\.0\.1\./);
 });

@@ -56,7 +56,7 @@ export const primaryName = 'mymaster';
 export const sentinelPort = 26_379;
 const serverFile = '/etc/redis.conf';
 export const configFile = '/etc/sentinel.conf';
-const patienceUs = 600_000_000;
+const timeoutUs = 600_000_000;
 
 /** A primary or a replica. */
 export class DataMember {
@@ -86,7 +86,7 @@ export class DataMember {
     start({
       platform: { ...platform, disk: diskThatFills(platform.disk, this) },
       args: [serverFile],
-      complain: (text) => platform.log.write(text),
+      reportError: (text) => platform.log.write(text),
       started: (server) => {
         this.server = server;
       },
@@ -142,7 +142,10 @@ export class Shard {
       if (!server.machine.isRunning || server === primaries[0]) return true;
       return server.follows === machine.address;
     });
-    return follows && sentinels.every((sentinel) => sentinel.told(this.name) === machine.address);
+    return (
+      follows &&
+      sentinels.every((sentinel) => sentinel.reportedPrimary(this.name) === machine.address)
+    );
   }
 }
 
@@ -168,13 +171,13 @@ export class SentinelMember {
     const options = {
       platform: { ...platform, disk: diskThatFills(platform.disk, this) },
       args: [configFile],
-      complain: (text: string) => platform.log.write(text),
+      reportError: (text: string) => platform.log.write(text),
     };
     startSentinel(options, (node) => (this.node = node));
   }
 
   /** Returns the primary's address that it gives to clients. */
-  told(name = primaryName): string {
+  reportedPrimary(name = primaryName): string {
     const primary = this.node?.sentinel.state.primaries.get(name);
     return primary?.currentAddress.ip ?? '';
   }
@@ -248,7 +251,7 @@ export class Group {
     return [`port ${sentinelPort}`, ...(this.plan.usesNames ? names : []), ...lines, ''].join('\n');
   }
 
-  until(isTrue: () => boolean, limitUs: number = patienceUs): void {
+  until(isTrue: () => boolean, limitUs: number = timeoutUs): void {
     assert(this.world.runUntil(isTrue, limitUs), 'group: the condition is met in time');
   }
 

@@ -50,7 +50,7 @@ interface Watching {
 const desyncMs = 1000;
 /** Allows for the gap between the last reply and the next PING, and for reconnecting. */
 const noticeMs = 5000;
-const lookEachMs = 200;
+const checkIntervalMs = 200;
 /** A server that was heard from within this time is clearly eligible. */
 const freshMs = 1000;
 
@@ -71,7 +71,7 @@ export class Observer {
   /** Keyed by primary and epoch. */
   readonly #leaders = new Map<string, string>();
   readonly #shards: readonly Shard[];
-  #lookedMs = 0;
+  #checkedMs = 0;
 
   constructor(shards: readonly Shard[]) {
     this.#shards = shards;
@@ -82,9 +82,9 @@ export class Observer {
   }
 
   /** `acting` is the only machine that can have changed since the last check, if known. */
-  look(members: readonly SentinelMember[], nowMs: number, acting: Machine | undefined): void {
-    const isDue = nowMs - this.#lookedMs >= lookEachMs;
-    if (isDue) this.#lookedMs = nowMs;
+  check(members: readonly SentinelMember[], nowMs: number, acting: Machine | undefined): void {
+    const isDue = nowMs - this.#checkedMs >= checkIntervalMs;
+    if (isDue) this.#checkedMs = nowMs;
     for (const member of members) {
       const isSame = acting !== undefined && acting !== member.machine;
       if ((isSame && !isDue) || member.node === undefined || !member.machine.isRunning) continue;
@@ -249,7 +249,7 @@ export class Observer {
       const isFit = isThere && isReported && linkDownMs <= freshMs && priority !== 0 && isOwn;
       // While the primary is fenced, the offset takes precedence over the priority; I53 checks
       // that.
-      const isAsFar = placeOf(other) === placeOf(chosen);
+      const isAsFar = positionOf(other) === positionOf(chosen);
       if (isFit && (primary.fence === undefined || isAsFar) && isBetter(other, chosen)) {
         this.report('I52', `${key}: ${chosen.name} is chosen, ${other.name} is better`);
       }
@@ -316,8 +316,8 @@ interface Moment {
   readonly nowMs: number;
 }
 
-function placeOf({ standing }: Replica): string {
-  return `${standing?.place.id} ${standing?.place.offset}`;
+function positionOf({ standing }: Replica): string {
+  return `${standing?.position.id} ${standing?.position.offset}`;
 }
 
 /** Prefers a lower priority, then a higher offset, then the smaller run ID. */

@@ -12,12 +12,12 @@
  * (2) A Sentinel that has started a failover, or voted in another's, starts none for twice its
  *     `failover-timeout`.
  */
-import { together } from '../clique.ts';
+import { largestClique } from '../clique.ts';
 import type { Machine } from '../machine.ts';
 import type { DataMember, Group, SentinelMember, Shard } from './group.ts';
 import type { Observer } from './observer.ts';
 
-const lookEachMs = 100;
+const checkIntervalMs = 100;
 const pingMs = 1000;
 const askMs = 1000;
 /** Time for the votes, the replicas' INFO replies, the promotion and its propagation. */
@@ -33,7 +33,7 @@ export class Outages {
   readonly #observer: Observer;
   /** The start and the time limit of each shard's current outage. */
   readonly #since = new Map<Shard, { readonly ms: number; readonly limitMs: number }>();
-  #lookedMs = 0;
+  #checkedMs = 0;
 
   constructor(group: Group, observer: Observer) {
     this.#group = group;
@@ -45,9 +45,9 @@ export class Outages {
     this.#since.clear();
   }
 
-  look(nowMs: number): void {
-    if (nowMs - this.#lookedMs < lookEachMs) return;
-    this.#lookedMs = nowMs;
+  check(nowMs: number): void {
+    if (nowMs - this.#checkedMs < checkIntervalMs) return;
+    this.#checkedMs = nowMs;
     for (const shard of this.#group.shards) {
       const able = this.#able(shard);
       if (able.length === 0 || isServed(shard, able)) {
@@ -73,7 +73,7 @@ export class Outages {
       const isThere = machine.isRunning && !machine.isPaused && !isDiskFull;
       return isThere && node !== undefined && !node.sentinel.state.isTilted;
     });
-    const able = together(awake);
+    const able = largestClique(awake);
     const views = able.map(({ node }) => node?.sentinel.state.primaries.get(shard.name));
     const needed = views.map((view) => {
       return Math.max(view?.quorum ?? 1, Math.floor((view?.peers.size ?? 0) / 2 + 0.5) + 1);
@@ -91,19 +91,19 @@ export class Outages {
 
   #limitMs(shard: Shard, able: readonly SentinelMember[]): number {
     // A Sentinel that has lost its file reports the originally configured primary.
-    const told = new Set(able.map((sentinel) => sentinel.told(shard.name)));
+    const reportedPrimary = new Set(able.map((sentinel) => sentinel.reportedPrimary(shard.name)));
     const replicas = shard.servers.filter(({ machine, server }) => {
-      return told.has(machine.address) && server?.replication.isReplica === true;
+      return reportedPrimary.has(machine.address) && server?.replication.isReplica === true;
     });
     // It is a handover only if the demoted server replicates from the new primary, and all these
     // Sentinels know that server. An unknown one might belong to another group.
     const hasHandedOver = replicas.every(({ follows }) => {
-      const heir = shard.servers.find(({ machine }) => machine.address === follows);
+      const successor = shard.servers.find(({ machine }) => machine.address === follows);
       const isKnown = able.every(({ node }) => {
         const known = node?.sentinel.state.primaries.get(shard.name)?.replicas.values() ?? [];
         return [...known].some(({ address }) => address.ip === follows);
       });
-      return isKnown && heir?.isPrimary === true && !heir.machine.isPaused;
+      return isKnown && successor?.isPrimary === true && !successor.machine.isPaused;
     });
     const roleMs = replicas.length > 0 ? infoMs + (hasHandedOver ? helloMs : 2 * infoMs) : 0;
     const ends = able.map(({ node }) => {
@@ -121,8 +121,10 @@ export class Outages {
 
 /** Returns true if all these Sentinels report the same server, and it accepts writes. */
 function isServed({ name, servers }: Shard, sentinels: readonly SentinelMember[]): boolean {
-  const [told, ...others] = new Set(sentinels.map((sentinel) => sentinel.told(name)));
-  const primary = servers.find(({ machine }) => machine.address === told);
+  const [reportedPrimary, ...others] = new Set(
+    sentinels.map((sentinel) => sentinel.reportedPrimary(name)),
+  );
+  const primary = servers.find(({ machine }) => machine.address === reportedPrimary);
   return others.length === 0 && primary?.isPrimary === true && !primary.machine.isPaused;
 }
 

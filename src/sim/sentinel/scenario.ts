@@ -9,7 +9,7 @@ import { Prng } from '../../base/prng.ts';
 import type { WatchPlan } from './group.ts';
 
 /** Members are numbered from 0: first the servers of all shards, then the Sentinels. */
-export type Deed =
+export type Fault =
   /** A one-way partition. */
   | { readonly is: 'cut'; readonly from: number; readonly to: number; readonly forMs: number }
   /** Partitions a member from all others. */
@@ -59,7 +59,7 @@ export interface Hang {
   readonly forMs: number;
 }
 
-export type Step = { readonly atMs: number } & Deed;
+export type Step = { readonly atMs: number } & Fault;
 
 export interface Scenario {
   readonly seed: number;
@@ -79,7 +79,7 @@ export interface Scenario {
   readonly syncReplicas: number;
 }
 
-type Kind = Exclude<Deed['is'], 'rush' | 'hide'>;
+type Kind = Exclude<Fault['is'], 'rush' | 'hide'>;
 
 const kinds: readonly Kind[] = [
   'cut',
@@ -118,11 +118,13 @@ export function scenarioOf(seed: number, profile?: GroupProfile): Scenario {
   const late = new Prng(seed + lateSeed);
   if (profile === 'confirmed') return confirmedOf(late, seed);
   const own = late.chance(0.5) ? 'rushes' : 'accidents';
-  return (profile ?? own) === 'rushes' ? rushesOf(late, seed) : accidentsOf(new Prng(seed), seed);
+  return (profile ?? own) === 'rushes'
+    ? rushesOf(late, seed)
+    : faultScenarioOf(new Prng(seed), seed);
 }
 
 /** Generates a scenario with all kinds of fault. */
-function accidentsOf(random: Prng, seed: number): Scenario {
+function faultScenarioOf(random: Prng, seed: number): Scenario {
   const pick = <T>(...values: readonly T[]): T => values[random.below(values.length)];
   const sentinels = pick(3, 3, 5);
   const shards = pick([2], [3], [3], [4], [2, 3], [3, 2], [2, 2, 2]);
@@ -130,13 +132,13 @@ function accidentsOf(random: Prng, seed: number): Scenario {
   const armed = kinds.filter(() => random.chance(0.4));
   let atMs = 0;
   const steps = Array.from({ length: armed.length === 0 ? 0 : 1 + random.below(stepsMax) }, () => {
-    const deed = deedOf(random, armed[random.below(armed.length)], { shards, sentinels });
+    const fault = faultOf(random, armed[random.below(armed.length)], { shards, sentinels });
     // Some faults follow each other closely, so that they hit a failover in progress.
     const follows = atMs !== 0 && random.chance(0.4);
     atMs = follows
       ? atMs + random.below(3 * second)
       : 3 * second + random.below(troubleMs - 3 * second);
-    return { atMs, ...deed };
+    return { atMs, ...fault };
   });
   const plan = (): WatchPlan => ({
     quorum: 1 + random.below(sentinels),
@@ -211,7 +213,7 @@ function confirmedOf(random: Prng, seed: number): Scenario {
     const forMs = random.below(12 * second);
     if (syncReplicas === servers - 1) {
       endMs = atMs;
-      return { atMs, ...deedOf(random, kinds[random.below(kinds.length)], group) };
+      return { atMs, ...faultOf(random, kinds[random.below(kinds.length)], group) };
     }
     endMs = atMs + forMs + 3 * second;
     return { atMs, is: 'hide', shard: 0, isAlone: random.chance(0.3), forMs };
@@ -256,7 +258,7 @@ interface Size {
   readonly sentinels: number;
 }
 
-function deedOf(random: Prng, is: Kind, { sentinels, shards }: Size): Deed {
+function faultOf(random: Prng, is: Kind, { sentinels, shards }: Size): Fault {
   const servers = shards.reduce((sum, size) => sum + size, 0);
   const members = servers + sentinels;
   const member = random.below(members);

@@ -6,18 +6,18 @@ import { type DataMember, Group, primaryName, type SentinelMember } from './grou
 const seed = 1;
 
 testScenarios('src/sim/sentinel/scenarios', () => {
-  let course: Course | undefined;
+  let stateMachine: RecoveryContext | undefined;
   return ([verb, ...words]) => {
-    if (verb === 'group') course = new Course(words);
-    assert(course !== undefined, 'scenario: it begins with a group');
-    if (verb !== 'group') course.order(verb, words);
-    return verb === 'group' || verb === 'run' ? course.news() : [];
+    if (verb === 'group') stateMachine = new RecoveryContext(words);
+    assert(stateMachine !== undefined, 'scenario: it begins with a group');
+    if (verb !== 'group') stateMachine.order(verb, words);
+    return verb === 'group' || verb === 'run' ? stateMachine.news() : [];
   };
 });
 
 type Member = DataMember | SentinelMember;
 
-class Course {
+class RecoveryContext {
   readonly #group: Group;
   readonly #members: ReadonlyMap<string, Member>;
   readonly #heard = new Map<Member, number>();
@@ -56,7 +56,7 @@ class Course {
     } else if (verb === 'heal') {
       const all = [...this.#members.values()].map(({ machine }) => machine);
       for (const one of all) for (const other of all) if (one !== other) wire.heal(one, other);
-    } else this.#tell(verb, words);
+    } else this.#record(verb, words);
   }
 
   #fill(member: Member | undefined, isDiskFull: boolean): void {
@@ -64,7 +64,7 @@ class Course {
   }
 
   /** Sends an operator's command to a server or a Sentinel. */
-  #tell(name: string, words: readonly string[]): void {
+  #record(name: string, words: readonly string[]): void {
     const member = this.#members.get(name);
     assert(member !== undefined, `scenario: ${name} is there`);
     this.#group.order(member.machine, 'node' in member ? 26_379 : serverPort, words);
@@ -84,9 +84,11 @@ class Course {
       this.#heard.set(sentinel, all.length);
     }
     const running = this.#group.sentinels.filter(({ machine }) => machine.isRunning);
-    const told = running.map((each) => this.#named(each.told())).filter((name) => name !== '');
+    const reportedPrimary = running
+      .map((each) => this.#named(each.reportedPrimary()))
+      .filter((name) => name !== '');
     lines.sort((one, other) => Number.parseFloat(one) - Number.parseFloat(other));
-    return [...lines, `clients are sent to ${[...new Set(told)].join(', ')}`];
+    return [...lines, `clients are sent to ${[...new Set(reportedPrimary)].join(', ')}`];
   }
 
   /** Replaces addresses and IDs with names. */

@@ -24,7 +24,7 @@ export interface Outcome {
 /** Duration of TILT mode, which a clock jump or a pause triggers. */
 const tiltMs = 30_000;
 const retries = 3;
-const lookEachUs = 50_000;
+const checkIntervalUs = 50_000;
 /** Longer than the INFO period. */
 const lastingMs = 11_000;
 
@@ -50,7 +50,7 @@ export class Stage {
   /** When the group was last seen to disagree. */
   #disagreedUs = 0;
   /** When agreement was last checked. */
-  #lookedUs = 0;
+  #checkedUs = 0;
 
   constructor(scenario: Scenario, trace: (line: string) => void) {
     this.#scenario = scenario;
@@ -102,7 +102,7 @@ export class Stage {
       this.#observer.report('A', error instanceof Error ? `${error.stack}` : `${error}`);
     }
     const { elections, promotions, violations } = this.#observer;
-    if (violations.length > 0) this.#tellLogs();
+    if (violations.length > 0) this.#traceLogs();
     const writes = this.#writers?.acknowledged ?? 0;
     return { violations, elections, promotions, writes, virtualUs: world.nowUs, hash: world.hash };
   }
@@ -111,8 +111,8 @@ export class Stage {
   #isSettled(): boolean {
     const group = this.#group;
     const { nowUs } = group.world;
-    if (nowUs - this.#lookedUs < lookEachUs) return false;
-    this.#lookedUs = nowUs;
+    if (nowUs - this.#checkedUs < checkIntervalUs) return false;
+    this.#checkedUs = nowUs;
     const isAgreed =
       group.isAgreed() && group.sentinels.every((sentinel) => group.knowsAll(sentinel));
     if (!isAgreed) this.#disagreedUs = nowUs;
@@ -130,17 +130,17 @@ export class Stage {
   #run(isOver: () => boolean, limitMs: number): boolean {
     const { sentinels, world } = this.#group;
     return world.runUntil(() => {
-      this.#observer.look(sentinels, world.nowUs / 1000, world.acting);
-      this.#outages.look(world.nowUs / 1000);
+      this.#observer.check(sentinels, world.nowUs / 1000, world.acting);
+      this.#outages.check(world.nowUs / 1000);
       return this.#observer.violations.length > 0 || isOver();
     }, limitMs * 1000);
   }
 
-  #tell(text: string): void {
+  #record(text: string): void {
     this.#trace(`${(this.#group.world.nowUs / 1000).toFixed(0).padStart(7)}  ${text}`);
   }
 
-  #tellLogs(): void {
+  #traceLogs(): void {
     const lines = this.#group.sentinels.flatMap(({ machine }) =>
       machine.lines.map((line) => `${line.slice(16)}`.replace(' ', ` ${machine.name} `)),
     );
@@ -151,7 +151,7 @@ export class Stage {
 
   #do(step: Step): void {
     if (this.#isHealed) return;
-    this.#tell(JSON.stringify(step));
+    this.#record(JSON.stringify(step));
     this.#outages.disturbed();
     const members = this.#members;
     switch (step.is) {
@@ -232,7 +232,7 @@ export class Stage {
       world.after(afterUs, () => {
         const who = member === undefined ? shards[shard].primary : this.#members[member];
         if (who === undefined || this.#isHealed) return;
-        this.#tell(`${who.machine.name} hangs for ${forMs} ms`);
+        this.#record(`${who.machine.name} hangs for ${forMs} ms`);
         this.#writers?.hangs(who, forMs);
         this.#stop(who, 'pause', forMs);
       });
@@ -323,7 +323,7 @@ export class Stage {
     this.#isHealed = true;
     this.#writers?.calmDown();
     this.#outages.disturbed();
-    this.#tell('healed');
+    this.#record('healed');
     const { wire } = this.#group.world;
     for (const one of this.#machines) {
       for (const other of this.#machines) if (one !== other) wire.heal(one, other);

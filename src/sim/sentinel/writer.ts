@@ -4,10 +4,10 @@
  */
 import type { Prng } from '../../base/prng.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { type Asker, textOf } from '../cluster/asker.ts';
+import { type RequestClient, textOf } from '../cluster/request-client.ts';
 import type { SentinelMember, Shard } from './group.ts';
 
-const restMsMax = 100;
+const delayMsMax = 100;
 /** Write less often after healing, when only a late failover remains to be observed. */
 const calmMsMax = 1000;
 const retryMs = 50;
@@ -19,7 +19,7 @@ export class Writer {
   isDone = false;
   isCalm = false;
   readonly #name: string;
-  readonly #asker: Asker;
+  readonly #requestClient: RequestClient;
   readonly #random: Prng;
   readonly #sentinels: readonly SentinelMember[];
   #host = '';
@@ -27,11 +27,11 @@ export class Writer {
 
   constructor(
     name: string,
-    { asker, random, sentinels, shard }: Pick<Writer, 'shard'> & WriterWorld,
+    { requestClient, random, sentinels, shard }: Pick<Writer, 'shard'> & WriterWorld,
   ) {
     this.#name = name;
     this.shard = shard;
-    this.#asker = asker;
+    this.#requestClient = requestClient;
     this.#random = random;
     this.#sentinels = sentinels;
   }
@@ -45,19 +45,21 @@ export class Writer {
       return;
     }
     const key = `${this.#name}:${++this.#count}`;
-    this.#asker.ask(this.#host, ['SET', key, 'v'], (reply) => this.#answered(key, reply));
+    this.#requestClient.ask(this.#host, ['SET', key, 'v'], (reply) => this.#answered(key, reply));
   }
 
   /** Asks a random running Sentinel, whose view may be stale. */
   #askSentinel(): string {
     const awake = this.#sentinels.filter(({ machine }) => machine.isRunning && !machine.isPaused);
-    return awake[this.#random.below(Math.max(1, awake.length))]?.told(this.shard.name) ?? '';
+    return (
+      awake[this.#random.below(Math.max(1, awake.length))]?.reportedPrimary(this.shard.name) ?? ''
+    );
   }
 
   #answered(key: string, reply: Reply | undefined): void {
     if (textOf(reply) === 'OK') {
       this.acknowledged.push(key);
-      this.#later(1 + this.#random.below(this.isCalm ? calmMsMax : restMsMax));
+      this.#later(1 + this.#random.below(this.isCalm ? calmMsMax : delayMsMax));
       return;
     }
     this.#host = '';
@@ -65,12 +67,12 @@ export class Writer {
   }
 
   #later(ms: number): void {
-    this.#asker.platform.clock.after(ms, () => this.next());
+    this.#requestClient.platform.clock.after(ms, () => this.next());
   }
 }
 
 export interface WriterWorld {
-  readonly asker: Asker;
+  readonly requestClient: RequestClient;
   readonly random: Prng;
   readonly sentinels: readonly SentinelMember[];
 }

@@ -7,7 +7,7 @@
  *     (`repl-sync-replicas`). If k replicas had to, it must exist unless more than k servers were
  *     unavailable at once. A server with priority 0 always counts as unavailable.
  */
-import { Asker } from '../cluster/asker.ts';
+import { RequestClient } from '../cluster/request-client.ts';
 import type { DataMember, Group, SentinelMember, Shard } from './group.ts';
 import type { Observer } from './observer.ts';
 import type { Scenario } from './scenario.ts';
@@ -20,7 +20,7 @@ const returnUs = 3_000_000;
 export class Writers {
   readonly #observer: Observer;
   readonly #writers: readonly Writer[];
-  readonly #asker: Asker;
+  readonly #requestClient: RequestClient;
   readonly #group: Group;
   readonly #scenario: Scenario;
   /** Until when each hung server counts as unavailable. */
@@ -36,11 +36,11 @@ export class Writers {
     this.#writers = shards.flatMap((shard, at) =>
       Array.from({ length: writersEach }, (_, i) => {
         const name = `a${at * writersEach + i + 1}`;
-        const asker = new Asker(world.addMachine(name).boot());
-        return new Writer(name, { asker, random: world.forkRandom(), sentinels, shard });
+        const requestClient = new RequestClient(world.addMachine(name).boot());
+        return new Writer(name, { requestClient, random: world.forkRandom(), sentinels, shard });
       }),
     );
-    this.#asker = new Asker(world.addMachine('auditor').boot());
+    this.#requestClient = new RequestClient(world.addMachine('auditor').boot());
   }
 
   get acknowledged(): number {
@@ -82,16 +82,16 @@ export class Writers {
       const host = shard.primary?.machine.address ?? '';
       let missing: readonly string[] | undefined;
       if (acknowledged.length === 0) continue;
-      this.#asker.ask(host, ['MGET', ...acknowledged], (reply) => {
+      this.#requestClient.ask(host, ['MGET', ...acknowledged], (reply) => {
         const items = reply?.is === 'array' ? reply.items : [];
         missing = acknowledged.filter((_, i) => items[i]?.is !== 'bulk');
       });
       runs(() => missing !== undefined);
-      this.#judge(shard, missing ?? acknowledged);
+      this.#verify(shard, missing ?? acknowledged);
     }
   }
 
-  #judge(shard: Shard, missing: readonly string[]): void {
+  #verify(shard: Shard, missing: readonly string[]): void {
     const kept = missing.length > 0 && this.#mayLose ? ledgersOf(shard) : '';
     const lost = missing.filter((key) => !kept.includes(`\r\n${key}\r\n`));
     if (lost.length === 0) return;

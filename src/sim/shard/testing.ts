@@ -12,7 +12,7 @@ import { start } from '../../server/startup.ts';
 import { type DiskCall, FaultyDisk } from '../faulty-disk.ts';
 import type { Machine } from '../machine.ts';
 import { serverPort } from '../simulation.ts';
-import { type Answer, Asker } from '../testing.ts';
+import { type Answer, RequestClient } from '../testing.ts';
 import { World } from '../world.ts';
 
 const waitUsMax = 300_000_000;
@@ -21,13 +21,13 @@ const writing: readonly DiskCall[] = ['write', 'rename', 'unlink', 'mkdir', 'rep
 export type Settings = readonly (readonly [name: string, value: string])[];
 
 /** A client of one server that sends requests and collects replies without waiting. */
-export class Speaker {
+export class PipelinedClient {
   readonly #connection: Connection;
-  readonly #asker: Asker;
+  readonly #requestClient: RequestClient;
 
-  constructor(connection: Connection, asker: Asker) {
+  constructor(connection: Connection, requestClient: RequestClient) {
     this.#connection = connection;
-    this.#asker = asker;
+    this.#requestClient = requestClient;
   }
 
   /** Sends the requests in a single write. */
@@ -38,7 +38,7 @@ export class Speaker {
 
   /** Returns the replies received since the last call. */
   heard(): Answer[] {
-    return this.#asker.replies.splice(0);
+    return this.#requestClient.replies.splice(0);
   }
 
   close(): void {
@@ -47,7 +47,11 @@ export class Speaker {
 }
 
 /** Sends a request and returns its reply. */
-export function asked(shard: Shard, client: Speaker, ...words: readonly RequestWord[]): Answer {
+export function asked(
+  shard: Shard,
+  client: PipelinedClient,
+  ...words: readonly RequestWord[]
+): Answer {
   client.say(words);
   const replies: Answer[] = [];
   shard.until('there is a reply', () => {
@@ -72,7 +76,7 @@ export class Shard {
     this.machines = names.map((name) => this.world.addMachine(name));
     for (const machine of this.machines) this.boot(machine);
     const [primary, ...replicas] = this.machines;
-    for (const replica of replicas) this.follow(replica, primary);
+    for (const replica of replicas) this.replicateFrom(replica, primary);
     this.until('replicas follow', () => replicas.every((replica) => this.isLinked(replica)));
   }
 
@@ -87,7 +91,7 @@ export class Shard {
         ...['--save', '', '--repl-diskless-sync-delay', '0'],
         ...[...this.#settings, ...more].flatMap(([name, value]) => [`--${name}`, value]),
       ],
-      complain: (text) => platform.log.write(text),
+      reportError: (text) => platform.log.write(text),
       started: (server) => {
         this.#servers.set(machine, server);
         isUp = true;
@@ -113,30 +117,34 @@ export class Shard {
     return server;
   }
 
-  follow(machine: Machine, primary: Machine): void {
+  replicateFrom(machine: Machine, primary: Machine): void {
     const server = this.server(machine);
-    server.event(() => server.replication.follow(primary.address, serverPort));
+    server.event(() => server.replication.replicateFrom(primary.address, serverPort));
   }
 
-  lead(machine: Machine): void {
+  promote(machine: Machine): void {
     const server = this.server(machine);
-    server.event(() => server.replication.lead());
+    server.event(() => server.replication.promote());
   }
 
   isLinked(machine: Machine): boolean {
     return this.server(machine).replication.link?.state === 'connected';
   }
 
-  connect(machine: Machine): Speaker {
-    const asker = new Asker();
-    let speaker: Speaker | undefined;
+  connect(machine: Machine): PipelinedClient {
+    const requestClient = new RequestClient();
+    let client: PipelinedClient | undefined;
     const platform = this.world.addMachine(`client ${this.world.nowUs}`).boot();
-    platform.network.connect({ host: machine.address, port: serverPort }, asker, (result) => {
-      if (!(result instanceof Failure)) speaker = new Speaker(result, asker);
-    });
-    this.until('the client is connected', () => speaker !== undefined);
-    assert(speaker !== undefined, 'shard: the client is connected');
-    return speaker;
+    platform.network.connect(
+      { host: machine.address, port: serverPort },
+      requestClient,
+      (result) => {
+        if (!(result instanceof Failure)) client = new PipelinedClient(result, requestClient);
+      },
+    );
+    this.until('the client is connected', () => client !== undefined);
+    assert(client !== undefined, 'shard: the client is connected');
+    return client;
   }
 
   /** Blocks all traffic from `from` to `to` until `heal`. */
@@ -155,6 +163,7 @@ export class Shard {
   }
 
   until(what: string, isTrue: () => boolean): void {
-    if (!this.world.runUntil(isTrue, waitUsMax)) throw new Error(`shard: timed out waiting until ${what}`);
+    if (!this.world.runUntil(isTrue, waitUsMax))
+      throw new Error(`shard: timed out waiting until ${what}`);
   }
 }

@@ -67,7 +67,7 @@ export class SnapshotWatch {
 
   /** The file still has its temporary name. */
   #saved({ plan }: SaveJobData, machine: Machine, digest: string): void {
-    const bytes = machine.disk.contentOf(pathIn(plan.folder, plan.temporary));
+    const bytes = machine.disk.contentOf(pathIn(plan.directory, plan.temporary));
     if (bytes === undefined) this.findings.push(`${plan.temporary} does not exist`);
     else if ('version' in plan.format) this.#compare('file', digestOfRdb(bytes), digest);
     else this.#compare('commands', digestOfCommands(bytes), digest);

@@ -105,13 +105,13 @@ export class BackupReplica {
   }
 
   /** Replicates from `primary`, which may be a new one after a failover. */
-  follow(primary: Primary): void {
+  replicateFrom(primary: Primary): void {
     const { server } = this.#local;
     const hasMoved = addressText(primary) !== addressText(this.primary);
     this.primary = primary;
     if (hasMoved) {
       server.log.write('notice', `The primary is now ${addressText(primary)}`);
-      server.event(() => server.replication.follow(primary.host, primary.port));
+      server.event(() => server.replication.replicateFrom(primary.host, primary.port));
     }
     if (primary.slots !== undefined) void this.claim(primary.slots);
   }

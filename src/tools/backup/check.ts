@@ -52,7 +52,7 @@ async function checkBackup(
   stored: BackupSource,
   { found, scratch }: { readonly found: (finding: Finding) => void; readonly scratch: string },
 ): Promise<void> {
-  const { files, folder: backup } = stored;
+  const { files, directory: backup } = stored;
   const source = context.report.watching(stored, 'Checking', totalSize(files));
   const spans = spansOf(files);
   if (spans.length === 0) {
@@ -94,10 +94,10 @@ async function snapshotProblem(
 }
 
 async function changesProblem(
-  { folder, store }: BackupSource,
+  { directory, store }: BackupSource,
   file: ChangesFile,
 ): Promise<string | undefined> {
-  const bytes = await outcome<Uint8Array>((done) => readWholeFile(store, folder, file, done));
+  const bytes = await outcome<Uint8Array>((done) => readWholeFile(store, directory, file, done));
   if (bytes instanceof Failure) return `${file.name}: ${bytes.message}`;
   return new ChangesScan(undefined).addFile(file, bytes)?.message;
 }

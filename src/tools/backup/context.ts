@@ -55,7 +55,7 @@ export async function openSources({
   if (options.identity !== '' && identities.length === 0) {
     throw refusal(`The identity file ${options.identity} contains no keys`);
   }
-  const where = { place: options.destination, identities };
+  const where = { destination: options.destination, identities };
   return required(await outcome((done) => findSources(platform, where, done)));
 }
 

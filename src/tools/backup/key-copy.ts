@@ -57,7 +57,7 @@ export class KeyCopy {
 
   async copyPart(part: Part, staging: StagingServer): Promise<void> {
     const { options, report } = this.#context;
-    const { folder } = part.source;
+    const { directory } = part.source;
     const counts = [...staging.keyCounts].filter(
       ([index]) => index === (options.database ?? index),
     );
@@ -65,7 +65,7 @@ export class KeyCopy {
       // Fails before the first write if the target lacks one of the databases.
       for (const [database] of counts) await this.#target.select(database);
       if (!options.isDryRun) await this.#define(staging);
-    } else report.line(`${folder}: as of ${describePoint(part)}`);
+    } else report.line(`${directory}: as of ${describePoint(part)}`);
     const createdBefore = this.#counts.create;
     let foreign = 0;
     for (const [database, total] of counts) {
@@ -78,14 +78,14 @@ export class KeyCopy {
         foreign += selected.length - keys.length;
         await this.#copyKeys(keys, staging, part);
         scanned += page.length;
-        report.progress(`Copying ${folder}, database ${database}: ${scanned} of ${total} keys`);
+        report.progress(`Copying ${directory}, database ${database}: ${scanned} of ${total} keys`);
       }
     }
     if (foreign > 0) {
-      report.warn(`${folder}: skipped ${counted(foreign, 'key')} in slots that it did not own`);
+      report.warn(`${directory}: skipped ${counted(foreign, 'key')} in slots that it did not own`);
     }
     const created = counted(this.#counts.create - createdBefore, 'key');
-    if (this.isWhole) report.line(`${folder}: ${created} as of ${describePoint(part)}`);
+    if (this.isWhole) report.line(`${directory}: ${created} as of ${describePoint(part)}`);
   }
 
   /** The keys are restored even if the target cannot have their indexes. */

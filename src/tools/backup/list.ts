@@ -13,8 +13,8 @@ export async function list(context: Context): Promise<number> {
 }
 
 function listBackup(source: BackupSource, report: Report): object {
-  const { files, folder } = source;
-  report.line(`Backups of ${folder}, in UTC:`);
+  const { files, directory } = source;
+  report.line(`Backups of ${directory}, in UTC:`);
   const periods: { from: number; to: number }[] = [];
   const snapshots = spansOf(files).map((span) => {
     const from = Math.floor(span.snapshot.atMs / 1000);
@@ -29,12 +29,12 @@ function listBackup(source: BackupSource, report: Report): object {
   });
   if (snapshots.length === 0) report.line('  (no snapshot yet)');
   const gaps = brokenChains(files).map(describeChain);
-  for (const gap of gaps) report.warn(`${folder}: ${gap}`);
+  for (const gap of gaps) report.warn(`${directory}: ${gap}`);
   const restorable = periods.map(({ from, to }) => ({
     from: secondText(from),
     to: secondText(to),
   }));
-  return { name: folder, isShard: isShard(source), snapshots, restorable, gaps };
+  return { name: directory, isShard: isShard(source), snapshots, restorable, gaps };
 }
 
 function listSpan(

@@ -3,7 +3,7 @@
  */
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { complain, Exit, print } from '../cli/output.ts';
+import { Exit, print, printError } from '../cli/output.ts';
 import { versionLine } from '../cli/usage.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { check } from './check.ts';
@@ -23,7 +23,7 @@ export async function main(
   startServer: StartServer,
 ): Promise<number> {
   if (args.length === 0) {
-    complain(usage.trimEnd());
+    printError(usage.trimEnd());
     return 1;
   }
   if (args[0] === '--version' || args[0] === '-v') {

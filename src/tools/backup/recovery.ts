@@ -9,7 +9,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../../platform/failure.ts';
 import { type RestorePlan, recoveryPointMs } from '../../services/backup/catalog.ts';
 import { notFoundCode, type PlanBefore, planBefore } from '../../services/backup/latest-command.ts';
-import { targetSecond } from '../../services/backup/moment.ts';
 import type { CommandFilter } from '../../services/backup/segment.ts';
 import {
   type BackupSource,
@@ -21,6 +20,7 @@ import {
   secondText,
   severalBackups,
 } from '../../services/backup/source.ts';
+import { targetSecond } from '../../services/backup/target-time.ts';
 import { type Context, openSources } from './context.ts';
 import { KeySelection } from './key-selection.ts';
 import { outcome, refusal, required } from './outcome.ts';
@@ -83,7 +83,7 @@ async function planParts(
 /** Whether the destination is one server's backup directory rather than its parent. */
 export function namesOneBackup({ options }: Context, sources: readonly BackupSource[]): boolean {
   const name = options.destination.split(/[\\/]/).findLast((part) => part !== '');
-  return sources.length === 1 && name === sources[0].folder;
+  return sources.length === 1 && name === sources[0].directory;
 }
 
 /** Lists the backup, and polls while the changes of `second` may still be uploading. */
@@ -104,15 +104,16 @@ async function sourcesReaching(
 }
 
 function partAt(context: Context, source: BackupSource, second: number | undefined): Part {
-  const { files, folder } = source;
+  const { files, directory } = source;
   let plan = planFor(files, second);
   if (plan instanceof Failure) {
-    acceptGap(context, folder, plan);
+    acceptGap(context, directory, plan);
     plan = required(planFor(files, second, true));
   } else if (second !== undefined && plan.toSecond === undefined) {
     const end = pointText(recoveryPointMs(plan));
     context.report.warn(
-      `${folder}: the change log ends at ${end}. The data is the same at ${secondText(second)} ` +
+      `${directory}: the change log ends at ${end}. ` +
+        `The data is the same at ${secondText(second)} ` +
         'only if the server was idle in between.',
     );
   }
@@ -120,9 +121,9 @@ function partAt(context: Context, source: BackupSource, second: number | undefin
 }
 
 /** Throws the failure unless it is a gap and the user accepts gaps. */
-function acceptGap({ options, report }: Context, folder: string, failure: Failure): void {
+function acceptGap({ options, report }: Context, directory: string, failure: Failure): void {
   const { code } = failure;
-  const message = `${folder}: ${failure.message}`;
+  const message = `${directory}: ${failure.message}`;
   if (code !== gapCode) throw new Failure(code, message);
   if (options.allowsGaps) report.warn(message);
   else throw new Failure(code, `${message}. Use --allow-gaps to restore the data before the gap.`);
@@ -153,11 +154,11 @@ function partBefore(context: Context, source: BackupSource, plan: PlanBefore): P
 /** Checks for a gap, which could hide a later occurrence of the `--before` command. */
 function checkSearched(
   context: Context,
-  { files, folder }: BackupSource,
+  { files, directory }: BackupSource,
   { fromMs, toSecond }: { readonly fromMs: number; readonly toSecond: number | undefined },
 ): void {
   const gap = gapAfter(files, fromMs, toSecond);
-  if (gap !== undefined) acceptGap(context, folder, gap);
+  if (gap !== undefined) acceptGap(context, directory, gap);
 }
 
 async function planCluster(
@@ -175,7 +176,7 @@ async function planCluster(
   const owners = required(first === undefined ? planShards(shards, at) : ownersAt(shards, first));
   const selection = KeySelection.of(context.options);
   return sources.flatMap((source) => {
-    const slots = owners.find(({ folder }) => folder === source.folder)?.slots;
+    const slots = owners.find(({ directory }) => directory === source.directory)?.slots;
     if (slots === undefined || selection?.mayBeIn(slots) === false) return [];
     const plan = found?.get(source);
     if (plan !== undefined) return [{ ...partBefore(context, source, plan), slots }];

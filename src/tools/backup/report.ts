@@ -6,7 +6,7 @@ import { unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { BackupSource } from '../../services/backup/source.ts';
 import type { BackupStore } from '../../services/backup/store.ts';
-import { complain, print } from '../cli/output.ts';
+import { print, printError } from '../cli/output.ts';
 
 const redrawMs = 200;
 const clearLine = '\r\x1b[K';
@@ -31,7 +31,7 @@ export class Report {
   warn(text: string): void {
     this.#warnings.push(text);
     this.endProgress();
-    if (!this.isJson) complain(`Warning: ${text}`);
+    if (!this.isJson) printError(`Warning: ${text}`);
   }
 
   /** Ends the output and returns the exit code. Strings in `fields` are byte text. */
@@ -43,7 +43,7 @@ export class Report {
         typeof value === 'string' ? unicodeText(value) : value,
       );
       print(`${Buffer.from(text).toString('latin1')}\n`);
-    } else if (error !== undefined) complain(error);
+    } else if (error !== undefined) printError(error);
     return error === undefined ? 0 : 1;
   }
 
@@ -64,10 +64,10 @@ export class Report {
   /** Wraps the source so that its reads show progress towards `totalBytes`. */
   watching(source: BackupSource, label: string, totalBytes: number): BackupSource {
     let readBytes = 0;
-    const readAt: BackupStore['readAt'] = (folder, name, range, done) => {
+    const readAt: BackupStore['readAt'] = (directory, name, range, done) => {
       const percent = Math.min(100, Math.floor((100 * readBytes) / Math.max(1, totalBytes)));
-      this.progress(`${label} ${folder}: ${percent}% of ${sizeText(totalBytes)}`);
-      source.store.readAt(folder, name, range, (bytes) => {
+      this.progress(`${label} ${directory}: ${percent}% of ${sizeText(totalBytes)}`);
+      source.store.readAt(directory, name, range, (bytes) => {
         if (!(bytes instanceof Failure)) readBytes += bytes.length;
         done(bytes);
       });

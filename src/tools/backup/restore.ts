@@ -64,7 +64,7 @@ async function intoServer(context: Context, parts: readonly Part[]): Promise<num
         await writeLog(context, part, `${scratch}/${i}`);
       }
       for (const [i, part] of parts.entries()) {
-        context.report.progress(`Loading ${part.source.folder}`);
+        context.report.progress(`Loading ${part.source.directory}`);
         const staging = await StagingServer.start(context, `${scratch}/${i}`, target);
         try {
           await copy.copyPart(part, staging);
@@ -81,7 +81,7 @@ async function intoServer(context: Context, parts: readonly Part[]): Promise<num
 
 function summary({ before, plan, pointMs, source }: Part): object {
   return {
-    backup: source.folder,
+    backup: source.directory,
     recoveryPoint: pointText(pointMs),
     before: before?.name,
     snapshot: plan.snapshot.name,

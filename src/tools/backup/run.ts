@@ -51,7 +51,7 @@ function withAbsoluteDestination(context: Context): Context {
   if (options.destination.includes('://')) {
     throw refusal('The destination must be a directory or s3://BUCKET/PREFIX');
   }
-  const destination = absolutePath(platform.host.currentFolder(), options.destination);
+  const destination = absolutePath(platform.host.currentDirectory(), options.destination);
   const names = platform.disk.readDirectoryNow(destination);
   if (names instanceof Failure)
     throw refusal(`Cannot use the destination ${destination}: ${names.message}`);
@@ -115,7 +115,7 @@ class Supervisor {
   async #reconcile(): Promise<void> {
     const primaries = await this.#deployment.primaries();
     const matches = matchShards([...this.#replicas], primaries);
-    for (const [primary, replica] of matches) replica.follow(primary);
+    for (const [primary, replica] of matches) replica.replicateFrom(primary);
     const kept = new Set(matches.values());
     for (const replica of this.#replicas) if (!kept.has(replica)) await this.#retire(replica);
     for (const primary of primaries) if (!matches.has(primary)) await this.#start(primary);
@@ -136,7 +136,7 @@ class Supervisor {
     });
     this.#replicas.add(replica);
     log(`Backing up ${addressText(primary)} to ${options.destination.replace(/\/+$/, '')}/${name}`);
-    replica.follow(primary);
+    replica.replicateFrom(primary);
   }
 
   async #retire(replica: BackupReplica): Promise<void> {

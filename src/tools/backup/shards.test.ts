@@ -11,14 +11,14 @@ function claim(second: number, epoch: number, from: number, to: number): Claim {
   return { atMs: second * 1000, epoch, slots };
 }
 
-function shard(folder: string, ...claims: Claim[]): Shard {
-  return { folder, claims };
+function shard(directory: string, ...claims: Claim[]): Shard {
+  return { directory, claims };
 }
 
 function planned(shards: readonly Shard[], second: number | undefined): string {
   const parts = planShards(shards, second);
   if (parts instanceof Failure) return parts.message;
-  return parts.map(({ folder, slots }) => `${folder}:${slots.size}`).join(' ');
+  return parts.map(({ directory, slots }) => `${directory}:${slots.size}`).join(' ');
 }
 
 test('every slot must be covered by a shard', () => {

@@ -34,14 +34,14 @@ export interface Claim {
 }
 
 export interface Shard {
-  readonly folder: string;
+  readonly directory: string;
   /** In chronological order. */
   readonly claims: readonly Claim[];
 }
 
 /** The slots to restore from one shard. */
 export interface ShardPart {
-  readonly folder: string;
+  readonly directory: string;
   readonly slots: ReadonlySet<number>;
 }
 
@@ -55,16 +55,16 @@ export async function readShard(source: BackupSource): Promise<Shard> {
   for (const file of source.files) {
     if (file.is === 'slots') claims.push(required(await readClaim(source, file)));
   }
-  return { folder: source.folder, claims };
+  return { directory: source.directory, claims };
 }
 
 async function readClaim(
-  { folder, store }: BackupSource,
+  { directory, store }: BackupSource,
   file: SlotsFile,
 ): Promise<Claim | Failure> {
-  const bytes = await outcome<Uint8Array>((done) => readWholeFile(store, folder, file, done));
+  const bytes = await outcome<Uint8Array>((done) => readWholeFile(store, directory, file, done));
   if (bytes instanceof Failure) return bytes;
-  const path = `${folder}/${file.name}`;
+  const path = `${directory}/${file.name}`;
   // Files of earlier releases end after the first line.
   const [, text, rest] = /^(.*)\n(#.*\r\n)?$/.exec(latin1(bytes, 0, bytes.length)) ?? [];
   if (text === undefined) return damagedFile(path);
@@ -104,23 +104,23 @@ function isSame(one: readonly number[], other: readonly number[]): boolean {
 /** (1) */
 export function ownersAt(shards: readonly Shard[], second: number): ShardPart[] | Failure {
   const endMs = (second + 1) * 1000;
-  const claims = shards.flatMap(({ claims: all, folder }) => {
+  const claims = shards.flatMap(({ claims: all, directory }) => {
     const claim = all.findLast(({ atMs }) => atMs < endMs) ?? all[0];
-    return claim === undefined ? [] : [{ ...claim, folder }];
+    return claim === undefined ? [] : [{ ...claim, directory }];
   });
   // The winning claim is applied last. A claim recorded after `second` only fills unowned slots.
   const isMade = ({ atMs }: Claim): number => (atMs < endMs ? 1 : 0);
   claims.sort((a, b) => isMade(a) - isMade(b) || a.epoch - b.epoch || a.atMs - b.atMs);
   const owners = new Array<string | undefined>(slotCount).fill(undefined);
-  for (const { folder, slots } of claims) for (const slot of slots) owners[slot] = folder;
-  const slotsOf = (folder: string | undefined): number[] =>
-    owners.flatMap((owner, slot) => (owner === folder ? [slot] : []));
+  for (const { directory, slots } of claims) for (const slot of slots) owners[slot] = directory;
+  const slotsOf = (directory: string | undefined): number[] =>
+    owners.flatMap((owner, slot) => (owner === directory ? [slot] : []));
   const orphans = slotsOf(undefined);
   if (orphans.length > 0) {
     const ranges = slotRangesText(rangesOfSlots(orphans));
     return new Failure('ENOENT', `No shard in the backup covers the slots ${ranges}`);
   }
   return shards
-    .map(({ folder }) => ({ folder, slots: new Set(slotsOf(folder)) }))
+    .map(({ directory }) => ({ directory, slots: new Set(slotsOf(directory)) }))
     .filter(({ slots }) => slots.size > 0);
 }

@@ -4,7 +4,7 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import { exactWords } from '../cli/exact-words.ts';
-import { complain, Exit, print } from '../cli/output.ts';
+import { Exit, print, printError } from '../cli/output.ts';
 import { versionLine } from '../cli/usage.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import { Benchmark } from './benchmark.ts';
@@ -23,7 +23,7 @@ export async function main(): Promise<number> {
   } catch (error) {
     if (error instanceof Exit) return error.code;
     if (!(error instanceof UsageError)) throw error;
-    complain(error.message);
+    printError(error.message);
     return 1;
   }
 }
@@ -47,9 +47,9 @@ async function run(args: readonly string[]): Promise<number> {
 }
 
 function warn(options: BenchmarkOptions, words: readonly string[]): void {
-  if (words.length > 0 && options.tests !== undefined) complain('WARNING: Option -t is ignored.');
+  if (words.length > 0 && options.tests !== undefined) printError('WARNING: Option -t is ignored.');
   if (!options.keepAlive) {
-    complain('WARNING: Keepalive disabled. With many requests the system may run out of ports.');
+    printError('WARNING: Keepalive disabled. With many requests the system may run out of ports.');
   }
 }
 

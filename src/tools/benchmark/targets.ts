@@ -5,7 +5,7 @@
 import { keySlot, slotCount } from '../../base/crc16.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
-import { complain, failure, print } from '../cli/output.ts';
+import { failure, print, printError } from '../cli/output.ts';
 import { textToUtf8 } from '../cli/words.ts';
 import { address } from '../cluster/description.ts';
 import { errorOf, Link } from '../cluster/link.ts';
@@ -30,7 +30,7 @@ export async function findTargets(options: BenchmarkOptions): Promise<Targets> {
   if (typeof link === 'string') throw failure(link);
   const settings = await askSettings(link);
   link.close();
-  if (settings === undefined) complain('WARNING: Could not fetch server CONFIG');
+  if (settings === undefined) printError('WARNING: Could not fetch server CONFIG');
   const target = socketPath === undefined ? { host: textToUtf8(host), port } : undefined;
   return {
     all: [target ?? { path: textToUtf8(socketPath ?? '') }],

@@ -10,8 +10,8 @@
  * (2) Files are modified only by `--fix`, after confirmation, and by `--truncate-to-timestamp`.
  */
 import { dirname } from 'node:path';
-import { likelyCause } from '../../persistence/aof/beginning.ts';
-import { errorLines } from '../../persistence/aof/folder.ts';
+import { likelyCause } from '../../persistence/aof/command-prefix.ts';
+import { errorLines } from '../../persistence/aof/directory.ts';
 import { type Manifest, parseManifest } from '../../persistence/aof/manifest.ts';
 import { RdbCheck } from '../check-rdb/check.ts';
 import { messageOf } from '../failure.ts';
@@ -26,7 +26,7 @@ export interface CheckOptions {
   readonly untilSeconds: number;
 }
 
-export interface CheckWorld {
+export interface CheckHost {
   print(line: string): void;
   /** Prints a line in the format of the server's log. */
   warn(line: string): void;
@@ -47,13 +47,13 @@ const rdbSignature = 'REDIS';
 
 export class Checker {
   readonly #options: CheckOptions;
-  readonly #world: CheckWorld;
+  readonly #host: CheckHost;
   /** Shared by all files, so that the line count and last error carry over. */
   readonly #scan: LogScan;
 
-  constructor(options: CheckOptions, world: CheckWorld) {
+  constructor(options: CheckOptions, host: CheckHost) {
     this.#options = options;
-    this.#world = world;
+    this.#host = host;
     this.#scan = new LogScan(options.untilSeconds);
   }
 
@@ -90,7 +90,7 @@ export class Checker {
 
   #look(path: string, see: (input: Input) => boolean): boolean {
     const input = this.#open(path, 'r', (why) => `Cannot open file ${path}: ${why}`);
-    if (input.isFolder) this.#stop(`Cannot read file: ${path}`);
+    if (input.isDirectory) this.#stop(`Cannot read file: ${path}`);
     const seen = input.size > 0 && see(input);
     input.close();
     return seen;
@@ -107,23 +107,23 @@ export class Checker {
   // Multi-part AOFs.
 
   #checkAll(path: string): void {
-    const { print } = this.#world;
+    const { print } = this.#host;
     print('Start checking Multi Part AOF');
     const { base, increments } = this.#manifest(path);
-    const folder = dirname(path);
+    const directory = dirname(path);
     if (base !== undefined) {
-      const filePath = `${folder}/${base.name}`;
+      const filePath = `${directory}/${base.name}`;
       const isRdb = this.#isRdb(filePath);
       print(`Start to check BASE AOF (${isRdb ? 'RDB' : 'RESP'} format).`);
       const isLast = increments.length === 0;
       const outcome = this.#checkFile({ name: base.name, path: filePath, isLast, isRdb });
-      this.#tell(outcome, 'BASE AOF', base.name);
+      this.#report(outcome, 'BASE AOF', base.name);
     }
     if (increments.length > 0) print('Start to check INCR files.');
     for (const [i, { name }] of increments.entries()) {
       const isLast = i === increments.length - 1;
-      const file = { name, path: `${folder}/${name}`, isLast, isRdb: false };
-      this.#tell(this.#checkFile(file), 'INCR AOF', name);
+      const file = { name, path: `${directory}/${name}`, isLast, isRdb: false };
+      this.#report(this.#checkFile(file), 'INCR AOF', name);
     }
     print('All AOF files and manifest are valid');
   }
@@ -138,17 +138,17 @@ export class Checker {
     input.close();
     const manifest = parseManifest(text);
     if (!('error' in manifest)) return manifest;
-    for (const line of errorLines(manifest)) this.#world.warn(line);
+    for (const line of errorLines(manifest)) this.#host.warn(line);
     throw new Stop();
   }
 
   #checkOld(path: string): void {
     const isRdb = this.#isRdb(path);
-    this.#world.print('Start checking Old-Style AOF');
-    this.#tell(this.#checkFile({ name: path, path, isLast: true, isRdb }), 'AOF', path);
+    this.#host.print('Start checking Old-Style AOF');
+    this.#report(this.#checkFile({ name: path, path, isLast: true, isRdb }), 'AOF', path);
   }
 
-  #tell(outcome: Outcome, kind: string, name: string): void {
+  #report(outcome: Outcome, kind: string, name: string): void {
     const { untilSeconds } = this.#options;
     const lines = {
       ok: `${kind} ${name} is valid`,
@@ -157,7 +157,7 @@ export class Checker {
       truncated: `Successfully truncated AOF ${name}`,
       truncatedToTime: `Successfully truncated AOF ${name} to timestamp ${untilSeconds}`,
     };
-    this.#world.print(lines[outcome]);
+    this.#host.print(lines[outcome]);
   }
 
   // Single files.
@@ -171,8 +171,8 @@ export class Checker {
       const end = this.#scan.run(input, path);
       if (end.is === 'tooNew') return this.#cutToTime(input, file, end.at);
       if (end.is === 'badStamp') this.#stop('Invalid timestamp annotation');
-      if (end.is === 'badStart') this.#world.print(`AOF ${name} format error`);
-      if (this.#scan.error !== '') this.#world.print(this.#scan.error);
+      if (end.is === 'badStart') this.#host.print(`AOF ${name} format error`);
+      if (this.#scan.error !== '') this.#host.print(this.#scan.error);
       return this.#judge(input, file);
     } finally {
       input.close();
@@ -180,13 +180,13 @@ export class Checker {
   }
 
   #checkRdb(input: Input, path: string): void {
-    const { print, warn } = this.#world;
+    const { print, warn } = this.#host;
     print(`[offset 0] Checking RDB file ${path}`);
-    const check = new RdbCheck(input, { print, warn, nowMs: this.#world.nowMs() });
+    const check = new RdbCheck(input, { print, warn, nowMs: this.#host.nowMs() });
     const outcome = check.run();
     if (outcome === 'broken') throw new Stop();
     if (outcome === 'bad') this.#stop('RDB preamble of AOF file is not sane, aborting.');
-    this.#world.print('RDB preamble is OK, proceeding with AOF tail...');
+    this.#host.print('RDB preamble is OK, proceeding with AOF tail...');
     input.position = check.position;
   }
 
@@ -196,7 +196,7 @@ export class Checker {
       this.#stop(`AOF ${path} has nothing before timestamp ${untilSeconds}, aborting...`);
     }
     if (!isLast) {
-      this.#world.print(
+      this.#host.print(
         `Failed to truncate AOF ${path} to timestamp ${untilSeconds} to offset ${at} because it ` +
           'is not the last file.',
       );
@@ -217,7 +217,7 @@ export class Checker {
   /** Reports the result of the scan, and repairs the file if requested. */
   #judge(input: Input, file: CheckedFile): Outcome {
     const { isLast, name } = file;
-    const { print } = this.#world;
+    const { print } = this.#host;
     const { size } = input;
     const { goodUntil, lines } = this.#scan;
     const rest = size - goodUntil;
@@ -239,7 +239,7 @@ export class Checker {
       `This will shrink the AOF ${name} from ${size} bytes, with ${rest} bytes, to ${goodUntil} ` +
         'bytes',
     );
-    if (!this.#world.confirm('Continue? [y/N]: ')) this.#stop('Aborting...');
+    if (!this.#host.confirm('Continue? [y/N]: ')) this.#stop('Aborting...');
     try {
       input.truncate(goodUntil);
     } catch {
@@ -250,16 +250,16 @@ export class Checker {
 
   /** Restores CRLF line endings if requested. On failure the file is unchanged. */
   #restore({ name, path }: CheckedFile, cause: string): Outcome {
-    const { print } = this.#world;
+    const { print } = this.#host;
     print(`AOF ${name} is not valid. ${cause}`);
     if (!this.#options.fixes) throw new Stop();
-    if (!this.#world.confirm('Restore the CRLF line endings? [y/N]: ')) this.#stop('Aborting...');
+    if (!this.#host.confirm('Restore the CRLF line endings? [y/N]: ')) this.#stop('Aborting...');
     if (restoreLineEnds(path, this.#scan.goodUntil)) return 'restored';
     return this.#stop('Cannot repair the file: the damage is not limited to line endings.');
   }
 
   #stop(line: string): never {
-    this.#world.print(line);
+    this.#host.print(line);
     throw new Stop();
   }
 }

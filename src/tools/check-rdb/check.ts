@@ -35,7 +35,7 @@ import type { Input } from '../file-input.ts';
 import { OtherValues } from './other-values.ts';
 import { Fault, RdbSource } from './source.ts';
 
-export interface RdbCheckWorld {
+export interface RdbCheckHost {
   print(line: string): void;
   /** Prints a line in the format of the server's log. */
   warn(line: string): void;
@@ -64,7 +64,7 @@ const secondMs = 1000;
 const noExpiry = -1;
 
 export class RdbCheck {
-  readonly #world: RdbCheckWorld;
+  readonly #host: RdbCheckHost;
   readonly #source: RdbSource;
   readonly #keyspace: Keyspace;
   readonly #values: ValueReader;
@@ -86,11 +86,11 @@ export class RdbCheck {
   #expiring = 0;
   #expired = 0;
 
-  constructor(file: Input, world: RdbCheckWorld) {
-    this.#world = world;
+  constructor(file: Input, host: RdbCheckHost) {
+    this.#host = host;
     this.#source = new RdbSource(file);
-    this.#keyspace = new Keyspace({ databases: 1, random: new Prng(world.nowMs) });
-    this.#keyspace.setTime(world.nowMs);
+    this.#keyspace = new Keyspace({ databases: 1, random: new Prng(host.nowMs) });
+    this.#keyspace.setTime(host.nowMs);
     this.#values = new ValueReader(this.#keyspace, this.#source.input);
     this.#values.sanitizes = true;
     this.#others = new OtherValues(this.#source);
@@ -113,11 +113,11 @@ export class RdbCheck {
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       this.#values.abandon();
-      this.#complain(error);
+      this.#reportError(error);
       return error.isEnd ? 'bad' : 'broken';
     }
-    this.#tell('\\o/ RDB looks OK! \\o/');
-    this.#figures();
+    this.#report('\\o/ RDB looks OK! \\o/');
+    this.#printStats();
     return 'good';
   }
 
@@ -157,7 +157,7 @@ export class RdbCheck {
       case opcodes.selectDb:
         this.#doing = 'read-len';
         this.#database = this.#length();
-        this.#tell(`Selecting DB ID ${this.#database}`);
+        this.#report(`Selecting DB ID ${this.#database}`);
         break;
       case opcodes.resizeDb:
       case opcodes.slotInfo:
@@ -201,7 +201,7 @@ export class RdbCheck {
     this.#string(this.#name);
     const name = textOf(this.#name);
     this.#string(this.#text);
-    this.#tell(`AUX FIELD ${name} = '${textOf(this.#text)}'`);
+    this.#report(`AUX FIELD ${name} = '${textOf(this.#text)}'`);
   }
 
   #moduleAux(): void {
@@ -210,7 +210,7 @@ export class RdbCheck {
     // The "when" field, preceded by the opcode for an unsigned integer (2).
     if (this.#length() !== 2) this.#refuse('bad when_opcode');
     this.#length();
-    this.#tell(`MODULE AUX for: ${name}`);
+    this.#report(`MODULE AUX for: ${name}`);
     this.#others.skipModule();
   }
 
@@ -242,9 +242,9 @@ export class RdbCheck {
     const { memoryBytes, typeName } = this.#value(type);
     if (this.#expiryMs !== noExpiry) {
       this.#expiring++;
-      if (this.#expiryMs < this.#world.nowMs) this.#expired++;
+      if (this.#expiryMs < this.#host.nowMs) this.#expired++;
     }
-    this.#world.found?.({
+    this.#host.found?.({
       database: this.#database,
       name: latin1(name.bytes, name.start, name.end),
       typeName,
@@ -288,11 +288,11 @@ export class RdbCheck {
     const found = new DataView(input.bytes.buffer, input.bytes.byteOffset + at, checksumBytes);
     const expected = found.getBigUint64(0, true);
     if (expected === 0n) {
-      this.#tell('RDB file was saved with checksum disabled: no check performed.');
+      this.#report('RDB file was saved with checksum disabled: no check performed.');
     } else if (expected !== sum) {
       this.#refuse('RDB CRC error');
     } else {
-      this.#tell('Checksum OK');
+      this.#report('Checksum OK');
     }
   }
 
@@ -306,8 +306,8 @@ export class RdbCheck {
 
   // Output.
 
-  #tell(text: string): void {
-    this.#world.print(`[offset ${this.position}] ${text.slice(0, lineBytesMax)}`);
+  #report(text: string): void {
+    this.#host.print(`[offset ${this.position}] ${text.slice(0, lineBytesMax)}`);
   }
 
   /** Fails for a structural error. Errors inside values are thrown by their readers. */
@@ -315,10 +315,10 @@ export class RdbCheck {
     throw new Fault(reason, true);
   }
 
-  #complain({ isEnd, reason }: Fault): void {
-    const { print, warn } = this.#world;
+  #reportError({ isEnd, reason }: Fault): void {
+    const { print, warn } = this.#host;
     print('--- RDB ERROR DETECTED ---');
-    this.#tell(isEnd ? reason : report(0, reason));
+    this.#report(isEnd ? reason : report(0, reason));
     print(`[additional info] While doing: ${this.#doing}`);
     if (this.#key !== undefined) print(`[additional info] Reading key '${this.#key}'`);
     if (this.#type !== noType) {
@@ -326,12 +326,12 @@ export class RdbCheck {
       print(`[additional info] Reading type ${this.#type} (${name})`);
     }
     if (this.#cause !== undefined) print(`[additional info] ${this.#cause}`);
-    this.#figures();
+    this.#printStats();
     if (!isEnd) warn('Terminating server after rdb file reading failure.');
   }
 
-  #figures(): void {
-    const { print } = this.#world;
+  #printStats(): void {
+    const { print } = this.#host;
     print(`[info] ${this.#keys} keys read`);
     print(`[info] ${this.#expiring} expires`);
     print(`[info] ${this.#expired} already expired`);

@@ -3,7 +3,7 @@
  *
  *   starling-check-rdb FILE
  */
-import { complain, print } from '../cli/output.ts';
+import { print, printError } from '../cli/output.ts';
 import { versionLine } from '../cli/usage.ts';
 import { Input } from '../file-input.ts';
 import { logMark } from '../log-time.ts';
@@ -14,7 +14,7 @@ import { Summary } from './summary.ts';
 export function main(name: string, args: readonly string[]): number {
   const [path] = args;
   if (args.length !== 1) {
-    complain(`Usage: ${name} <rdb-file-name>`);
+    printError(`Usage: ${name} <rdb-file-name>`);
     return 1;
   }
   if (path === '-v' || path === '--version') {

@@ -4,7 +4,7 @@ import { quoteText } from '../../base/words.ts';
 import type { FoundKey } from './check.ts';
 
 /** The number of largest keys to report. */
-const largestTold = 10;
+const largestKeysMax = 10;
 
 interface Share {
   keys: number;
@@ -28,10 +28,11 @@ export class Summary {
     share.fileBytes += key.fileBytes;
     share.memoryBytes += key.memoryBytes;
     const largest = this.#largest;
-    if (largest.length === largestTold && sizeOf(key) <= sizeOf(largest[largestTold - 1])) return;
+    if (largest.length === largestKeysMax && sizeOf(key) <= sizeOf(largest[largestKeysMax - 1]))
+      return;
     const at = largest.findIndex((other) => sizeOf(other) < sizeOf(key));
     largest.splice(at < 0 ? largest.length : at, 0, key);
-    if (largest.length > largestTold) largest.pop();
+    if (largest.length > largestKeysMax) largest.pop();
   }
 
   lines(): string[] {

@@ -227,11 +227,11 @@ describe('starling-cli', { concurrency: 4 }, () => {
   });
 
   test('--eval sends the script with its keys and arguments', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'starling-eval-'));
-    const file = join(folder, 'script.lua');
+    const directory = mkdtempSync(join(tmpdir(), 'starling-eval-'));
+    const file = join(directory, 'script.lua');
     writeFileSync(file, 'return 1');
     const { out } = await run(['--eval', file, 'k1', 'k2', ',', 'a1', ',']);
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
     assert.equal(out, 'return 1|2|k1|k2|a1|,\n');
     const missing = await run(['--eval', file]);
     assert.equal(missing.err, `Can't open file '${file}': No such file or directory\n`);
@@ -312,13 +312,13 @@ describe('starling-cli', { concurrency: 4 }, () => {
   });
 
   test('--rdb saves the data set, and --functions-rdb fails without server support', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'starling-rdb-'));
-    const file = join(folder, 'é.rdb');
+    const directory = mkdtempSync(join(tmpdir(), 'starling-rdb-'));
+    const file = join(directory, 'é.rdb');
     const saved = await run(['--rdb', file]);
     assert.equal(saved.code, 0, saved.err);
     assert.match(saved.err, /Transfer finished with success after 19 bytes\n$/);
     assert.equal(readFileSync(file, 'latin1'), 'REDIS0011 and so on');
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
     assert.equal((await run(['--rdb', '-'])).out, 'REDIS0011 and so on');
     const refused = await run(['--functions-rdb', '-']);
     assert.deepEqual([refused.out, refused.code], ['', 1]);

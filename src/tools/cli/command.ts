@@ -12,7 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Reply } from '../../resp/reply.ts';
 import { ConnectionLost } from './connection.ts';
 import { formatRaw, formatReply, replyText } from './format.ts';
-import { complain, Exit, print } from './output.ts';
+import { Exit, print, printError } from './output.ts';
 import type { Session } from './session.ts';
 
 /** A reply, or the reason for none: `over` counts as success, and `lost` as failure. */
@@ -32,7 +32,7 @@ export async function issueCommand(
   for (;;) {
     if (!(await prepare(session))) return false;
     if (!(await sendCommand(session, words, repeat))) {
-      complain(`Error: ${session.connection?.lost?.message ?? 'Not connected'}`);
+      printError(`Error: ${session.connection?.lost?.message ?? 'Not connected'}`);
       session.disconnect();
       return false;
     }
@@ -52,7 +52,7 @@ export async function readReply(session: Session, isPlain: boolean): Promise<Ans
   if (reply.is === 'error') {
     if (session.options.followRedirects && followRedirect(session, reply.text)) return reply;
     if (session.options.errorExit && !session.interactive) {
-      complain(reply.text);
+      printError(reply.text);
       throw new Exit(1);
     }
   }
@@ -74,7 +74,7 @@ async function prepare(session: Session): Promise<boolean> {
   }
   if (!asks) return true;
   const reply = await session.query('ASKING');
-  if (reply.is === 'error') complain(`ASKING failed: ${reply.text}`);
+  if (reply.is === 'error') printError(`ASKING failed: ${reply.text}`);
   return reply.is !== 'error';
 }
 
@@ -88,7 +88,7 @@ async function handleLoss(session: Session, lost: ConnectionLost): Promise<Answe
     return 'over';
   }
   if (session.interactive && lost.byPeer) return 'lost';
-  complain(`Error: ${lost.message}`);
+  printError(`Error: ${lost.message}`);
   throw new Exit(1);
 }
 
@@ -141,7 +141,7 @@ async function readMonitor(session: Session, isPlain: boolean): Promise<boolean>
   while (session.monitoring) {
     const answer = await readReply(session, isPlain);
     if (answer === 'lost') {
-      complain(`Error: ${session.connection?.lost?.message}`);
+      printError(`Error: ${session.connection?.lost?.message}`);
       throw new Exit(1);
     }
     if (answer === 'over' || answer.is === 'error') session.monitoring = false;

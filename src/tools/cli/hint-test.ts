@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { splitWords } from '../../base/words.ts';
 import { CommandHelp } from './help.ts';
 import type { Options } from './options.ts';
-import { complain, print } from './output.ts';
+import { print, printError } from './output.ts';
 import { Session } from './session.ts';
 import { fileName } from './words.ts';
 
@@ -28,14 +28,14 @@ function checkFile(help: CommandHelp, file: string, verbose: boolean): number {
     const [input, expected] = splitWords(line) ?? [];
     if (input === undefined) continue;
     if (expected === undefined) {
-      complain(`Missing expected hint for input '${input}'`);
+      printError(`Missing expected hint for input '${input}'`);
       return 255;
     }
     const hint = help.hint(input)?.trimEnd();
     if (verbose) print(`Input: '${input}', Expected: '${expected}', Hint: '${hint}'\n`);
     if (hint === expected) passed++;
     else {
-      complain(`Test case '${input}' FAILED: expected '${expected}', got '${hint}'`);
+      printError(`Test case '${input}' FAILED: expected '${expected}', got '${hint}'`);
       failed++;
     }
   }

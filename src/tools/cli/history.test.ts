@@ -34,8 +34,8 @@ test('lines that only resemble them are saved', () => {
 });
 
 test('the file keeps the last 100 lines, without repeats or secrets, for its owner only', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'starling-history-'));
-  const file = join(folder, 'history');
+  const directory = mkdtempSync(join(tmpdir(), 'starling-history-'));
+  const file = join(directory, 'history');
   try {
     const history = new History(file);
     for (let i = 0; i < 120; i++) history.add(`get ${i}`);
@@ -48,7 +48,7 @@ test('the file keeps the last 100 lines, without repeats or secrets, for its own
     assert.equal(statSync(file).mode & 0o777, 0o600);
     assert.equal(new History(file).newestFirst[0], 'get 119');
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 

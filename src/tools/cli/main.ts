@@ -5,7 +5,7 @@
 import { isatty } from 'node:tty';
 import { cliVariable, exactWords } from './exact-words.ts';
 import { type Options, parseArguments } from './options.ts';
-import { complain, Exit, print } from './output.ts';
+import { Exit, print, printError } from './output.ts';
 import { UsageError } from './usage-error.ts';
 
 /** Runs the program with the arguments of this process; resolves to its exit code. */
@@ -15,7 +15,7 @@ export async function main(): Promise<number> {
   } catch (error) {
     if (error instanceof Exit) return error.code;
     if (!(error instanceof UsageError)) throw error;
-    complain(error.message);
+    printError(error.message);
     return 1;
   }
 }
@@ -23,7 +23,7 @@ export async function main(): Promise<number> {
 async function run(words: readonly string[]): Promise<number> {
   const terminal = isatty(1) || process.env.FAKETTY !== undefined;
   const password = cliVariable('AUTH');
-  const invocation = parseArguments(words, { terminal, password, warn: complain });
+  const invocation = parseArguments(words, { terminal, password, warn: printError });
   if (invocation.kind !== 'run') {
     const { usage, versionLine } = await import('./usage.ts');
     print(invocation.kind === 'version' ? versionLine() : usage());

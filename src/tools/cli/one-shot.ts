@@ -11,7 +11,7 @@ import { unquoteWord } from '../../base/words.ts';
 import { messageOf } from '../failure.ts';
 import { issueCommand, readReply } from './command.ts';
 import type { Options } from './options.ts';
-import { complain, Exit, print } from './output.ts';
+import { Exit, print, printError } from './output.ts';
 import { Session } from './session.ts';
 import { fileName } from './words.ts';
 
@@ -41,7 +41,7 @@ export function commandWords(options: Options, words: readonly string[]): string
   if (options.stdinTag === undefined) return exact;
   const place = exact.indexOf(options.stdinTag);
   if (place < 0) {
-    complain('Using -X option but stdin tag not match.');
+    printError('Using -X option but stdin tag not match.');
     throw new Exit(1);
   }
   exact[place] = readStdin();
@@ -63,7 +63,7 @@ export function readScript(file: string): string {
   try {
     return readFileSync(fileName(file), 'latin1');
   } catch (error) {
-    complain(`Can't open file '${file}': ${messageOf(error)}`);
+    printError(`Can't open file '${file}': ${messageOf(error)}`);
     throw new Exit(1);
   }
 }

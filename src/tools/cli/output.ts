@@ -13,8 +13,8 @@ export class Exit {
 }
 
 /** Prints an error and returns an `Exit` with code 1, for the caller to throw. */
-export function failure(complaint: string): Exit {
-  complain(complaint);
+export function failure(errorText: string): Exit {
+  printError(errorText);
   return new Exit(1);
 }
 
@@ -29,7 +29,7 @@ export function print(text: string): void {
 }
 
 /** Writes a byte string and a newline to standard error. */
-export function complain(text: string): void {
+export function printError(text: string): void {
   writeAll(2, Buffer.from(`${text}\n`, 'latin1'));
 }
 

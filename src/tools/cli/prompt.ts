@@ -12,7 +12,7 @@ import { issueCommand, readReply } from './command.ts';
 import { formatReply } from './format.ts';
 import type { LineSource } from './line-source.ts';
 import type { Options } from './options.ts';
-import { complain, Exit, print } from './output.ts';
+import { Exit, print, printError } from './output.ts';
 import { PipedLines } from './piped-lines.ts';
 import { type Preferences, setPreference } from './preferences.ts';
 import { Session } from './session.ts';
@@ -144,19 +144,20 @@ class Prompt {
   async #showMessages(): Promise<void> {
     const session = this.#session;
     const { options } = session;
-    const tellsHow = options.output !== 'raw' && (isatty(1) || process.env.FAKETTY !== undefined);
+    const showsHelpHint =
+      options.output !== 'raw' && (isatty(1) || process.env.FAKETTY !== undefined);
     const hasColours = process.env.TERM?.includes('xterm') === true;
     const note = hasColours ? `\x1b[1;90m${readingMessages}\x1b[0m` : readingMessages;
     while (session.subscribed && session.connection !== undefined) {
       for (let reply = session.connection.take(); reply; reply = session.connection.take()) {
         print(formatReply(reply, options.output, options));
       }
-      if (tellsHow) print(note);
+      if (showsHelpHint) print(note);
       const event = await Promise.race([
         this.#lines.begun(session.prompt).then(() => 'typed'),
         session.connection.changed().then(() => 'message'),
       ]);
-      if (tellsHow) print('\x1b[K');
+      if (showsHelpHint) print('\x1b[K');
       if (event === 'typed') return;
       if (session.connection.lost !== undefined) await this.#endMessages();
       else await readReply(session, false);
@@ -168,7 +169,7 @@ class Prompt {
     const session = this.#session;
     const reason = session.connection?.lost?.message;
     if (!session.takeInterrupt()) {
-      complain(`Error: ${reason}`);
+      printError(`Error: ${reason}`);
       throw new Exit(1);
     }
     if (!(await session.connect({ force: true }))) throw new Exit(1);

@@ -23,7 +23,7 @@ import { Debugging } from './debugging.ts';
 import { formatReply, replyText } from './format.ts';
 import type { CommandHelp } from './help.ts';
 import type { Options } from './options.ts';
-import { complain, Exit, print } from './output.ts';
+import { Exit, print, printError } from './output.ts';
 
 export type PushHandling = 'drop' | 'print' | 'in-band';
 
@@ -131,7 +131,7 @@ export class Session {
       return await this.command(...words);
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
-      complain('\nI/O error');
+      printError('\nI/O error');
       throw new Exit(1);
     }
   }
@@ -141,7 +141,7 @@ export class Session {
     if (this.wantedDatabase === this.currentDatabase) return true;
     const reply = await this.command('SELECT', String(this.wantedDatabase));
     if (reply.is === 'error') {
-      complain(`SELECT ${this.wantedDatabase} failed: ${reply.text}`);
+      printError(`SELECT ${this.wantedDatabase} failed: ${reply.text}`);
       return false;
     }
     this.currentDatabase = this.wantedDatabase;
@@ -161,7 +161,7 @@ export class Session {
       return true;
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
-      if (!quiet) complain(`Could not connect to Redis at ${this.#where('')}: ${error.message}`);
+      if (!quiet) printError(`Could not connect to Redis at ${this.#where('')}: ${error.message}`);
       return false;
     }
   }
@@ -173,7 +173,7 @@ export class Session {
       );
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
-      complain('\nI/O error');
+      printError('\nI/O error');
       this.connection = undefined;
       return false;
     }
@@ -183,7 +183,7 @@ export class Session {
     const { user, password } = this.options;
     if (password === undefined) return true;
     const reply = await this.command('AUTH', ...(user === undefined ? [] : [user]), password);
-    if (reply.is === 'error') complain(`AUTH failed: ${reply.text}`);
+    if (reply.is === 'error') printError(`AUTH failed: ${reply.text}`);
     return reply.is !== 'error';
   }
 
@@ -192,7 +192,7 @@ export class Session {
     if (protocol === undefined || forceResp2) return true;
     const reply = await this.command('HELLO', '3');
     if (reply.is === 'error') {
-      complain(`HELLO 3 failed: ${reply.text}`);
+      printError(`HELLO 3 failed: ${reply.text}`);
       return protocol === 'preferred';
     }
     this.resp3 = true;

@@ -19,7 +19,7 @@ import type { LineSource } from './line-source.ts';
 import { print } from './output.ts';
 import { textToUtf8, utf8ToText } from './words.ts';
 
-export interface Assistance {
+export interface LineHelpers {
   /** Returns the hint to show after the line. */
   readonly hint: (line: string) => string | undefined;
   /** Returns all completions of the line. */
@@ -40,7 +40,7 @@ const bell = '\x07';
 
 export class TerminalLines implements LineSource {
   readonly #history: History;
-  readonly #assistance: Assistance;
+  readonly #assistance: LineHelpers;
   readonly #lines: string[] = [];
   #editor: Interface | undefined;
   #ended = false;
@@ -53,7 +53,7 @@ export class TerminalLines implements LineSource {
   #wake: (() => void) | undefined;
   #begin: { readonly prompt: string; readonly resolve: () => void } | undefined;
 
-  constructor(history: History, assistance: Assistance) {
+  constructor(history: History, assistance: LineHelpers) {
     this.#history = history;
     this.#assistance = assistance;
     process.stdin.prependListener('keypress', (_: unknown, key: Key) => this.#beforeKey(key));

@@ -5,8 +5,8 @@ export interface TlsOptions {
   isOn: boolean;
   isInsecure: boolean;
   serverName: string;
-  authoritiesFile: string;
-  authoritiesFolder: string;
+  caFile: string;
+  caDirectory: string;
   certificate: string;
   key: string;
   ciphers: string;
@@ -18,8 +18,8 @@ export function defaultTlsOptions(): TlsOptions {
     isOn: false,
     isInsecure: false,
     serverName: '',
-    authoritiesFile: '',
-    authoritiesFolder: '',
+    caFile: '',
+    caDirectory: '',
     certificate: '',
     key: '',
     ciphers: '',
@@ -32,8 +32,8 @@ type TextOption = Exclude<keyof TlsOptions, 'isOn' | 'isInsecure'>;
 const texts: readonly (readonly [name: string, value: string, option: TextOption, help: string])[] =
   [
     ['--sni', 'host', 'serverName', 'Name of the server for TLS (SNI).'],
-    ['--cacert', 'file', 'authoritiesFile', 'CA certificate file for verifying the server.'],
-    ['--cacertdir', 'dir', 'authoritiesFolder', 'Directory of CA certificates, hashed by OpenSSL.'],
+    ['--cacert', 'file', 'caFile', 'CA certificate file for verifying the server.'],
+    ['--cacertdir', 'dir', 'caDirectory', 'Directory of CA certificates, hashed by OpenSSL.'],
     ['--cert', 'file', 'certificate', 'Client certificate to authenticate with.'],
     ['--key', 'file', 'key', 'Private key of the client certificate.'],
     ['--tls-ciphers', 'list', 'ciphers', 'Preferred ciphers up to TLS 1.2, colon-separated.'],

@@ -42,15 +42,15 @@ function contextOf(options: TlsOptions): SecureContext {
 }
 
 /** Returns the CA certificates, or undefined to use Node's defaults. */
-function authorities({ authoritiesFile, authoritiesFolder }: TlsOptions): Buffer[] | undefined {
+function authorities({ caFile, caDirectory }: TlsOptions): Buffer[] | undefined {
   const wrong = 'Invalid CA Certificate File/Directory';
-  const files = authoritiesFile === '' ? [] : [read(authoritiesFile, wrong)];
+  const files = caFile === '' ? [] : [read(caFile, wrong)];
   if (files.some((file) => !file.includes('-----BEGIN'))) throw refusal(wrong);
-  if (authoritiesFolder === '') return files.length === 0 ? undefined : files;
+  if (caDirectory === '') return files.length === 0 ? undefined : files;
   // OpenSSL looks up certificates by hashed names such as `9d66eef0.0`.
-  const names = attempt(() => readdirSync(pathOf(authoritiesFolder), 'latin1'), wrong);
+  const names = attempt(() => readdirSync(pathOf(caDirectory), 'latin1'), wrong);
   const hashed = names.filter((name) => /^[0-9a-f]{8}\.\d+$/.test(name));
-  return [...files, ...hashed.map((name) => read(join(authoritiesFolder, name), wrong))];
+  return [...files, ...hashed.map((name) => read(join(caDirectory, name), wrong))];
 }
 
 function check(options: Parameters<typeof createSecureContext>[0], wrong: string): void {

@@ -5,7 +5,7 @@ import { type Assignment, allocate, hostConflicts, separateHosts } from './alloc
 import type { NodeAddress } from './node.ts';
 
 /** `a1` is port 1 of host a. */
-function places(text: string): NodeAddress[] {
+function positions(text: string): NodeAddress[] {
   return text.split(' ').map((word) => ({ host: word[0], port: Number(word.slice(1)) }));
 }
 
@@ -17,7 +17,7 @@ function shown(assignments: readonly Assignment<NodeAddress>[]): string {
 
 test('slots are distributed as redis-cli does', () => {
   const ends = (count: number): number[] =>
-    allocate(places(Array.from({ length: count }, (_, i) => `a${i}`).join(' ')), 0).shares.map(
+    allocate(positions(Array.from({ length: count }, (_, i) => `a${i}`).join(' ')), 0).shares.map(
       ({ last }) => last,
     );
   assert.deepEqual(ends(3), [5460, 10922, 16383]);
@@ -26,7 +26,7 @@ test('slots are distributed as redis-cli does', () => {
 });
 
 test('primaries are taken from the hosts in turn, and replicas are on other hosts', () => {
-  const { shares, assignments } = allocate(places('a1 a2 b1 b2 c1 c2'), 1);
+  const { shares, assignments } = allocate(positions('a1 a2 b1 b2 c1 c2'), 1);
   assert.deepEqual(
     shares.map(({ node }) => name(node)),
     ['a1', 'b1', 'c1'],
@@ -36,16 +36,16 @@ test('primaries are taken from the hosts in turn, and replicas are on other host
 });
 
 test('nodes that are left over become replicas too', () => {
-  const { assignments, extraCount } = allocate(places('a1 a2 a3 a4 a5 a6 a7 a8'), 1);
+  const { assignments, extraCount } = allocate(positions('a1 a2 a3 a4 a5 a6 a7 a8'), 1);
   assert.equal(shown(assignments), 'a6>a1 a7>a2 a8>a3 a5>a4');
   assert.equal(extraCount, 0);
-  const more = allocate(places('a1 a2 a3 a4 a5 a6 a7'), 1);
+  const more = allocate(positions('a1 a2 a3 a4 a5 a6 a7'), 1);
   assert.equal(shown(more.assignments), 'a5>a1 a6>a2 a7>a3 a4>a1');
   assert.equal(more.extraCount, 1);
 });
 
 test('replicas that share a host with their primary are swapped', () => {
-  const [a1, b1, a2, b2] = places('a1 b1 a2 b2');
+  const [a1, b1, a2, b2] = positions('a1 b1 a2 b2');
   const bad = [
     { replica: a2, primary: a1 },
     { replica: b2, primary: b1 },
@@ -55,6 +55,6 @@ test('replicas that share a host with their primary are swapped', () => {
 });
 
 test('the layout is kept if no swap improves it', () => {
-  const { assignments } = allocate(places('a1 a2 a3 a4 a5 a6'), 1);
+  const { assignments } = allocate(positions('a1 a2 a3 a4 a5 a6'), 1);
   assert.equal(separateHosts(assignments, new Prng(1)), assignments);
 });

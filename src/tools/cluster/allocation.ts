@@ -139,15 +139,15 @@ class Layout<N extends NodeAddress> {
   conflicts = 0;
   readonly #primaries: readonly N[];
   readonly #replicas: N[];
-  readonly #places = new Map<N, number[]>();
+  readonly #positions = new Map<N, number[]>();
 
   constructor(assignments: readonly Assignment<N>[]) {
     this.#primaries = assignments.map(({ primary }) => primary);
     this.#replicas = assignments.map(({ replica }) => replica);
     this.#primaries.forEach((primary, i) => {
-      this.#places.set(primary, [...(this.#places.get(primary) ?? []), i]);
+      this.#positions.set(primary, [...(this.#positions.get(primary) ?? []), i]);
     });
-    for (const primary of this.#places.keys()) this.conflicts += this.#conflictsOf(primary);
+    for (const primary of this.#positions.keys()) this.conflicts += this.#conflictsOf(primary);
   }
 
   swapUnlessWorse(one: number, other: number): void {
@@ -171,10 +171,10 @@ class Layout<N extends NodeAddress> {
   }
 
   #conflictsOf(primary: N): number {
-    const places = this.#places.get(primary) ?? [];
+    const positions = this.#positions.get(primary) ?? [];
     return conflictsOf(
       primary,
-      places.map((i) => this.#replicas[i]),
+      positions.map((i) => this.#replicas[i]),
     );
   }
 }

@@ -5,7 +5,7 @@ import { address } from './description.ts';
 import { errorOf } from './link.ts';
 import { findMembers } from './members.ts';
 import { isReplica } from './node.ts';
-import { say, stop } from './screen.ts';
+import { printLine, stop } from './screen.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
 
 const timeoutMinMs = 100;
@@ -13,7 +13,7 @@ const timeoutMinMs = 100;
 export async function runCall({ options, login }: ToolContext): Promise<boolean> {
   const [first, ...command] = options.words;
   const { all } = await findMembers(addressOf([first]), login);
-  say('info', `>>> Calling ${command.join(' ')}`);
+  printLine('info', `>>> Calling ${command.join(' ')}`);
   const unwanted = options.only === 'primaries' ? isReplica : undefined;
   const nodes = all.filter((node) =>
     options.only === 'replicas' ? isReplica(node) : unwanted?.(node) !== true,
@@ -28,24 +28,24 @@ export async function runCall({ options, login }: ToolContext): Promise<boolean>
 export async function runSetTimeout({ options, login }: ToolContext): Promise<boolean> {
   const [first, word] = options.words;
   const timeoutMs = Number.parseInt(word, 10) || 0;
-  const place = addressOf([first]);
+  const endpoint = addressOf([first]);
   if (timeoutMs < timeoutMinMs) {
     const limit = `less than ${timeoutMinMs} milliseconds`;
     throw stop(`Setting a node timeout of ${limit} is a bad idea.`);
   }
-  const { all } = await findMembers(place, login);
-  say('info', '>>> Reconfiguring node timeout in every cluster node...');
+  const { all } = await findMembers(endpoint, login);
+  printLine('info', '>>> Reconfiguring node timeout in every cluster node...');
   let failures = 0;
   for (const node of all) {
     const error =
       errorOf(await node.link.ask('CONFIG', 'SET', 'cluster-node-timeout', timeoutMs)) ??
       errorOf(await node.link.ask('CONFIG', 'REWRITE'));
-    if (error === undefined) say('warning', `*** New timeout set for ${address(node)}`);
+    if (error === undefined) printLine('warning', `*** New timeout set for ${address(node)}`);
     else {
       failures++;
-      say('error', `ERR setting node-timeout for ${address(node)}: ${error}`);
+      printLine('error', `ERR setting node-timeout for ${address(node)}: ${error}`);
     }
   }
-  say('info', `>>> New node timeout set. ${all.length - failures} OK, ${failures} ERR.`);
+  printLine('info', `>>> New node timeout set. ${all.length - failures} OK, ${failures} ERR.`);
   return true;
 }

@@ -15,7 +15,7 @@ import {
   succeeded,
 } from './members.ts';
 import { Repairer } from './repairer.ts';
-import { say } from './screen.ts';
+import { printLine } from './screen.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
 
 export async function runInfo(context: ToolContext): Promise<boolean> {
@@ -46,16 +46,16 @@ async function showKeys(members: readonly Member[]): Promise<boolean> {
     const size = numberOf(sizes[i]);
     const replicas = replicaCountOf(members, node);
     const figures = `${size} keys | ${node.slots.size} slots | ${replicas} slaves.`;
-    say('plain', `${address(node)} (${node.id.slice(0, 8)}...) -> ${figures}`);
+    printLine('plain', `${address(node)} (${node.id.slice(0, 8)}...) -> ${figures}`);
     keys += size;
   }
-  say('success', `[OK] ${keys} keys in ${primaries.length} masters.`);
-  say('plain', `${(keys / slotCount).toFixed(2)} keys per slot on average.`);
+  printLine('success', `[OK] ${keys} keys in ${primaries.length} masters.`);
+  printLine('plain', `${(keys / slotCount).toFixed(2)} keys per slot on average.`);
   return true;
 }
 
 export function showNodes(members: readonly Member[]): void {
-  for (const node of members) say('plain', describeNode(node, replicaCountOf(members, node)));
+  for (const node of members) printLine('plain', describeNode(node, replicaCountOf(members, node)));
 }
 
 export interface Finding {
@@ -74,7 +74,7 @@ export async function checkCluster(
   members: Members,
   { quiet = false, repairs = false }: CheckOptions = {},
 ): Promise<Finding> {
-  say('info', `>>> Performing Cluster Check (using node ${address(members.all[0])})`);
+  printLine('info', `>>> Performing Cluster Check (using node ${address(members.all[0])})`);
   if (!quiet) showNodes(members.all);
   const check = new Check(context, members, repairs);
   await check.agreement();
@@ -97,35 +97,35 @@ class Check implements Finding {
 
   async agreement(): Promise<void> {
     if (await agree(this.#members.all)) {
-      say('success', '[OK] All nodes agree about slots configuration.');
-    } else this.#complain("[ERR] Nodes don't agree about configuration!");
+      printLine('success', '[OK] All nodes agree about slots configuration.');
+    } else this.#reportProblem("[ERR] Nodes don't agree about configuration!");
   }
 
   async openSlots(): Promise<void> {
-    say('info', '>>> Check for open slots...');
+    printLine('info', '>>> Check for open slots...');
     const open = new Set<number>();
     for (const node of this.#members.all) {
       for (const state of ['migrating', 'importing'] as const) {
         const slots = [...node[state].keys()];
         if (slots.length === 0) continue;
         const what = `has slots in ${state} state ${slots.join(',')}.`;
-        this.#complain(`[WARNING] Node ${address(node)} ${what}`);
+        this.#reportProblem(`[WARNING] Node ${address(node)} ${what}`);
         for (const slot of slots) open.add(slot);
       }
     }
     if (open.size === 0) return;
-    say('error', `[WARNING] The following slots are open: ${[...open].join(',')}.`);
+    printLine('error', `[WARNING] The following slots are open: ${[...open].join(',')}.`);
     if (this.#repairer !== undefined) this.isSound = await this.#repairer.closeSlots([...open]);
   }
 
   async coverage(): Promise<void> {
-    say('info', '>>> Check slots coverage...');
+    printLine('info', '>>> Check slots coverage...');
     const missing = uncovered(this.#members.all);
     if (missing.length === 0) {
-      say('success', `[OK] All ${slotCount} slots covered.`);
+      printLine('success', `[OK] All ${slotCount} slots covered.`);
       return;
     }
-    this.#complain(`[ERR] Not all ${slotCount} slots are covered by nodes.\n`);
+    this.#reportProblem(`[ERR] Not all ${slotCount} slots are covered by nodes.\n`);
     if (this.#repairer !== undefined) this.isSound = await this.#repairer.coverSlots(missing);
   }
 
@@ -133,7 +133,7 @@ class Check implements Finding {
    * Finds slots with keys on a second node, which can happen even if a slot is closed and owned.
    */
   async owners(): Promise<void> {
-    say('info', '>>> Check for multiple slot owners...');
+    printLine('info', '>>> Check for multiple slot owners...');
     const primaries = primariesOf(this.#members.all);
     const counts = await Promise.all(primaries.map(countAllKeys));
     let left = 0;
@@ -141,22 +141,22 @@ class Check implements Finding {
       const owners = primaries.filter((node, i) => node.slots.has(slot) || counts[i][slot] > 0);
       if (owners.length < 2) continue;
       this.isSound = false;
-      say('error', `[WARNING] Slot ${slot} has ${owners.length} owners:`);
-      for (const owner of owners) say('error', `    ${address(owner)}`);
+      printLine('error', `[WARNING] Slot ${slot} has ${owners.length} owners:`);
+      for (const owner of owners) printLine('error', `    ${address(owner)}`);
       left++;
       if (this.#repairer === undefined) continue;
       this.isSound = await this.#repairer.chooseOwner(slot, owners);
       if (this.isSound) left--;
       else {
-        say('error', `Failed to fix multiple owners for slot ${slot}`);
+        printLine('error', `Failed to fix multiple owners for slot ${slot}`);
         break;
       }
     }
-    if (left === 0) say('success', '[OK] No multiple owners found.');
+    if (left === 0) printLine('success', '[OK] No multiple owners found.');
   }
 
-  #complain(text: string): void {
-    say('error', text);
+  #reportProblem(text: string): void {
+    printLine('error', text);
     this.errors++;
     this.isSound = false;
   }

@@ -16,11 +16,11 @@ import {
 import { checkCluster } from './check.ts';
 import { address, slotText } from './description.ts';
 import { requireEmpty } from './emptiness.ts';
-import { follow, meet, waitForAgreement, waitForService } from './joining.ts';
+import { meet, replicateFrom, waitForAgreement, waitForService } from './joining.ts';
 import { errorOf } from './link.ts';
 import { findMembers, type Member, openNode, succeeded } from './members.ts';
 import { readAddress } from './node.ts';
-import { say, stop } from './screen.ts';
+import { printLine, stop } from './screen.ts';
 import type { ToolContext } from './tool-context.ts';
 
 const seeds = 2 ** 32;
@@ -29,7 +29,7 @@ export async function runCreate(context: ToolContext): Promise<boolean> {
   const nodes = await openEmptyNodes(context);
   const { replicas } = context.options;
   checkSize(nodes.length, replicas);
-  say('info', `>>> Performing hash slots allocation on ${nodes.length} nodes...`);
+  printLine('info', `>>> Performing hash slots allocation on ${nodes.length} nodes...`);
   const allocation = allocate(nodes, replicas);
   showAllocation(allocation, replicas);
   const assignments = improve(allocation.assignments);
@@ -37,10 +37,10 @@ export async function runCreate(context: ToolContext): Promise<boolean> {
   if (!(await context.confirm('Can I set the above configuration?'))) return true;
   if (!(await shareSlots(allocation))) return false;
   await setEpochs(nodes);
-  say('info', '>>> Sending CLUSTER MEET messages to join the cluster');
+  printLine('info', '>>> Sending CLUSTER MEET messages to join the cluster');
   for (const node of nodes.slice(1)) if (!(await meet(node, nodes[0]))) return false;
   await waitForAgreement(nodes);
-  for (const { replica, primary } of assignments) await follow(replica, primary);
+  for (const { replica, primary } of assignments) await replicateFrom(replica, primary);
   await checkCluster(context, await findMembers(nodes[0], context.login));
   await waitForService(nodes);
   for (const { link } of nodes) link.close();
@@ -50,9 +50,9 @@ export async function runCreate(context: ToolContext): Promise<boolean> {
 async function openEmptyNodes({ options, login }: ToolContext): Promise<Member[]> {
   const nodes: Member[] = [];
   for (const word of options.words) {
-    const place = readAddress(word);
-    if (place === undefined) throw stop(`Invalid address format: ${word}`);
-    const { node } = await openNode(place, login);
+    const endpoint = readAddress(word);
+    if (endpoint === undefined) throw stop(`Invalid address format: ${word}`);
+    const { node } = await openNode(endpoint, login);
     await requireEmpty(node);
     nodes.push(node);
   }
@@ -71,26 +71,26 @@ function checkSize(nodes: number, replicas: number): void {
 
 function showAllocation({ shares, assignments, extraCount }: Allocation<Member>, replicas: number) {
   for (const [i, { first, last }] of shares.entries()) {
-    say('plain', `Master[${i}] -> Slots ${first} - ${last}`);
+    printLine('plain', `Master[${i}] -> Slots ${first} - ${last}`);
   }
   for (const [i, { replica, primary }] of assignments.entries()) {
     if (i === assignments.length - extraCount && replicas > 0) {
-      say('plain', 'Adding extra replicas...');
+      printLine('plain', 'Adding extra replicas...');
     }
-    say('plain', `Adding replica ${address(replica)} to ${address(primary)}`);
+    printLine('plain', `Adding replica ${address(replica)} to ${address(primary)}`);
   }
 }
 
 function improve(assignments: readonly Assignment<Member>[]): readonly Assignment<Member>[] {
   if (hostConflicts(assignments) === 0) return assignments;
-  say('info', '>>> Trying to optimize slaves allocation for anti-affinity');
+  printLine('info', '>>> Trying to optimize slaves allocation for anti-affinity');
   const best = separateHosts(assignments, new Prng(Math.floor(Math.random() * seeds)));
   const hasNone = hostConflicts(best) === 0;
   const sharesHost = best.some(({ replica, primary }) => replica.host === primary.host);
-  if (hasNone) say('success', '[OK] Perfect anti-affinity obtained!');
+  if (hasNone) printLine('success', '[OK] Perfect anti-affinity obtained!');
   else if (sharesHost) {
-    say('warning', '[WARNING] Some slaves are in the same host as their master');
-  } else say('warning', '[WARNING] Some slaves of the same master are in the same host');
+    printLine('warning', '[WARNING] Some slaves are in the same host as their master');
+  } else printLine('warning', '[WARNING] Some slaves of the same master are in the same host');
   return best;
 }
 
@@ -105,10 +105,10 @@ function showPlan(
     if (share !== undefined) {
       const slots = new SlotSet();
       for (let slot = share.first; slot <= share.last; slot++) slots.add(slot);
-      say('plain', `M: ${node.id} ${address(node)}`);
-      say('plain', `   slots:${slotText(slots)} (${slots.size} slots) master`);
+      printLine('plain', `M: ${node.id} ${address(node)}`);
+      printLine('plain', `   slots:${slotText(slots)} (${slots.size} slots) master`);
     } else if (primary !== undefined) {
-      say('plain', `S: ${node.id} ${address(node)}\n   replicates ${primary.id}`);
+      printLine('plain', `S: ${node.id} ${address(node)}\n   replicates ${primary.id}`);
     }
   }
 }
@@ -119,12 +119,12 @@ async function shareSlots({ shares }: Allocation<Member>): Promise<boolean> {
     const error = errorOf(await node.link.ask('CLUSTER', 'ADDSLOTS', ...slots));
     if (!succeeded(node, error)) return false;
   }
-  say('info', '>>> Nodes configuration updated');
+  printLine('info', '>>> Nodes configuration updated');
   return true;
 }
 
 /** Distinct initial epochs spare the nodes from resolving epoch collisions. */
 async function setEpochs(nodes: readonly Member[]): Promise<void> {
-  say('info', '>>> Assign a different config epoch to each node');
+  printLine('info', '>>> Assign a different config epoch to each node');
   await Promise.all(nodes.map(({ link }, i) => link.ask('CLUSTER', 'SET-CONFIG-EPOCH', i + 1)));
 }

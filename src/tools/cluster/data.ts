@@ -14,22 +14,22 @@ import { address, nodeJson } from './description.ts';
 import { errorOf, Link, numberOf, textsOf } from './link.ts';
 import { findMembers, type Member, primariesOf } from './members.ts';
 import { isReplica, type NodeAddress, readAddress } from './node.ts';
-import { say, stop } from './screen.ts';
+import { printLine, stop } from './screen.ts';
 import { migrateLogin } from './slot-mover.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
 
 const keysPerPage = 1000;
 
 export async function runImport(context: ToolContext): Promise<boolean> {
-  const place = addressOf(context.options.words);
+  const endpoint = addressOf(context.options.words);
   const source = sourceOf(context);
-  const way = `from ${address(source)} to cluster ${address(place)}`;
-  say('info', `>>> Importing data ${way}`);
-  const members = await findMembers(place, context.login);
+  const way = `from ${address(source)} to cluster ${address(endpoint)}`;
+  printLine('info', `>>> Importing data ${way}`);
+  const members = await findMembers(endpoint, context.login);
   if (!(await checkCluster(context, members)).isSound) return false;
   const link = await openSource(context, source);
   const size = numberOf(await link.ask('DBSIZE'));
-  say('warning', `*** Importing ${size} keys from DB 0`);
+  printLine('warning', `*** Importing ${size} keys from DB 0`);
   const owners = ownersOf(members.all);
   let cursor = '0';
   do {
@@ -50,28 +50,28 @@ function sourceOf({ options }: ToolContext): NodeAddress {
   if (options.from === undefined) {
     throw stop("[ERR] Option '--cluster-from' is required for subcommand 'import'.");
   }
-  const place = readAddress(options.from);
-  if (place !== undefined) return place;
+  const endpoint = readAddress(options.from);
+  if (endpoint !== undefined) return endpoint;
   throw stop(
     '[ERR] Invalid --cluster-from host. You need to pass a valid address (ie. 120.0.0.1:7000).',
   );
 }
 
-async function openSource({ options }: ToolContext, place: NodeAddress): Promise<Link> {
+async function openSource({ options }: ToolContext, endpoint: NodeAddress): Promise<Link> {
   const password = options.asksFromPassword
     ? await askPassword('Please input import source node password: ')
     : options.fromPassword;
-  const link = await Link.open(place, { user: options.fromUser, password });
+  const link = await Link.open(endpoint, { user: options.fromUser, password });
   if (typeof link === 'string') throw stop(link);
   const info = await link.ask('INFO', 'cluster');
   const error = errorOf(info);
-  if (error !== undefined) throw sourceError(place, error);
+  if (error !== undefined) throw sourceError(endpoint, error);
   if (new Info(replyText(info) ?? '').number('cluster_enabled') === 0) return link;
   throw stop('[ERR] The source node should not be a cluster node.');
 }
 
-function sourceError(place: NodeAddress, error: string): Error | ReturnType<typeof stop> {
-  return stop(`Source ${address(place)} replied with error:\n${error}`);
+function sourceError(endpoint: NodeAddress, error: string): Error | ReturnType<typeof stop> {
+  return stop(`Source ${address(endpoint)} replied with error:\n${error}`);
 }
 
 function ownersOf(members: readonly Member[]): Map<number, Member> {
@@ -116,29 +116,29 @@ function migration(
 
 /** Saves an RDB file for each primary, and the cluster's layout in `nodes.json`. */
 export async function runBackup(context: ToolContext): Promise<boolean> {
-  const [first, folder] = context.options.words;
+  const [first, directory] = context.options.words;
   const members = await findMembers(addressOf([first]), context.login);
   const { isSound, errors } = await checkCluster(context, members);
-  const path = (name: string): string => `${folder}${folder.endsWith('/') ? '' : '/'}${name}`;
+  const path = (name: string): string => `${directory}${directory.endsWith('/') ? '' : '/'}${name}`;
   const nodes = members.all.map((node) => nodeJson(node, isSound ? 0 : errors));
   for (const node of members.all) {
     if (isReplica(node)) continue;
-    say('info', `>>> Node ${address(node)} -> Saving RDB...`);
+    printLine('info', `>>> Node ${address(node)} -> Saving RDB...`);
     const file = path(`redis-node-${node.host}-${node.port}-${node.id}.rdb`);
     await saveDataSet(node.link.connection, file);
   }
   const layout = path('nodes.json');
-  say('info', `Saving cluster configuration to: ${layout}`);
+  printLine('info', `Saving cluster configuration to: ${layout}`);
   try {
     writeFileSync(fileName(layout), `[\n${nodes.join(',\n')}\n]`, 'latin1');
   } catch (error) {
-    say('error', `Could not save nodes to: ${layout}: ${messageOf(error)}`);
+    printLine('error', `Could not save nodes to: ${layout}: ${messageOf(error)}`);
     throw stop('[ERR] Failed to back cluster!');
   }
   if (!isSound) {
     const advice = "please be aware of it if you're going to restore this backup.";
-    say('warning', `*** Cluster seems to have some problems, ${advice}`);
+    printLine('warning', `*** Cluster seems to have some problems, ${advice}`);
   }
-  say('success', `[OK] Backup created into: ${folder}`);
+  printLine('success', `[OK] Backup created into: ${directory}`);
   return true;
 }

@@ -8,7 +8,7 @@ import { address } from './description.ts';
 import { errorOf } from './link.ts';
 import { agree, askNodes, type Member, succeeded } from './members.ts';
 import type { ClusterNode, NodeAddress } from './node.ts';
-import { say, stop } from './screen.ts';
+import { printLine, stop } from './screen.ts';
 
 const agreementEveryMs = 100;
 const dotEveryMs = 1000;
@@ -34,14 +34,14 @@ async function resolve({ host }: NodeAddress): Promise<string> {
   }
 }
 
-export async function follow(replica: Member, primary: Member): Promise<boolean> {
+export async function replicateFrom(replica: Member, primary: Member): Promise<boolean> {
   const reply = await replica.link.ask('CLUSTER', 'REPLICATE', primary.id);
   return succeeded(replica, errorOf(reply));
 }
 
 /** Waits until all nodes have the same view of the cluster. */
 export async function waitForAgreement(nodes: readonly Member[]): Promise<void> {
-  say('plain', 'Waiting for the cluster to join');
+  printLine('plain', 'Waiting for the cluster to join');
   let nextDotMs = Date.now() + dotEveryMs;
   let dots = 0;
   while (!(await agree(nodes))) {
@@ -50,7 +50,7 @@ export async function waitForAgreement(nodes: readonly Member[]): Promise<void> 
     nextDotMs += dotEveryMs;
     print('.');
     dots++;
-    if (dots % dotsBeforeWarning === 0) await showUnheard(nodes);
+    if (dots % dotsBeforeWarning === 0) await showUnreachable(nodes);
   }
   print('\n');
 }
@@ -65,7 +65,7 @@ export async function waitForService(nodes: readonly Member[]): Promise<void> {
     replyText(await link.ask('CLUSTER', 'INFO'))?.includes('cluster_state:ok') === true;
   while (!(await Promise.all(nodes.map(serves))).every(Boolean)) {
     if (Date.now() > endMs) {
-      say('warning', '[WARNING] Some nodes are not ready to serve clients yet');
+      printLine('warning', '[WARNING] Some nodes are not ready to serve clients yet');
       return;
     }
     await pause(agreementEveryMs);
@@ -73,26 +73,26 @@ export async function waitForService(nodes: readonly Member[]): Promise<void> {
 }
 
 /** Lists the nodes whose bus port other nodes cannot reach. */
-async function showUnheard(nodes: readonly Member[]): Promise<void> {
-  const unheard = new Map<string, { readonly node: ClusterNode; readonly from: string[] }>();
+async function showUnreachable(nodes: readonly Member[]): Promise<void> {
+  const unreachable = new Map<string, { readonly node: ClusterNode; readonly from: string[] }>();
   const tables = await Promise.all(nodes.map(({ link }) => askNodes(link)));
   for (const [i, table] of tables.entries()) {
     if (typeof table === 'string') continue;
     for (const node of table) {
-      const isHeard = node.isConnected && !node.flags.includes('handshake');
-      if (isHeard || node.flags.includes('myself')) continue;
-      const entry = unheard.get(address(node)) ?? { node, from: [] };
+      const hasResponded = node.isConnected && !node.flags.includes('handshake');
+      if (hasResponded || node.flags.includes('myself')) continue;
+      const entry = unreachable.get(address(node)) ?? { node, from: [] };
       entry.from.push(address(nodes[i]));
-      unheard.set(address(node), entry);
+      unreachable.set(address(node), entry);
     }
   }
-  if (unheard.size === 0) return;
-  say('error', `\nWarning: ${unheard.size} node(s) may be unreachable`);
-  for (const { node, from } of unheard.values()) {
-    say('error', ` - The port ${node.busPort} of node ${node.host} may be unreachable from:`);
-    for (const place of from) say('error', `   ${place}`);
+  if (unreachable.size === 0) return;
+  printLine('error', `\nWarning: ${unreachable.size} node(s) may be unreachable`);
+  for (const { node, from } of unreachable.values()) {
+    printLine('error', ` - The port ${node.busPort} of node ${node.host} may be unreachable from:`);
+    for (const endpoint of from) printLine('error', `   ${endpoint}`);
   }
-  say(
+  printLine(
     'error',
     'Cluster bus ports must be reachable by every node.\n' +
       'Remember that cluster bus ports are different from standard instance ports.',

@@ -31,8 +31,12 @@ export class Link {
   }
 
   /** Returns the link, or an error message. */
-  static async open(place: NodeAddress, login: Login, socketPath?: string): Promise<Link | string> {
-    const { host, port } = place;
+  static async open(
+    endpoint: NodeAddress,
+    login: Login,
+    socketPath?: string,
+  ): Promise<Link | string> {
+    const { host, port } = endpoint;
     const { tls } = login;
     const where = socketPath ?? `${host}:${port}`;
     let connection: Connection;

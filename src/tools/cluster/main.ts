@@ -4,7 +4,7 @@
  */
 import { likelyName } from '../../base/likely-name.ts';
 import type { ClusterOptions } from '../cli/cluster-options.ts';
-import { complain, print } from '../cli/output.ts';
+import { print, printError } from '../cli/output.ts';
 import { runAddNode, runDeleteNode } from './add-node.ts';
 import { runCall, runSetTimeout } from './call.ts';
 import { runCheck, runFix, runInfo } from './check.ts';
@@ -131,12 +131,12 @@ export async function runCluster(
     const names = rows.map((each) => each.name);
     const meant = likelyName(options.command, names);
     const hint = meant === undefined ? '' : `\nDid you mean ${meant}?`;
-    complain(`Unknown --cluster subcommand${hint}`);
+    printError(`Unknown --cluster subcommand${hint}`);
     return 1;
   }
   const count = options.words.length;
   if (row.words < 0 ? count < -row.words : count !== row.words) {
-    complain('[ERR] Wrong number of arguments for specified --cluster sub command');
+    printError('[ERR] Wrong number of arguments for specified --cluster sub command');
     return 1;
   }
   return (await row.run(new ToolContext(options, login, isVerbose))) ? 0 : 1;

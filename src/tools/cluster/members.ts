@@ -8,7 +8,7 @@
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
 import { Info } from '../cli/modes/stat.ts';
-import { complain } from '../cli/output.ts';
+import { printError } from '../cli/output.ts';
 import { address } from './description.ts';
 import { errorOf, Link, type Login, textsOf } from './link.ts';
 import {
@@ -19,7 +19,7 @@ import {
   readNodes,
   slotView,
 } from './node.ts';
-import { say, stop } from './screen.ts';
+import { printLine, stop } from './screen.ts';
 
 export interface Member extends ClusterNode {
   readonly link: Link;
@@ -34,8 +34,8 @@ export interface Members {
 const unusable = ['noaddr', 'disconnected', 'fail'];
 
 /** Ends the program if the node is unreachable or not in cluster mode. */
-export async function findMembers(place: NodeAddress, login: Login): Promise<Members> {
-  const { node, table } = await openNode(place, login);
+export async function findMembers(endpoint: NodeAddress, login: Login): Promise<Members> {
+  const { node, table } = await openNode(endpoint, login);
   const others = table.filter(({ id }) => id !== node.id);
   const found = await Promise.all(others.map((other) => openMember(other, login)));
   const all = [node];
@@ -43,7 +43,7 @@ export async function findMembers(place: NodeAddress, login: Login): Promise<Mem
   found.forEach((member, i) => {
     if (typeof member !== 'string') all.push(member);
     else {
-      if (member !== '') complain(member);
+      if (member !== '') printError(member);
       if (isPrimary(others[i])) lost.push(others[i]);
     }
   });
@@ -54,7 +54,7 @@ export async function findMembers(place: NodeAddress, login: Login): Promise<Mem
     const { primaryId } = member;
     if (primaryId === undefined || all.some(({ id }) => id === primaryId)) continue;
     const claim = `claims to be slave of unknown node ID ${primaryId}`;
-    say('warning', `*** WARNING: ${address(member)} ${claim}.`);
+    printLine('warning', `*** WARNING: ${address(member)} ${claim}.`);
   }
   return { all, unreachablePrimaries };
 }
@@ -80,19 +80,19 @@ function itemsOf(reply: Reply | undefined): readonly Reply[] {
 
 /** Connects to a required node and returns it with its node table. Ends the program on failure. */
 export async function openNode(
-  place: NodeAddress,
+  endpoint: NodeAddress,
   login: Login,
 ): Promise<{ readonly node: Member; readonly table: readonly ClusterNode[] }> {
-  const link = await Link.open(place, login);
+  const link = await Link.open(endpoint, login);
   if (typeof link === 'string') throw stop(link);
   const info = await link.askSoon('INFO');
   if (new Info(replyText(info) ?? '').number('cluster_enabled') !== 1) {
     const reason = errorOf(info) ?? 'is not configured as a cluster node.';
-    throw stop(`[ERR] Node ${address(place)} ${reason}`);
+    throw stop(`[ERR] Node ${address(endpoint)} ${reason}`);
   }
   const table = await askNodes(link);
-  if (typeof table === 'string') throw stop(replied(place, table));
-  return { node: memberOf(table, place, link), table };
+  if (typeof table === 'string') throw stop(replied(endpoint, table));
+  return { node: memberOf(table, endpoint, link), table };
 }
 
 /** Returns the member, or the reason for leaving it out (1). An empty reason is not reported. */
@@ -126,13 +126,13 @@ function memberOf(table: readonly ClusterNode[], { host, port }: NodeAddress, li
 }
 
 /** Prints the error, if any. Returns true if there was none. */
-export function succeeded(place: NodeAddress, error: string | undefined): boolean {
-  if (error !== undefined) say('error', replied(place, error));
+export function succeeded(endpoint: NodeAddress, error: string | undefined): boolean {
+  if (error !== undefined) printLine('error', replied(endpoint, error));
   return error === undefined;
 }
 
-function replied(place: NodeAddress, error: string): string {
-  return `Node ${address(place)} replied with error:\n${error}`;
+function replied(endpoint: NodeAddress, error: string): string {
+  return `Node ${address(endpoint)} replied with error:\n${error}`;
 }
 
 export function primariesOf(members: readonly Member[]): Member[] {

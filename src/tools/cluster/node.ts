@@ -43,8 +43,8 @@ export function readNodes(text: string): ClusterNode[] | undefined {
 
 function readNode(line: string): ClusterNode | undefined {
   const fields = line.split(' ');
-  const place = readAddress(fields[1] ?? '');
-  if (fields.length < fieldCount || place === undefined) return undefined;
+  const endpoint = readAddress(fields[1] ?? '');
+  if (fields.length < fieldCount || endpoint === undefined) return undefined;
   const [id, , flags, primary, , , epoch, link] = fields;
   const slots = new SlotSet();
   const migrating = new Map<number, string>();
@@ -56,7 +56,7 @@ function readNode(line: string): ClusterNode | undefined {
   }
   return {
     id,
-    ...place,
+    ...endpoint,
     flags: flags.split(','),
     primaryId: primary === '-' ? undefined : primary,
     epoch: Number(epoch),

@@ -7,20 +7,20 @@
  * (2) A primary that hangs is replaced before `down-after-milliseconds` has passed. If it is marked
  *     as down afterwards, that is the same fault.
  */
-import type { Moment } from '../../services/journal/timeline.ts';
+import type { MergedEvent } from '../../services/journal/timeline.ts';
 
 const unanswered = 'no answer';
 /** After this long, a suspicion counts as a new fault: the node may have recovered unnoticed. */
 const sameFaultMs = 35_000;
 
 /** `moments` must be in chronological order. */
-export function withOutcomes(moments: readonly Moment[]): Moment[] {
+export function withOutcomes(moments: readonly MergedEvent[]): MergedEvent[] {
   return withSilence(withRequests(moments));
 }
 
 /** (1) */
-function withRequests(moments: readonly Moment[]): Moment[] {
-  let open: Moment[] = [];
+function withRequests(moments: readonly MergedEvent[]): MergedEvent[] {
+  let open: MergedEvent[] = [];
   return moments.flatMap((moment) => {
     const { detail, event, node, witnesses } = moment;
     if (event === 'failover-asked') open.push(moment);
@@ -37,7 +37,7 @@ function withRequests(moments: readonly Moment[]): Moment[] {
 }
 
 /** (2) */
-function withSilence(moments: readonly Moment[]): Moment[] {
+function withSilence(moments: readonly MergedEvent[]): MergedEvent[] {
   /** The time at which each address stopped responding, kept until its next event. */
   const hanging = new Map<string, number>();
   return moments.map((moment) => {

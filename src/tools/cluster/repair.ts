@@ -66,8 +66,8 @@ class OpenSlot<N extends ClusterNode> {
       const where = `in non-owner node ${address(node)}`;
       this.#say('warning', `*** Found keys about slot ${this.#slot} ${where}!`);
     }
-    this.#sayOpen('migrating', this.#migrating);
-    this.#sayOpen('importing', this.#importing);
+    this.#reportOpen('migrating', this.#migrating);
+    this.#reportOpen('importing', this.#importing);
     const owners = this.#holders
       .map(({ node }) => node)
       .filter(({ slots }) => slots.has(this.#slot));
@@ -125,7 +125,7 @@ class OpenSlot<N extends ClusterNode> {
   /** (1) */
   #choose(): N {
     this.#say('info', '>>> No single clear owner for the slot, selecting an owner by # of keys...');
-    const owner = richest(this.#holders);
+    const owner = nodeWithMostKeys(this.#holders);
     this.#say('warning', `*** Configuring ${address(owner)} as the slot owner`);
     return owner;
   }
@@ -156,7 +156,7 @@ class OpenSlot<N extends ClusterNode> {
     return node.migrating.has(this.#slot) || node.importing.has(this.#slot);
   }
 
-  #sayOpen(state: string, nodes: readonly N[]): void {
+  #reportOpen(state: string, nodes: readonly N[]): void {
     if (nodes.length === 0) return;
     this.#say('plain', `Set as ${state} in: ${nodes.map(address).join(',')}`);
   }
@@ -167,7 +167,7 @@ class OpenSlot<N extends ClusterNode> {
 }
 
 /** Returns the first node with the most keys. */
-export function richest<N>(holders: readonly Holder<N>[]): N {
+export function nodeWithMostKeys<N>(holders: readonly Holder<N>[]): N {
   return holders.reduce((best, holder) => (holder.keys > best.keys ? holder : best)).node;
 }
 
@@ -196,7 +196,7 @@ export function coverSlots<N extends ClusterNode>(
   const sizes = new Map(primaries.map((node) => [node, node.slots.size]));
   for (const { slot, holders } of slots) {
     const withKeys = holders.filter(({ keys }) => keys > 0);
-    const owner = withKeys.length === 0 ? smallest(sizes) : richest(withKeys);
+    const owner = withKeys.length === 0 ? smallest(sizes) : nodeWithMostKeys(withKeys);
     sizes.set(owner, (sizes.get(owner) ?? 0) + 1);
     const others = withKeys.map(({ node }) => node).filter((node) => node !== owner);
     const list = withKeys.length === 0 ? keyless : others.length === 0 ? single : scattered;

@@ -9,12 +9,12 @@ import {
   type Cover,
   coverSlots,
   type Holder,
+  nodeWithMostKeys,
   repairOpenSlot,
-  richest,
   type Step,
   takeSlot,
 } from './repair.ts';
-import { Progress, say } from './screen.ts';
+import { Progress, printLine } from './screen.ts';
 import { SlotMover } from './slot-mover.ts';
 import type { ToolContext } from './tool-context.ts';
 
@@ -43,7 +43,7 @@ export class Repairer {
     for (const slot of slots) {
       const steps = repairOpenSlot(slot, await this.#holdersOf(slot));
       if (steps === undefined) {
-        say('error', "[ERR] Can't select a slot owner. Impossible to fix.");
+        printLine('error', "[ERR] Can't select a slot owner. Impossible to fix.");
         return false;
       }
       if (!(await this.#perform(slot, steps))) return false;
@@ -54,7 +54,7 @@ export class Repairer {
   /** Assigns uncovered slots. Returns true if some were assigned and none failed. */
   async coverSlots(slots: readonly number[]): Promise<boolean> {
     this.#refuseUnreachable('slots coverage');
-    say('info', '>>> Fixing slots coverage...');
+    printLine('info', '>>> Fixing slots coverage...');
     const primaries = primariesOf(this.#members.all);
     const counts = await Promise.all(
       primaries.map(async ({ link }) =>
@@ -87,10 +87,10 @@ export class Repairer {
 
   /** Moves all keys of a slot to the node that has the most. */
   async chooseOwner(slot: number, owners: readonly Member[]): Promise<boolean> {
-    say('info', `>>> Fixing multiple owners for slot ${slot}...`);
+    printLine('info', `>>> Fixing multiple owners for slot ${slot}...`);
     const holders = await this.#holdersOf(slot);
-    const owner = richest(holders.filter(({ node }) => owners.includes(node)));
-    say('info', `>>> Setting slot ${slot} owner: ${address(owner)}`);
+    const owner = nodeWithMostKeys(holders.filter(({ node }) => owners.includes(node)));
+    printLine('info', `>>> Setting slot ${slot} owner: ${address(owner)}`);
     const others = owners.filter((node) => node !== owner);
     const steps = [...takeSlot({ slot, owner, others }), { do: 'announce', owner } as const];
     return this.#perform(slot, steps);
@@ -99,7 +99,7 @@ export class Repairer {
   #refuseUnreachable(what: string): void {
     const count = this.#members.unreachablePrimaries;
     if (count === 0 || this.#context.options.fixesUnreachable) return;
-    say(
+    printLine(
       'warning',
       `*** Fixing ${what} with ${count} unreachable masters is dangerous: starling-cli will ` +
         'assume that slots about masters that are not reachable are not covered, and will try to ' +
@@ -125,11 +125,11 @@ export class Repairer {
     if (covers.length === 0) return 'none';
     const slots = new SlotSet();
     for (const { slot } of covers) slots.add(slot);
-    say('plain', `${title}\n${slotText(slots)}`);
+    printLine('plain', `${title}\n${slotText(slots)}`);
     if (!(await this.#context.confirm(question, true))) return 'none';
     for (const cover of covers) {
       const how = cover.others.length === 0 ? 'with' : 'moving keys to';
-      say('info', `>>> Covering slot ${cover.slot} ${how} ${address(cover.owner)}`);
+      printLine('info', `>>> Covering slot ${cover.slot} ${how} ${address(cover.owner)}`);
       if (!(await this.#perform(cover.slot, takeSlot(cover)))) return 'failed';
     }
     return 'done';
@@ -148,7 +148,7 @@ export class Repairer {
   #performStep(slot: number, step: Step<Member>): Promise<boolean> | boolean {
     switch (step.do) {
       case 'say':
-        say(step.tone, step.text);
+        printLine(step.tone, step.text);
         return true;
       case 'take':
         return takeOwnership(slot, step.node);

@@ -6,7 +6,7 @@ import { address, describeNode } from './description.ts';
 import { findMembers, type Member, primariesOf, replicaCountOf } from './members.ts';
 import { isReplica } from './node.ts';
 import { chooseSlots, planBalance, type SlotMove, type Weighted } from './resharding.ts';
-import { Progress, say, stop } from './screen.ts';
+import { Progress, printLine, stop } from './screen.ts';
 import { SlotMover } from './slot-mover.ts';
 import { addressOf, type ToolContext } from './tool-context.ts';
 
@@ -23,8 +23,8 @@ export async function runReshard(context: ToolContext): Promise<boolean> {
   showPlan(members.all, { count, sources, target, moves });
   const question = 'Do you want to proceed with the proposed reshard plan (yes/no)? ';
   if (!context.options.yes && !(await context.answers.confirm(question))) return false;
-  const journey = new Journey(moves.length);
-  return journey.run(context, members.all, { moves, target, isQuiet: false });
+  const progress = new ReshardProgress(moves.length);
+  return progress.run(context, members.all, { moves, target, isQuiet: false });
 }
 
 async function askCount({ options, answers }: ToolContext): Promise<number> {
@@ -70,7 +70,7 @@ async function chooseSources(
     if (id === 'all') return primariesOf(members).filter((node) => node !== target);
     const source = findPrimary(members, id);
     if (source !== target) sources.push(source);
-    else say('error', '*** It is not possible to use the target node as source node.');
+    else printLine('error', '*** It is not possible to use the target node as source node.');
   }
 }
 
@@ -97,7 +97,7 @@ function showPlan(members: readonly Member[], { count, sources, target, moves }:
     '  Resharding plan:',
     ...moves.map(({ slot, source }) => `    Moving slot ${slot} from ${source.id}`),
   ];
-  say('plain', lines.join('\n'));
+  printLine('plain', lines.join('\n'));
 }
 
 export async function runRebalance(context: ToolContext): Promise<boolean> {
@@ -112,22 +112,24 @@ export async function runRebalance(context: ToolContext): Promise<boolean> {
   const balance = planBalance(weighted, options.threshold);
   if (balance === undefined) {
     const reason = `All nodes are within the ${options.threshold.toFixed(2)}% threshold.`;
-    say('warning', `*** No rebalancing needed! ${reason}`);
+    printLine('warning', `*** No rebalancing needed! ${reason}`);
     return true;
   }
   const total = weighted.reduce((sum, { weight }) => sum + weight, 0).toFixed(2);
-  say('info', `>>> Rebalancing across ${weighted.length} nodes. Total weight = ${total}`);
+  printLine('info', `>>> Rebalancing across ${weighted.length} nodes. Total weight = ${total}`);
   if (context.isVerbose) {
     for (const { node, slots } of balance.surpluses) {
-      say('plain', `${address(node)} balance is ${slots} slots`);
+      printLine('plain', `${address(node)} balance is ${slots} slots`);
     }
   }
-  const journey = new Journey(balance.transfers.reduce((sum, { count }) => sum + count, 0));
+  const progress = new ReshardProgress(
+    balance.transfers.reduce((sum, { count }) => sum + count, 0),
+  );
   for (const { source, target, count } of balance.transfers) {
-    say('plain', `Moving ${count} slots from ${address(source)} to ${address(target)}`);
+    printLine('plain', `Moving ${count} slots from ${address(source)} to ${address(target)}`);
     const moves = chooseSlots([source], count);
     if (options.simulates) print('#'.repeat(count));
-    else if (!(await journey.run(context, members.all, { moves, target, isQuiet: true })))
+    else if (!(await progress.run(context, members.all, { moves, target, isQuiet: true })))
       return false;
     print('\n');
   }
@@ -147,7 +149,7 @@ function weigh(members: readonly Member[], words: readonly string[]): Weighted<M
   return primariesOf(members).map((node) => ({ node, weight: weights.get(node) ?? 1 }));
 }
 
-interface Leg {
+interface MoveBatch {
   readonly moves: readonly SlotMove<Member>[];
   readonly target: Member;
   /** Print one character per slot instead of a line. */
@@ -155,7 +157,7 @@ interface Leg {
 }
 
 /** Migrates slots and shows progress. After the first Ctrl-C it finishes open slots and stops. */
-class Journey {
+class ReshardProgress {
   readonly #progress = new Progress();
   readonly #slotCount: number;
   readonly #startMs = Date.now();
@@ -166,7 +168,7 @@ class Journey {
     this.#slotCount = slots;
   }
 
-  async run(context: ToolContext, members: readonly Member[], leg: Leg): Promise<boolean> {
+  async run(context: ToolContext, members: readonly Member[], leg: MoveBatch): Promise<boolean> {
     const { moves, target, isQuiet } = leg;
     const mover = new SlotMover(members, context.moverSettings, {
       movedKeys: (count) => {

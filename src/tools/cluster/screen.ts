@@ -16,14 +16,14 @@ const clearLine = '\r\x1b[0K';
 const progressEveryMs = 200;
 
 /** Prints a line. */
-export function say(tone: Tone | 'plain', text: string): void {
+export function printLine(tone: Tone | 'plain', text: string): void {
   const isPlain = tone === 'plain' || !hasColours;
   print(isPlain ? `${text}\n` : `\x1b[${colours[tone]}${text}\n\x1b[0m`);
 }
 
 /** Prints an error and returns an `Exit` with code 1, for the caller to throw. */
 export function stop(text: string): Exit {
-  say('error', text);
+  printLine('error', text);
   return new Exit(1);
 }
 

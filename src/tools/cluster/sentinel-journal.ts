@@ -1,17 +1,17 @@
 /** `journal` for Sentinels: merges their records of failovers into one timeline. */
 import type { Reply } from '../../resp/reply.ts';
 import {
+  observedEvent,
   type SentinelEntry,
   sentinelTimeline,
-  witnessed,
 } from '../../services/journal/sentinel-timeline.ts';
-import type { Witnessed } from '../../services/journal/timeline.ts';
+import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import { replyText } from '../cli/format.ts';
+import { printCurrentState } from './current-state.ts';
 import { address } from './description.ts';
 import { errorOf, Link, type Login, textsOf } from './link.ts';
 import type { NodeAddress } from './node.ts';
-import { tellPresent } from './present.ts';
-import { say } from './screen.ts';
+import { printLine } from './screen.ts';
 import { timeline } from './timeline.ts';
 
 type Fields = ReadonlyMap<string, string>;
@@ -21,18 +21,18 @@ interface Sentinel extends NodeAddress {
   readonly link: Link;
 }
 
-export async function tellSentinels(
-  place: NodeAddress,
+export async function printSentinelJournal(
+  endpoint: NodeAddress,
   link: Link,
   login: Login,
   isVerbose: boolean,
 ): Promise<boolean> {
-  const first = { host: place.host, port: place.port, link, id: await idOf(link) };
+  const first = { host: endpoint.host, port: endpoint.port, link, id: await idOf(link) };
   const primaries = itemsOf(await link.askSoon('SENTINEL', 'MASTERS')).map(fieldsOf);
   const others = await findOthers(link, login, primaries);
   const sentinels: Sentinel[] = [first, ...others.filter((other) => other !== undefined)];
-  const entries: Witnessed[] = [];
-  let isHeard = false;
+  const entries: ObservedEvent[] = [];
+  let hasResponded = false;
   const replies = await Promise.all(
     sentinels.map((sentinel) => sentinel.link.askSoon('SENTINEL', 'JOURNAL', -1)),
   );
@@ -40,27 +40,27 @@ export async function tellSentinels(
     const sentinel = sentinels[i];
     const error = errorOf(reply);
     if (error !== undefined) {
-      say('warning', `*** ${address(sentinel)} has no journal: ${error}`);
+      printLine('warning', `*** ${address(sentinel)} has no journal: ${error}`);
       continue;
     }
-    isHeard = true;
+    hasResponded = true;
     // The reply lists the newest entry first.
     const noted = itemsOf(reply).map(entryOf).reverse();
-    if (isVerbose) entries.push(...noted.map((entry) => witnessed(entry, sentinel.id)));
+    if (isVerbose) entries.push(...noted.map((entry) => observedEvent(entry, sentinel.id)));
     else entries.push(...sentinelTimeline(noted, sentinel.id));
   }
-  const places = new Map(sentinels.map((sentinel) => [sentinel.id, address(sentinel)]));
+  const addresses = new Map(sentinels.map((sentinel) => [sentinel.id, address(sentinel)]));
   // All other names are the addresses of servers.
-  for (const { node } of entries) if (!places.has(node)) places.set(node, node);
-  const lines = timeline(entries, places, isVerbose);
+  for (const { node } of entries) if (!addresses.has(node)) addresses.set(node, node);
+  const lines = timeline(entries, addresses, isVerbose);
   const known = 1 + others.length;
-  const heard = known > sentinels.length ? `${sentinels.length} of ${known}` : known;
-  const who = known === 1 ? '1 Sentinel' : `${heard} Sentinels`;
-  say('info', `>>> Events reported by ${who} (UTC, each node's own clock)`);
-  say('plain', lines.length === 0 ? 'Nothing.' : lines.join('\n'));
-  await tellPresent(await findServers(link, primaries), login);
-  await tellMissingMajorities(link, primaries);
-  return isHeard;
+  const responded = known > sentinels.length ? `${sentinels.length} of ${known}` : known;
+  const who = known === 1 ? '1 Sentinel' : `${responded} Sentinels`;
+  printLine('info', `>>> Events reported by ${who} (UTC, each node's own clock)`);
+  printLine('plain', lines.length === 0 ? 'Nothing.' : lines.join('\n'));
+  await printCurrentState(await findServers(link, primaries), login);
+  await warnOfMissingMajorities(link, primaries);
+  return hasResponded;
 }
 
 function entryOf(reply: Reply): SentinelEntry {
@@ -69,11 +69,14 @@ function entryOf(reply: Reply): SentinelEntry {
   return { atMs, event: fields.get('event') ?? '', detail: fields.get('detail') ?? '' };
 }
 
-async function tellMissingMajorities(link: Link, primaries: readonly Fields[]): Promise<void> {
+async function warnOfMissingMajorities(link: Link, primaries: readonly Fields[]): Promise<void> {
   for (const name of primaries.map((primary) => primary.get('name') ?? '')) {
     const error = errorOf(await link.askSoon('SENTINEL', 'CKQUORUM', name)) ?? '';
     if (!error.startsWith('NOQUORUM')) continue;
-    say('warning', `*** ${name} CANNOT FAIL OVER automatically: too few Sentinels are reachable`);
+    printLine(
+      'warning',
+      `*** ${name} CANNOT FAIL OVER automatically: too few Sentinels are reachable`,
+    );
   }
 }
 
@@ -92,15 +95,15 @@ async function findOthers(
     found.set(other.get('runid') ?? '', addressOf(other));
   }
   const opened = await Promise.all(
-    [...found].map(async ([id, place]) => ({
-      ...place,
+    [...found].map(async ([id, endpoint]) => ({
+      ...endpoint,
       id,
-      link: await Link.open(place, login),
+      link: await Link.open(endpoint, login),
     })),
   );
-  return opened.map(({ link: opened, ...place }) => {
-    if (typeof opened !== 'string') return { ...place, link: opened };
-    say('warning', `*** ${opened}`);
+  return opened.map(({ link: opened, ...endpoint }) => {
+    if (typeof opened !== 'string') return { ...endpoint, link: opened };
+    printLine('warning', `*** ${opened}`);
     return undefined;
   });
 }

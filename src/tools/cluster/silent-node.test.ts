@@ -34,14 +34,14 @@ function bulk(text: string): string {
 
 async function run(...args: readonly string[]): Promise<string> {
   const child = spawn(process.execPath, [program, '--cluster', ...args]);
-  let said = '';
+  let output = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', (bytes: Buffer) => {
-      said += bytes.toString('latin1');
+      output += bytes.toString('latin1');
     });
   }
   await new Promise((done) => child.on('close', done));
-  return said;
+  return output;
 }
 
 test('an unresponsive node is named, and the others are read in time', async () => {
@@ -71,7 +71,7 @@ test('an unresponsive node is named, and the others are read in time', async () 
   assert.match(journal, new RegExp(`127.0.0.1:${silent} IS MARKED AS FAILED`));
   assert.match(check, /7 keys in 1 masters/);
   const complaint = new RegExp(`node 127.0.0.1:${silent}: No answer within 5 seconds`);
-  for (const said of [journal, check]) assert.match(said, complaint);
+  for (const output of [journal, check]) assert.match(output, complaint);
   const seconds = (performance.now() - startMs) / 1000;
   assert.ok(seconds < 30, `${seconds} seconds`);
 });

@@ -19,7 +19,7 @@ import { errorOf, type Login, textsOf } from './link.ts';
 import { type Member, primariesOf, succeeded } from './members.ts';
 import { Pace } from './pace.ts';
 import type { SlotMove } from './resharding.ts';
-import { say } from './screen.ts';
+import { printLine } from './screen.ts';
 import { moveWhole } from './whole-slots.ts';
 
 /** The number of slots that one source migrates concurrently. */
@@ -154,9 +154,9 @@ export class SlotMover {
   async #migrate(keys: readonly string[], source: Member, target: Member): Promise<boolean> {
     const error = await this.#request({ keys, source, target, replaces: false });
     if (error?.includes('BUSYKEY') !== true) return succeeded(source, error);
-    say('warning', '\n*** Target key exists');
+    printLine('warning', '\n*** Target key exists');
     if (!this.#settings.replaces && !(await isSame(keys, source, target))) return false;
-    say('warning', '*** Replacing target keys...');
+    printLine('warning', '*** Replacing target keys...');
     return succeeded(source, await this.#request({ keys, source, target, replaces: true }));
   }
 
@@ -196,10 +196,10 @@ async function setSlot(
 
 /** Returns true if the keys on both nodes have equal values. Prints those that differ. */
 async function isSame(keys: readonly string[], source: Member, target: Member): Promise<boolean> {
-  say('warning', '*** Checking key values on both nodes...');
+  printLine('warning', '*** Checking key values on both nodes...');
   const different = await findDifferences(keys, source, target);
   if (different === undefined) {
-    say('error', '*** Value check failed!');
+    printLine('error', '*** Value check failed!');
     return false;
   }
   if (different.length === 0) return true;
@@ -212,6 +212,6 @@ async function isSame(keys: readonly string[], source: Member, target: Member): 
     'Please fix the above key(s) manually and try again or relaunch the command ',
     'with --cluster-replace option to force key overriding.',
   ];
-  say('error', lines.join('\n'));
+  printLine('error', lines.join('\n'));
   return false;
 }

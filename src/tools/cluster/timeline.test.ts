@@ -1,14 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { journalEvents } from '../../cluster/journal.ts';
-import type { Witnessed } from '../../services/journal/timeline.ts';
+import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import { timeline } from './timeline.ts';
 
 const ids = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40));
 const [a, b, c, d] = ids;
-const places = new Map(ids.map((id, i) => [id, `host:${7000 + i}`]));
+const addresses = new Map(ids.map((id, i) => [id, `host:${7000 + i}`]));
 
-function entry(atMs: number, witness: string, event: string, node: string, detail = ''): Witnessed {
+function entry(
+  atMs: number,
+  witness: string,
+  event: string,
+  node: string,
+  detail = '',
+): ObservedEvent {
   return { atMs, witness, event, node, detail };
 }
 
@@ -23,7 +29,7 @@ test('the journals of all nodes are merged into one timeline', () => {
       entry(3100, d, 'vote-received', c),
       entry(3200, d, 'slots-taken', d, `from=${a} slots=0-5460`),
     ],
-    places,
+    addresses,
   );
   assert.deepEqual(lines, [
     '1970-01-01 00:00:01.000  host:7000 is unreachable from host:7001, host:7002',
@@ -41,37 +47,37 @@ test('a partitioned node that learns of a new primary late adds no second line',
     entry(90_000, b, 'follows', b),
     entry(99_000, b, 'promoted', b),
   ];
-  const lines = timeline(entries, places).filter((line) => line.includes('is now a primary'));
+  const lines = timeline(entries, addresses).filter((line) => line.includes('is now a primary'));
   assert.equal(lines.length, 2);
 });
 
 test("a replica's loss of the primary role gets no line of its own", () => {
   const entries = [entry(1000, a, 'follows', a), entry(1500, b, 'demoted', a)];
-  assert.equal(timeline(entries, places).length, 1);
-  assert.equal(timeline(entries.slice(1), places).length, 1);
+  assert.equal(timeline(entries, addresses).length, 1);
+  assert.equal(timeline(entries.slice(1), addresses).length, 1);
 });
 
 test('a Sentinel that learns of a new address late adds no line', () => {
   const moves = ['x -> y', 'x -> y', 'y -> x', 'x -> y'].map((way, i) => {
     return entry(i * 60_000, ids[i], 'switched', 'shop', way);
   });
-  assert.equal(timeline(moves, places).length, 3);
+  assert.equal(timeline(moves, addresses).length, 3);
 });
 
 test('a repeated event gets a new line', () => {
   const entries = [1000, 1100, 60_000].map((atMs) => entry(atMs, b, 'suspected', a));
-  assert.equal(timeline(entries, places).length, 3);
+  assert.equal(timeline(entries, addresses).length, 3);
 });
 
 test('there is a message for every event that nodes record', () => {
   for (const event of journalEvents) {
-    const [line] = timeline([entry(0, a, event, b)], places, true);
+    const [line] = timeline([entry(0, a, event, b)], addresses, true);
     assert.doesNotMatch(line, new RegExp(`: ${event}`), event);
   }
 });
 
 test('an unknown node is shown by the prefix of its ID', () => {
-  const [line] = timeline([entry(0, a, 'news', 'f'.repeat(40), 'x')], places);
+  const [line] = timeline([entry(0, a, 'news', 'f'.repeat(40), 'x')], addresses);
   assert.match(line, / {2}ffffffff\.\.\.: news \(x\)$/);
 });
 
@@ -87,7 +93,7 @@ test('a node that alone cannot reach the others is shown as partitioned and down
       entry(1900, b, 'state-fail', b),
       entry(1910, c, 'state-fail', c),
     ],
-    places,
+    addresses,
   );
   assert.deepEqual(lines, [
     '1970-01-01 00:00:01.000  host:7000 cannot reach host:7001, host:7002, host:7003',

@@ -5,7 +5,12 @@
  * (2) If only one node reports several others as unreachable, that node is the one that is
  *     partitioned, and a single line says so.
  */
-import { type Moment, momentsOf, tell, type Witnessed } from '../../services/journal/timeline.ts';
+import {
+  describeEvent,
+  type MergedEvent,
+  mergeEvents,
+  type ObservedEvent,
+} from '../../services/journal/timeline.ts';
 import { withOutcomes } from './planned-failovers.ts';
 
 const repeated: ReadonlySet<string> = new Set(['reported', 'vote-received']);
@@ -13,25 +18,25 @@ const turned: ReadonlyMap<string, string> = new Map([
   ['suspected', 'cut-off'],
   ['reachable', 'rejoined'],
 ]);
-const togetherMs = 3000;
+const mergeWindowMs = 3000;
 
-/** Returns one line per event, oldest first. `places` maps node IDs to addresses. */
+/** Returns one line per event, oldest first. `addresses` maps node IDs to addresses. */
 export function timeline(
-  entries: readonly Witnessed[],
-  places: ReadonlyMap<string, string>,
+  entries: readonly ObservedEvent[],
+  addresses: ReadonlyMap<string, string>,
   isComplete = false,
 ): string[] {
   const wanted = entries.filter(({ event }) => isComplete || !repeated.has(event));
-  return fromLoners(withOutcomes(momentsOf(wanted))).map((moment) => {
-    const { reason, text } = tell(moment, places);
+  return fromIsolatedNodes(withOutcomes(mergeEvents(wanted))).map((moment) => {
+    const { reason, text } = describeEvent(moment, addresses);
     const time = new Date(moment.atMs).toISOString().replace('T', ' ').slice(0, -1);
     return `${time}  ${text}${reason === '' ? '' : ` (${reason})`}`;
   });
 }
 
 /** (2) */
-function fromLoners(moments: readonly Moment[]): Moment[] {
-  const told: Moment[] = [];
+function fromIsolatedNodes(moments: readonly MergedEvent[]): MergedEvent[] {
+  const merged: MergedEvent[] = [];
   /** For each event and reporter: the index of the latest line and the nodes that it covers. */
   const latest = new Map<string, { readonly at: number; readonly nodes: string[] }>();
   for (const moment of moments) {
@@ -39,14 +44,14 @@ function fromLoners(moments: readonly Moment[]): Moment[] {
     const event = witnesses.length === 1 ? turned.get(moment.event) : undefined;
     const key = `${event} ${witness}`;
     const line = latest.get(key);
-    const isSoon = line !== undefined && atMs - told[line.at].atMs <= togetherMs;
+    const isSoon = line !== undefined && atMs - merged[line.at].atMs <= mergeWindowMs;
     if (event !== undefined && isSoon && !line.nodes.includes(node)) {
       line.nodes.push(node);
-      told[line.at] = { ...told[line.at], event, node: witness, witnesses: line.nodes };
+      merged[line.at] = { ...merged[line.at], event, node: witness, witnesses: line.nodes };
       continue;
     }
-    if (event !== undefined) latest.set(key, { at: told.length, nodes: [node] });
-    told.push(moment);
+    if (event !== undefined) latest.set(key, { at: merged.length, nodes: [node] });
+    merged.push(moment);
   }
-  return told;
+  return merged;
 }

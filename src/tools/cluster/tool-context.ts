@@ -23,10 +23,11 @@ export class ToolContext {
   }
 
   /**
-   * Asks for confirmation. `--cluster-yes` skips the prompt, unless data may be lost (`isGrave`).
+   * Asks for confirmation. `--cluster-yes` skips the prompt, unless data may be lost
+   * (`isDestructive`).
    */
-  confirm(question: string, isGrave = false): Promise<boolean> {
-    if (this.options.yes && !isGrave) return Promise.resolve(true);
+  confirm(question: string, isDestructive = false): Promise<boolean> {
+    if (this.options.yes && !isDestructive) return Promise.resolve(true);
     return this.answers.confirm(`${question} (type 'yes' to accept): `);
   }
 }
@@ -34,8 +35,9 @@ export class ToolContext {
 /** Parses `host:port` or a separate host and port. Ends the program if the input is invalid. */
 export function addressOf(words: readonly string[]): NodeAddress {
   const [host, port] = words;
-  const place = words.length === 1 ? readAddress(host) : { host, port: Number.parseInt(port, 10) };
-  if (place?.host !== '' && place !== undefined && place.port > 0) return place;
+  const endpoint =
+    words.length === 1 ? readAddress(host) : { host, port: Number.parseInt(port, 10) };
+  if (endpoint?.host !== '' && endpoint !== undefined && endpoint.port > 0) return endpoint;
   throw stop(
     '[ERR] Invalid arguments: you need to pass either a valid address (ie. 120.0.0.1:7000) or ' +
       'space separated IP and port (ie. 120.0.0.1 7000)',

@@ -8,7 +8,7 @@ import type { Reply } from '../../resp/reply.ts';
 import { errorOf, numberOf, textsOf } from './link.ts';
 import { type Member, succeeded } from './members.ts';
 
-const lookMs = 50;
+const checkIntervalMs = 50;
 /** Errors that mean atomic migration is unavailable, so the slots can move key by key instead. */
 const unable = [
   /unknown (sub)?command/i,
@@ -73,7 +73,7 @@ async function outcomeOf(
     if (state === undefined || state === 'failed' || state === 'cancelled') {
       return job?.get('message') || `The migration of slots was ${state ?? 'forgotten'}`;
     }
-    await pause(lookMs);
+    await pause(checkIntervalMs);
   }
 }
 

@@ -291,7 +291,7 @@ export class Arrays {
     const low = Math.min(offset, isSparse ? slice.offsetAt(this.#arena, 0) : first);
     const span = Math.max(offset, last) + 1 - low;
     const spare = span >>> 3;
-    if (isSparse ? isDense(span, count + 1) : !isThin(span, count + 1)) {
+    if (isSparse ? isDense(span, count + 1) : !isSparseEnough(span, count + 1)) {
       // Leave spare room on the side where the slice is growing.
       const begin = offset < last ? Math.max(0, low - spare) : low;
       this.#pack(false, begin, span + spare);
@@ -379,7 +379,7 @@ export class Arrays {
     while (!isSparse && !isUsed(arena, cells, place)) place++;
     const low = isSparse ? this.#slice.offsetAt(arena, 0) : first + place;
     const span = last + 1 - low;
-    if (isThin(span, count)) this.#pack(true, 0, count);
+    if (isSparseEnough(span, count)) this.#pack(true, 0, count);
     else this.#pack(false, low, span);
   }
 
@@ -435,6 +435,6 @@ function isDense(span: number, count: number): boolean {
 }
 
 /** Returns true if a dense slice would take more than twice the memory of a sparse one. */
-function isThin(span: number, count: number): boolean {
+function isSparseEnough(span: number, count: number): boolean {
   return cellBytes * span > 2 * sparseCellBytes * count;
 }

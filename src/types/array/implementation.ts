@@ -8,7 +8,7 @@ import { ArrayStore } from './store.ts';
 
 export const implementation: TypeImplementation = {
   commands: arrayCommands,
-  createStore: (ground) => new ArrayStore(ground),
+  createStore: (host) => new ArrayStore(host),
   createReader: (builder, { input }) => new ArrayReader(builder, input),
   createWriter: (view, { output }) => new ArrayWriter(view, output),
   createRewriter: (view, output) => new ArrayRewriter(view, output),

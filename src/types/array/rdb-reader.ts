@@ -46,7 +46,7 @@ export class ArrayReader {
 
   #head(): number {
     const input = this.#input;
-    const arrays = arraysOf(this.#builder.ground.values);
+    const arrays = arraysOf(this.#builder.host.values);
     const count = input.length();
     if (count < 0) return count;
     if (count === 0) return input.fail('Empty array (count == 0) is invalid');
@@ -70,7 +70,7 @@ export class ArrayReader {
 
   #element(): number {
     const input = this.#input;
-    const { arena, values } = this.#builder.ground;
+    const { arena, values } = this.#builder.host;
     const outcome = input.unsigned();
     if (outcome < 0) return outcome;
     const index = this.#number();

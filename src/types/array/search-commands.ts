@@ -6,7 +6,7 @@
  */
 import { globMatch } from '../../base/glob.ts';
 import { addIntegers, type Integer } from '../../base/integer.ts';
-import { Effort, RegularExpression } from '../../base/regular-expression.ts';
+import { Budget, RegularExpression } from '../../base/regular-expression.ts';
 import { TextFinder } from '../../base/text-finder.ts';
 import { replyElement } from '../../commands/reply-element.ts';
 import type { Args } from '../../engine/args.ts';
@@ -27,7 +27,7 @@ type Predicate = (bytes: Uint8Array, start: number, end: number) => boolean;
 interface Search {
   readonly predicates: readonly Predicate[];
   /** The work budget shared by all regular expressions. */
-  readonly effort: Effort;
+  readonly effort: Budget;
   readonly needsAll: boolean;
   readonly withValues: boolean;
   readonly limit: number;
@@ -57,11 +57,11 @@ export function argrep(ctx: Context): void {
   const { args } = ctx;
   const from = boundAt(args, 2);
   const to = boundAt(args, 3);
-  const { effort, limit, needsAll, predicates, withValues } = readSearch(args);
+  const { effort: budget, limit, needsAll, predicates, withValues } = readSearch(args);
   const fits = ({ bytes, end, start }: Element): boolean => {
     const isFitting = (predicate: Predicate) => predicate(bytes, start, end);
     const isFound = needsAll ? predicates.every(isFitting) : predicates.some(isFitting);
-    if (effort.isExhausted) {
+    if (budget.isExhausted) {
       fail('ERR the regular expression is too expensive to evaluate, use a smaller range');
     }
     return isFound;
@@ -122,7 +122,7 @@ function replyFound(
 function readSearch(args: Args): Search {
   const ignoresCase = hasWord(args, 'nocase');
   const predicates: Predicate[] = [];
-  const effort = new Effort();
+  const budget = new Budget();
   const sources: number[] = [];
   let needsAll = false;
   let withValues = false;
@@ -144,10 +144,10 @@ function readSearch(args: Args): Search {
   }
   if (predicates.length + sources.length === 0) fail(replyErrors.syntax);
   for (const at of sources) {
-    const expression = expressionOf(args, at, ignoresCase, effort);
+    const expression = expressionOf(args, at, ignoresCase, budget);
     predicates.push((bytes, start, end) => expression.matches(bytes, start, end));
   }
-  return { predicates, effort, needsAll, withValues, limit };
+  return { predicates, effort: budget, needsAll, withValues, limit };
 }
 
 const kinds = ['exact', 'match', 'glob', 're'] as const;
@@ -187,11 +187,11 @@ function expressionOf(
   args: Args,
   at: number,
   ignoresCase: boolean,
-  effort: Effort,
+  budget: Budget,
 ): RegularExpression {
   if (args.length(at) === 0) fail('ERR regular expression is empty');
   try {
-    return new RegularExpression(args.copy(at), ignoresCase, effort);
+    return new RegularExpression(args.copy(at), ignoresCase, budget);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return fail(`ERR ${error.message}`);

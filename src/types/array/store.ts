@@ -7,7 +7,7 @@ import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import { Element } from '../../structures/element.ts';
 import type { TypeStore } from '../../values/type-registry.ts';
 import { rootOf } from '../../values/value.ts';
-import type { ValueGround } from '../../values/value-ground.ts';
+import type { ValueHost } from '../../values/value-host.ts';
 import { Arrays } from './arrays.ts';
 import { ArrayCursor, countOf } from './cursor.ts';
 import { relocateArray } from './relocation.ts';
@@ -23,7 +23,7 @@ export class ArrayStore implements TypeStore {
   readonly arrays: Arrays;
   readonly #arena: Arena;
 
-  constructor({ arena }: ValueGround) {
+  constructor({ arena }: ValueHost) {
     this.#arena = arena;
     this.arrays = new Arrays(arena);
   }

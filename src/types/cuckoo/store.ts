@@ -140,19 +140,19 @@ export class CuckooStore extends PartStore {
     this.#open(root, partCount(this.arena, root) - 1);
     const iterationsMax = this.arena.f64(root, cuckooFields.iterationsMax);
     let bucket = this.#hash;
-    let homeless = this.#fingerprint;
+    let evicted = this.#fingerprint;
     for (let i = 0; i < iterationsMax; i++) {
-      homeless = this.#exchange(bucket, i, homeless);
-      bucket = alternative(bucket, homeless);
+      evicted = this.#exchange(bucket, i, evicted);
+      bucket = alternative(bucket, evicted);
       const at = this.#slotWith(bucket, 0);
       if (at < 0) continue;
-      this.cursor.setU8(at, homeless);
+      this.cursor.setU8(at, evicted);
       return true;
     }
     // Walk the chain backwards, so that no stored item is lost.
     for (let i = iterationsMax - 1; i >= 0; i--) {
-      bucket = alternative(bucket, homeless);
-      homeless = this.#exchange(bucket, i, homeless);
+      bucket = alternative(bucket, evicted);
+      evicted = this.#exchange(bucket, i, evicted);
     }
     return false;
   }

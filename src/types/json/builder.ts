@@ -2,12 +2,12 @@
 import { isFloatMark } from './floats.ts';
 import { inlineBytesMax, linkTo, treeBytes, treeKinds, treeWords } from './layout.ts';
 import { createText, insertLeaves } from './leaves.ts';
-import { type Ground, rebuildIndex } from './member-index.ts';
+import { type JsonHost, rebuildIndex } from './member-index.ts';
 import { chars, isContainerStart, type JsonText, skipString, skipValue } from './text.ts';
 import { reusedBytes, TextBuffer } from './text-buffer.ts';
 
 export class JsonBuilder {
-  readonly #ground: Ground;
+  readonly #host: JsonHost;
   /** A stack with the entries of the trees that are being built. */
   readonly #entries = new TextBuffer(reusedBytes);
   /** The number of marks read so far. They do not count towards the size of a value. */
@@ -15,15 +15,15 @@ export class JsonBuilder {
   /** The tree that `#tree` built last. */
   #built = 0;
 
-  constructor(ground: Ground) {
-    this.#ground = ground;
+  constructor(host: JsonHost) {
+    this.#host = host;
   }
 
   /** Stores one value and returns its block. */
   block(text: JsonText): number {
     const { bytes, end, start } = text;
     if (isInline(text) || !isContainerStart(bytes[start])) {
-      return createText(this.#ground.arena, bytes, start, end);
+      return createText(this.#host.arena, bytes, start, end);
     }
     this.#tree(bytes, start, end);
     this.#entries.reset();
@@ -49,7 +49,7 @@ export class JsonBuilder {
 
   /** Builds a tree from the array or object at `start`, and returns the position after it. */
   #tree(bytes: Uint8Array, start: number, limit: number): number {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const entries = this.#entries;
     const entriesAt = entries.length;
     const marksBefore = this.#marks;
@@ -69,7 +69,7 @@ export class JsonBuilder {
     arena.setI32(tree, treeWords.contentBytes, at - start - (this.#marks - marksBefore));
     const stored = { bytes: entries.bytes, start: entriesAt, end: entries.length, marks: 0 };
     arena.setI32(tree, treeWords.count, insertLeaves(arena, tree, 0, stored));
-    if (isObject) rebuildIndex(this.#ground, tree);
+    if (isObject) rebuildIndex(this.#host, tree);
     entries.length = entriesAt;
     this.#built = tree;
     return at + 1;
@@ -85,7 +85,7 @@ export class JsonBuilder {
       entries.append(bytes, start, end);
     } else {
       if (end < 0) end = this.#tree(bytes, start, limit);
-      else this.#built = createText(this.#ground.arena, bytes, start, end);
+      else this.#built = createText(this.#host.arena, bytes, start, end);
       const link = linkTo(this.#built);
       for (const byte of link) entries.byte(byte);
     }

@@ -34,7 +34,7 @@ import {
   takeLeaves,
   trimLeaf,
 } from './leaves.ts';
-import { type Ground, indexLastMember, rebuildIndex, unindexMember } from './member-index.ts';
+import { indexLastMember, type JsonHost, rebuildIndex, unindexMember } from './member-index.ts';
 import { JsonNode } from './node.ts';
 import { chars, type JsonText, skipValue } from './text.ts';
 import { reusedBytes, TextBuffer } from './text-buffer.ts';
@@ -59,26 +59,26 @@ export function sizeOf(text: JsonText): number {
 }
 
 export class JsonEditor {
-  readonly #ground: Ground;
+  readonly #host: JsonHost;
   readonly #builder: JsonBuilder;
   /** The record of the document's key. */
   readonly #record: number;
 
-  constructor(ground: Ground, builder: JsonBuilder, record: number) {
-    this.#ground = ground;
+  constructor(host: JsonHost, builder: JsonBuilder, record: number) {
+    this.#host = host;
     this.#builder = builder;
     this.#record = record;
   }
 
   root(): JsonNode {
-    return JsonNode.ofBlock(this.#ground, rootOf(this.#ground.arena, this.#record));
+    return JsonNode.ofBlock(this.#host, rootOf(this.#host.arena, this.#record));
   }
 
   replace(node: JsonNode, text: JsonText): void {
     const { parent } = node;
     if (parent === undefined) {
-      freeValue(this.#ground.arena, node.ref);
-      setRoot(this.#ground.arena, this.#record, this.#builder.block(text));
+      freeValue(this.#host.arena, node.ref);
+      setRoot(this.#host.arena, this.#record, this.#builder.block(text));
     } else if (!parent.isTree) {
       this.#spliceText(parent, node.start, node.end, text);
     } else if (parent.floatFormat !== 0) {
@@ -96,7 +96,7 @@ export class JsonEditor {
 
   /** Adds a member with a new name, which is a canonical string. */
   addMember(object: JsonNode, name: Uint8Array, value: JsonText): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const entry = pieces.reset();
     if (!object.isTree && object.textBytes > 2) entry.byte(chars.comma);
     entry.append(name, 0, name.length);
@@ -110,12 +110,12 @@ export class JsonEditor {
     entry.byte(chars.comma);
     this.#append(object.ref, entry.take(), 0);
     addToWord(arena, object.ref, treeWords.count, 1);
-    indexLastMember(this.#ground, object.ref, name);
+    indexLastMember(this.#host, object.ref, name);
     this.#resized(object, name.length + sizeOf(value) + 2);
   }
 
   removeMember(member: JsonNode): void {
-    const { arena, hasher } = this.#ground;
+    const { arena, hasher } = this.#host;
     const { entryAt, slotAt, slotEnd } = member;
     const { bytes, end, owner, position, start } = member.run!;
     if (!owner.isTree) {
@@ -124,18 +124,18 @@ export class JsonEditor {
       return;
     }
     const removedBytes = slotAt - entryAt + member.textBytes + 1;
-    unindexMember(this.#ground, owner.ref, hasher.hash(bytes, entryAt, slotAt - 1), position);
+    unindexMember(this.#host, owner.ref, hasher.hash(bytes, entryAt, slotAt - 1), position);
     if (member.ref !== 0) freeValue(arena, member.ref);
     const range = { position, from: entryAt - start, to: slotEnd + 1 - start };
     spliceLeaf(arena, owner.ref, range, nothing);
     addToWord(arena, owner.ref, treeWords.count, -1);
     this.#resized(owner, -removedBytes);
-    if (this.#repackIfSparse(owner.ref)) rebuildIndex(this.#ground, owner.ref);
+    if (this.#repackIfSparse(owner.ref)) rebuildIndex(this.#host, owner.ref);
   }
 
   /** Inserts `list.count` values, each followed by a comma, before the element at `index`. */
   insert(array: JsonNode, index: number, list: JsonText & { readonly count: number }): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     if (array.floatFormat !== 0) this.#widen(array);
     const next = array.element(index);
     if (!array.isTree) {
@@ -162,7 +162,7 @@ export class JsonEditor {
   /** Removes elements. `ranges` holds ascending, disjoint, non-empty pairs of start and end. */
   removeElements(array: JsonNode, ranges: readonly number[]): void {
     if (ranges.length === 0) return;
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const removal = { ranges, next: 0, count: 0, bytes: 0 };
     if (!array.isTree) {
       const elements = { bytes: array.bytes, start: array.start + 1, end: array.end - 1, marks: 0 };
@@ -200,7 +200,7 @@ export class JsonEditor {
     firstIndex: number,
     removal: { readonly ranges: readonly number[]; next: number; count: number; bytes: number },
   ): JsonText {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const { ranges } = removal;
     const kept = pieces.reset();
     let keptFrom = start;
@@ -237,7 +237,7 @@ export class JsonEditor {
 
   /** Replaces a value whose parent is a tree. */
   #replaceEntry(node: JsonNode, text: JsonText): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const { end, owner, start } = node.run!;
     const range = slotRange(node);
     const slotBytes = range.to - range.from;
@@ -257,14 +257,14 @@ export class JsonEditor {
 
   /** Changes an array's leaf, and splits it if it becomes too large. */
   #spliceElements(tree: number, range: LeafRange, stored: JsonText): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     if (spliceLeaf(arena, tree, range, stored) <= leafBytesMax) return;
     insertLeaves(arena, tree, range.position, takeLeaves(arena, tree, range.position, 1));
   }
 
   /** Appends one member, or `elements` elements. */
   #append(tree: number, stored: JsonText, elements: number): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const leaves = arena.i32(tree, treeWords.leaves);
     const position = leaves - 1;
     const length = leaves === 0 ? 0 : arena.i32(leafAt(arena, tree, position), textWords.length);
@@ -278,7 +278,7 @@ export class JsonEditor {
   }
 
   #repackIfSparse(tree: number): boolean {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const leaves = arena.i32(tree, treeWords.leaves);
     if ((leaves - 2) * leafBytesMin <= arena.i32(tree, treeWords.storedBytes)) return false;
     insertLeaves(arena, tree, 0, takeLeaves(arena, tree, 0, leaves));
@@ -287,7 +287,7 @@ export class JsonEditor {
 
   /** Turns a float array into an ordinary array of the same numbers. */
   #widen(array: JsonNode): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     const { floatFormat, ref } = array;
     const { bytes, end } = takeLeaves(arena, ref, 0, arena.i32(ref, treeWords.leaves));
     const exact = new TextBuffer(end);
@@ -303,7 +303,7 @@ export class JsonEditor {
 
   /** Records that the entries of a tree have grown by `growth` bytes. */
   #resized(tree: JsonNode, growth: number): void {
-    const { arena } = this.#ground;
+    const { arena } = this.#host;
     let change = growth;
     for (let node: JsonNode | undefined = tree; node !== undefined; node = node.parent) {
       const before = node.textBytes;

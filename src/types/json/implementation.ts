@@ -7,7 +7,7 @@ import { JsonStore } from './store.ts';
 
 export const implementation: TypeImplementation = {
   commands: jsonCommands,
-  createStore: (ground) => new JsonStore(ground),
+  createStore: (host) => new JsonStore(host),
   createReader: (builder, input) => new JsonReader(builder, input),
   createWriter: (view, output) => new JsonWriter(view, output),
 };

@@ -7,11 +7,11 @@
  * Collisions are resolved by linear probing. A slot only suggests a leaf, which the caller then
  * searches. Members never change leaves, except when the whole object is repacked.
  */
-import type { ValueGround } from '../../values/value-ground.ts';
+import type { ValueHost } from '../../values/value-host.ts';
 import { leafAt, textAt, textWords, treeWords } from './layout.ts';
 import { skipString, skipValue } from './text.ts';
 
-export type Ground = Pick<ValueGround, 'arena' | 'hasher'>;
+export type JsonHost = Pick<ValueHost, 'arena' | 'hasher'>;
 
 const words = { slots: 0, used: 1, first: 2 } as const;
 const tombstone = 1;
@@ -26,7 +26,7 @@ const roomySlots = 2.5;
 
 /** Calls `search` with each leaf that may hold the name, until it returns a result. */
 export function searchLeaves<T>(
-  { arena, hasher }: Ground,
+  { arena, hasher }: JsonHost,
   tree: number,
   name: Uint8Array,
   search: (position: number) => T | undefined,
@@ -50,8 +50,8 @@ export function searchLeaves<T>(
 }
 
 /** Replaces the index with one that is built from the leaves. */
-export function rebuildIndex(ground: Ground, tree: number, slotsPerMember = tightSlots): void {
-  const { arena, hasher } = ground;
+export function rebuildIndex(host: JsonHost, tree: number, slotsPerMember = tightSlots): void {
+  const { arena, hasher } = host;
   const old = arena.i32(tree, treeWords.index);
   if (old !== 0) arena.free(old);
   arena.setI32(tree, treeWords.index, 0);
@@ -69,21 +69,21 @@ export function rebuildIndex(ground: Ground, tree: number, slotsPerMember = tigh
     const end = start + arena.i32(leaf, textWords.length);
     for (let at = start; at < end; ) {
       const nameEnd = skipString(bytes, at);
-      insert(ground, index, hasher.hash(bytes, at, nameEnd), position);
+      insert(host, index, hasher.hash(bytes, at, nameEnd), position);
       at = skipValue(bytes, nameEnd + 1, end) + 1;
     }
   }
 }
 
 /** Records a member that has been added to the last leaf and counted. */
-export function indexLastMember(ground: Ground, tree: number, name: Uint8Array): void {
-  const { arena, hasher } = ground;
+export function indexLastMember(host: JsonHost, tree: number, name: Uint8Array): void {
+  const { arena, hasher } = host;
   const index = arena.i32(tree, treeWords.index);
   if (index === 0 || arena.i32(index, words.used) + 1 > loadMax * arena.i32(index, words.slots)) {
-    rebuildIndex(ground, tree, roomySlots);
+    rebuildIndex(host, tree, roomySlots);
     return;
   }
-  insert(ground, index, hasher.hash(name, 0, name.length), arena.i32(tree, treeWords.leaves) - 1);
+  insert(host, index, hasher.hash(name, 0, name.length), arena.i32(tree, treeWords.leaves) - 1);
 }
 
 /**
@@ -91,7 +91,7 @@ export function indexLastMember(ground: Ground, tree: number, name: Uint8Array):
  * the probes of that name continue to the equal slot that stays.
  */
 export function unindexMember(
-  { arena }: Ground,
+  { arena }: JsonHost,
   tree: number,
   hash: number,
   position: number,
@@ -105,7 +105,7 @@ export function unindexMember(
   arena.setI32(index, words.first + slot, tombstone);
 }
 
-function insert({ arena }: Ground, index: number, hash: number, position: number): void {
+function insert({ arena }: JsonHost, index: number, hash: number, position: number): void {
   const slots = arena.i32(index, words.slots);
   let slot = (hash >>> 0) % slots;
   while (arena.i32(index, words.first + slot) >>> 0 > tombstone) slot = (slot + 1) % slots;

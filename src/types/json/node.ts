@@ -19,7 +19,7 @@ import {
   textWords,
   treeWords,
 } from './layout.ts';
-import { type Ground, searchLeaves } from './member-index.ts';
+import { type JsonHost, searchLeaves } from './member-index.ts';
 import {
   chars,
   decodeString,
@@ -45,7 +45,7 @@ export interface Run {
 const noBytes = new Uint8Array(0);
 
 export class JsonNode {
-  readonly ground: Ground;
+  readonly host: JsonHost;
   /** The canonical text of the value, unless it is a tree. */
   bytes: Uint8Array = noBytes;
   start = 0;
@@ -64,18 +64,18 @@ export class JsonNode {
   /** Whether `hold` has counted the node as an ancestor. */
   isHeld = false;
 
-  private constructor(ground: Ground) {
-    this.ground = ground;
+  private constructor(host: JsonHost) {
+    this.host = host;
   }
 
   /** The root of a stored document. */
-  static ofBlock(ground: Ground, ref: number): JsonNode {
-    return new JsonNode(ground).#follow(ref);
+  static ofBlock(host: JsonHost, ref: number): JsonNode {
+    return new JsonNode(host).#follow(ref);
   }
 
   /** A value outside the arena. The text must have no marks. */
-  static ofText(ground: Ground, text: JsonText): JsonNode {
-    return new JsonNode(ground).#at(text.bytes, text.start, text.end);
+  static ofText(host: JsonHost, text: JsonText): JsonNode {
+    return new JsonNode(host).#at(text.bytes, text.start, text.end);
   }
 
   get parent(): JsonNode | undefined {
@@ -90,7 +90,7 @@ export class JsonNode {
   }
 
   get kind(): JsonKind {
-    if (this.isTree) return isObjectTree(this.ground.arena, this.ref) ? 'object' : 'array';
+    if (this.isTree) return isObjectTree(this.host.arena, this.ref) ? 'object' : 'array';
     switch (this.bytes[this.start]) {
       case chars.quote:
         return 'string';
@@ -110,12 +110,12 @@ export class JsonNode {
 
   /** The size of the value as minified JSON. */
   get textBytes(): number {
-    return this.isTree ? textBytesOf(this.ground.arena, this.ref) : this.end - this.start;
+    return this.isTree ? textBytesOf(this.host.arena, this.ref) : this.end - this.start;
   }
 
   /** One of `floatFormats`; 0 unless the value is a float array. */
   get floatFormat(): number {
-    return this.isTree ? this.ground.arena.i32(this.ref, treeWords.format) : 0;
+    return this.isTree ? this.host.arena.i32(this.ref, treeWords.format) : 0;
   }
 
   /** Counts the nodes that keeping this one retains: itself, and ancestors not counted before. */
@@ -159,7 +159,7 @@ export class JsonNode {
 
   /** The number of elements of an array or members of an object. */
   count(): number {
-    if (this.isTree) return this.ground.arena.i32(this.ref, treeWords.count);
+    if (this.isTree) return this.host.arena.i32(this.ref, treeWords.count);
     const { bytes } = this;
     const end = this.end - 1;
     const isObject = bytes[this.start] === chars.openObject;
@@ -197,7 +197,7 @@ export class JsonNode {
 
   /** The element of an array at a non-negative index. */
   element(index: number): JsonNode | undefined {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     if (this.isTree && index >= this.count()) return undefined;
     const run = this.#run(this.isTree ? leafOfIndex(arena, this.ref, index) : 0);
     const { bytes, end } = run;
@@ -210,7 +210,7 @@ export class JsonNode {
   /** The member of an object. `name` is a canonical string, with its quotes. */
   member(name: Uint8Array): JsonNode | undefined {
     if (!this.isTree) return this.#memberIn(0, name);
-    return searchLeaves(this.ground, this.ref, name, (at) => this.#memberIn(at, name));
+    return searchLeaves(this.host, this.ref, name, (at) => this.#memberIn(at, name));
   }
 
   #memberIn(position: number, name: Uint8Array): JsonNode | undefined {
@@ -229,7 +229,7 @@ export class JsonNode {
     if (!this.isTree) {
       return { owner: this, bytes: this.bytes, start: this.start + 1, end: this.end - 1, position };
     }
-    const { arena } = this.ground;
+    const { arena } = this.host;
     const leaf = leafAt(arena, this.ref, position);
     const start = arena.base(leaf) + textAt;
     const end = start + arena.i32(leaf, textWords.length);
@@ -238,7 +238,7 @@ export class JsonNode {
 
   /** The first entry in or after the leaf at `position`. Leaves may be empty. */
   #firstFrom(position: number, index: number): JsonNode | undefined {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     for (let at = position; at < arena.i32(this.ref, treeWords.leaves); at++) {
       const run = this.#run(at);
       if (run.start < run.end) return this.#child(run, run.start, this.kind === 'object', index);
@@ -248,7 +248,7 @@ export class JsonNode {
 
   #child(run: Run, at: number, isMember: boolean, index: number): JsonNode {
     const { bytes } = run;
-    const child = new JsonNode(this.ground);
+    const child = new JsonNode(this.host);
     const start = isMember ? skipString(bytes, at) + 1 : at;
     const end = skipValue(bytes, start, run.end);
     child.run = run;
@@ -264,7 +264,7 @@ export class JsonNode {
   }
 
   #follow(ref: number): this {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     this.ref = ref;
     this.isTree = isTree(arena, ref);
     if (this.isTree) return this;

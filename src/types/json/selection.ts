@@ -170,7 +170,7 @@ class Evaluation {
 
   #values(operand: Operand, node: JsonNode): JsonNode[] {
     if (operand.is === 'root') return this.#rootMatches[operand.query];
-    if (operand.is === 'literal') return [JsonNode.ofText(node.ground, operand.text)];
+    if (operand.is === 'literal') return [JsonNode.ofText(node.host, operand.text)];
     return this.#collect(node, operand.steps);
   }
 

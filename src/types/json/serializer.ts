@@ -30,7 +30,7 @@ export function writeNode(node: JsonNode, out: TextBuffer): void {
     return;
   }
   out.reserve(node.textBytes + 2 * linkBytes);
-  writeBlock(node.ground.arena, node.ref, out, false);
+  writeBlock(node.host.arena, node.ref, out, false);
 }
 
 /** Returns a whole document with the marks of its float arrays. `view` may be a snapshot. */

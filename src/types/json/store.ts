@@ -7,7 +7,7 @@ import { JsonBuilder } from './builder.ts';
 import { JsonEditor } from './editor.ts';
 import { leafBytes, textBytesOf } from './layout.ts';
 import { bytesOfValue, freeValue } from './leaves.ts';
-import type { Ground } from './member-index.ts';
+import type { JsonHost } from './member-index.ts';
 import { JsonNode } from './node.ts';
 import { JsonParser } from './parser.ts';
 import { relocateDocument } from './relocation.ts';
@@ -16,32 +16,32 @@ import type { JsonText } from './text.ts';
 import { TextBuffer } from './text-buffer.ts';
 
 export class JsonStore implements TypeStore {
-  readonly ground: Ground;
+  readonly host: JsonHost;
   readonly parser: JsonParser;
   readonly builder: JsonBuilder;
 
-  constructor({ arena, hasher }: Ground) {
-    this.ground = { arena, hasher };
+  constructor({ arena, hasher }: JsonHost) {
+    this.host = { arena, hasher };
     this.parser = new JsonParser(hasher);
-    this.builder = new JsonBuilder(this.ground);
+    this.builder = new JsonBuilder(this.host);
   }
 
   root(ref: number): JsonNode {
-    return JsonNode.ofBlock(this.ground, rootOf(this.ground.arena, ref));
+    return JsonNode.ofBlock(this.host, rootOf(this.host.arena, ref));
   }
 
   editor(ref: number): JsonEditor {
-    return new JsonEditor(this.ground, this.builder, ref);
+    return new JsonEditor(this.host, this.builder, ref);
   }
 
   /** A document has no element count, so this is the approximate number of its blocks. */
   length(ref: number): number {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     return Math.ceil(textBytesOf(arena, rootOf(arena, ref)) / leafBytes);
   }
 
   bytesUsed(ref: number): number {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     return bytesOfValue(arena, rootOf(arena, ref));
   }
 
@@ -50,7 +50,7 @@ export class JsonStore implements TypeStore {
   }
 
   freeSlice(ref: number, items: number): boolean {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     return freeValue(arena, rootOf(arena, ref), items) >= 0;
   }
 
@@ -64,7 +64,7 @@ export class JsonStore implements TypeStore {
   }
 
   #text(ref: number): JsonText {
-    const { arena } = this.ground;
+    const { arena } = this.host;
     return documentText(arena, rootOf(arena, ref), new TextBuffer());
   }
 }

@@ -58,7 +58,7 @@ export class SketchReader<Store extends PartStore> implements TypeReader {
   }
 
   get store(): Store {
-    return this.#builder.ground.values.store(this.#tag);
+    return this.#builder.host.values.store(this.#tag);
   }
 
   get root(): number {

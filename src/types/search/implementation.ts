@@ -11,7 +11,7 @@ import { SuggestionStore } from './suggest/store.ts';
 export const implementation: TypeImplementation = {
   commands: searchCommands,
   work: searchWork,
-  createStore: (ground) => new SuggestionStore(ground),
+  createStore: (host) => new SuggestionStore(host),
   createReader: (builder, input) => new SuggestionReader(builder, input),
   createWriter: (view, output) => new SuggestionWriter(view, output),
 };

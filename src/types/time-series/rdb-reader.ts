@@ -76,7 +76,7 @@ export class TimeSeriesReader implements TypeReader {
   constructor(builder: ValueBuilder, input: ModuleInput) {
     this.#builder = builder;
     this.#input = input;
-    this.#arena = builder.ground.arena;
+    this.#arena = builder.host.arena;
   }
 
   begin(version: number): void {
@@ -99,7 +99,7 @@ export class TimeSeriesReader implements TypeReader {
   }
 
   get #series(): Series {
-    return this.#builder.ground.values.store(timeSeriesTag).series;
+    return this.#builder.host.values.store(timeSeriesTag).series;
   }
 
   *#parse(): Parser {

@@ -20,7 +20,7 @@ import { vectorSetsOf, vectorSetTag } from './tag.ts';
 import { reportedDistance, Vector } from './vector-space.ts';
 
 const degrees = { default: 16, min: 4, max: 4096 } as const;
-const breadths = { default: 200, max: 1_000_000 } as const;
+const efLimits = { default: 200, max: 1_000_000 } as const;
 const badCount = 'ERR COUNT value is not an integer';
 /** By quantization. */
 const quantizationNames = ['f32', 'int8', 'bin'] as const;
@@ -69,7 +69,7 @@ function addOptions({ args }: Context, first: number): AddOptions {
   const options: AddOptions = {
     quantization: quantizations.int8,
     degree: degrees.default,
-    breadth: breadths.default,
+    breadth: efLimits.default,
     attribute: 0,
   };
   for (let i = first; i < args.count; i++) {
@@ -78,7 +78,7 @@ function addOptions({ args }: Context, first: number): AddOptions {
     else if (args.is(i, 'q8')) options.quantization = quantizations.int8;
     else if (args.is(i, 'bin')) options.quantization = quantizations.binary;
     else if (hasNext && args.is(i, 'ef')) {
-      options.breadth = args.integerIn(++i, 1, breadths.max, 'ERR invalid EF');
+      options.breadth = args.integerIn(++i, 1, efLimits.max, 'ERR invalid EF');
     } else if (hasNext && args.is(i, 'm')) {
       options.degree = args.integerIn(++i, degrees.min, degrees.max, 'ERR invalid M');
     } else if (hasNext && args.is(i, 'setattr')) options.attribute = ++i;

@@ -30,7 +30,7 @@ const isEither: Operate = (left, right) => isTrue(left) || isTrue(right);
 const isIn: Operate = (left, right) =>
   Array.isArray(right) && right.some((value) => isEqual(left, value));
 
-function reckon(of: (left: number, right: number) => boolean | number): Operate {
+function arithmetic(of: (left: number, right: number) => boolean | number): Operate {
   return (left, right) => of(numberOf(left), numberOf(right));
 }
 
@@ -45,43 +45,43 @@ const operators: Readonly<Record<string, Operator>> = {
   not: { precedence: 6, operands: 1, operate: isFalse },
   '**': binary(
     5,
-    reckon((left, right) => left ** right),
+    arithmetic((left, right) => left ** right),
   ),
   '*': binary(
     4,
-    reckon((left, right) => left * right),
+    arithmetic((left, right) => left * right),
   ),
   '/': binary(
     4,
-    reckon((left, right) => left / right),
+    arithmetic((left, right) => left / right),
   ),
   '%': binary(
     4,
-    reckon((left, right) => left % right),
+    arithmetic((left, right) => left % right),
   ),
   '+': binary(
     3,
-    reckon((left, right) => left + right),
+    arithmetic((left, right) => left + right),
   ),
   '-': binary(
     3,
-    reckon((left, right) => left - right),
+    arithmetic((left, right) => left - right),
   ),
   '>': binary(
     2,
-    reckon((left, right) => left > right),
+    arithmetic((left, right) => left > right),
   ),
   '>=': binary(
     2,
-    reckon((left, right) => left >= right),
+    arithmetic((left, right) => left >= right),
   ),
   '<': binary(
     2,
-    reckon((left, right) => left < right),
+    arithmetic((left, right) => left < right),
   ),
   '<=': binary(
     2,
-    reckon((left, right) => left <= right),
+    arithmetic((left, right) => left <= right),
   ),
   '==': binary(2, isEqual),
   '!=': binary(2, (left, right) => !isEqual(left, right)),
@@ -169,7 +169,8 @@ function ordered(tokens: readonly Token[]): Token[] | undefined {
       if (waiting.pop() === undefined) return undefined;
       continue;
     }
-    while (goesBefore(waiting[waiting.length - 1], token.operator)) if (!take()) return undefined;
+    while (hasPrecedence(waiting[waiting.length - 1], token.operator))
+      if (!take()) return undefined;
     waiting.push(token);
   }
   while (waiting.length > 0) if (!take()) return undefined;
@@ -177,7 +178,7 @@ function ordered(tokens: readonly Token[]): Token[] | undefined {
 }
 
 /** Returns true if the operator on the stack is applied before `next`. */
-function goesBefore(waiting: (Token & { is: 'operator' }) | undefined, next: Operator): boolean {
+function hasPrecedence(waiting: (Token & { is: 'operator' }) | undefined, next: Operator): boolean {
   if (waiting === undefined || waiting.operator.operands === 0 || next.operands !== 2) return false;
   const { precedence } = waiting.operator;
   // Exponentiation is right-associative.

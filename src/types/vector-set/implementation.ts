@@ -7,7 +7,7 @@ import { VectorSetStore } from './store.ts';
 
 export const implementation: TypeImplementation = {
   commands: vectorSetCommands,
-  createStore: (ground) => new VectorSetStore(ground),
+  createStore: (host) => new VectorSetStore(host),
   createReader: (builder, input) => new VectorSetReader(builder, input),
   createWriter: (view, output) => new VectorSetWriter(view, output),
 };

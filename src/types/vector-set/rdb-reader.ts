@@ -51,7 +51,7 @@ export class VectorSetReader {
   #numbers = 0;
 
   constructor(builder: ValueBuilder, items: ModuleInput) {
-    const { arena, hasher, values } = builder.ground;
+    const { arena, hasher, values } = builder.host;
     this.#builder = builder;
     this.#input = items.input;
     this.#items = items;
@@ -118,7 +118,7 @@ export class VectorSetReader {
     degree: number,
     inputDimension: number,
   ): void {
-    const vectorSets = vectorSetsOf(this.#builder.ground.values);
+    const vectorSets = vectorSetsOf(this.#builder.host.values);
     const root = vectorSets.create({ dimension, quantization, degree });
     if (inputDimension > 0) {
       const { bytes, end, start } = this.#vector;
@@ -192,14 +192,14 @@ export class VectorSetReader {
   }
 
   #add(id: number, top: number, links: number[][], rooms: number[]): number {
-    const { ground, ref } = this.#builder;
-    const vectorSets = vectorSetsOf(ground.values);
+    const { host, ref } = this.#builder;
+    const vectorSets = vectorSetsOf(host.values);
     const { bytes, end, start } = this.#name;
     const { bytes: from, end: to, start: first } = this.#vector;
     if (vectorSets.find(ref, bytes, start, end) !== 0) {
       return this.#input.fail('Duplicate vector set elements detected');
     }
-    const root = rootOf(ground.arena, ref);
+    const root = rootOf(host.arena, ref);
     const element = vectorSets.newElement(root, bytes, start, end);
     const [length, range] = this.#float;
     const vector = this.#loaded;

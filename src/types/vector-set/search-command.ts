@@ -19,9 +19,9 @@ import type { VectorSets } from './vector-sets.ts';
 import { reportedDistance, Vector } from './vector-space.ts';
 
 const countDefault = 10;
-const breadthDefault = 100;
+const efDefault = 100;
 /** Default number of nodes that a filtered search examines per requested result. */
-const effortPerCount = 100;
+const filterEffortPerCount = 100;
 const anyDistance = 2;
 
 const vector = new Vector();
@@ -62,7 +62,7 @@ export function vsim(ctx: Context): void {
   const accepts = filter === undefined ? undefined : filtering(vectorSets, filter);
   const search = {
     breadth,
-    ...(accepts === undefined ? {} : { accepts, effort: effort || effortPerCount * count }),
+    ...(accepts === undefined ? {} : { accepts, effort: effort || filterEffortPerCount * count }),
   };
   const found = isExact ? graph.nearestOfAll(search) : graph.nearest(search);
   replyNearest(ctx, found, options);
@@ -105,7 +105,7 @@ function take(vectorSets: VectorSets, ref: number, components: Float32Array): vo
 function searchOptions({ args }: Context, first: number): SearchOptions {
   const options: SearchOptions = {
     count: countDefault,
-    breadth: breadthDefault,
+    breadth: efDefault,
     effort: 0,
     epsilon: anyDistance,
     withScores: false,

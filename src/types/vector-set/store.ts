@@ -6,7 +6,7 @@ import { Element } from '../../structures/element.ts';
 import { nodeAt, nodeWords } from '../../structures/vectors/layout.ts';
 import type { TypeStore } from '../../values/type-registry.ts';
 import { rootOf } from '../../values/value.ts';
-import type { ValueGround } from '../../values/value-ground.ts';
+import type { ValueHost } from '../../values/value-host.ts';
 import { bytesOfVectors, vectorWords } from './layout.ts';
 import { relocateVectorSet } from './relocation.ts';
 import { VectorSets } from './vector-sets.ts';
@@ -15,9 +15,9 @@ export class VectorSetStore implements TypeStore {
   readonly vectorSets: VectorSets;
   readonly #arena: Arena;
 
-  constructor(ground: ValueGround) {
-    this.#arena = ground.arena;
-    this.vectorSets = new VectorSets(ground);
+  constructor(host: ValueHost) {
+    this.#arena = host.arena;
+    this.vectorSets = new VectorSets(host);
   }
 
   length(ref: number): number {

@@ -19,7 +19,7 @@ import { linksAt, nodeAt, nodeWords, pageNodes } from '../../structures/vectors/
 import { Nodes, topLayerFor } from '../../structures/vectors/nodes.ts';
 import { bitsOf } from '../../structures/vectors/scalar.ts';
 import { rootOf } from '../../values/value.ts';
-import type { ValueGround } from '../../values/value-ground.ts';
+import type { ValueHost } from '../../values/value-host.ts';
 import type { LexBound, LexRange } from '../../values/zset/zset-range.ts';
 import {
   addedIndex,
@@ -56,7 +56,7 @@ export class VectorSets {
   readonly #name = new Element();
   #created = 0;
 
-  constructor({ arena, hasher, tables }: ValueGround) {
+  constructor({ arena, hasher, tables }: ValueHost) {
     this.#arena = arena;
     this.#hasher = hasher;
     this.#tables = tables;

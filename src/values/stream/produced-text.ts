@@ -22,10 +22,10 @@ import { rootOf } from '../value.ts';
 import { streamWords } from './stream-cursor.ts';
 import { parseStreamId, streamIdText } from './stream-id.ts';
 import {
+  limitMax,
   memoryWords,
-  mostMax,
   type Name,
-  producerFigures,
+  producerStats,
   producerWords,
   type StreamProducers,
   secondsMax,
@@ -61,7 +61,7 @@ export function* producedTexts(view: View, ref: number): Generator<string> {
   const memory = view.i32(rootOf(view, ref), streamWords.producers);
   if (memory === 0) return;
   const key = latin1(name.bytes, name.start, name.end);
-  const { added, most, recognized, seconds } = producerFigures(view, memory);
+  const { added, most, recognized, seconds } = producerStats(view, memory);
   yield settingsText(key, seconds, most);
   const producers = view.i32(memory, memoryWords.producers);
   const nameOf = (block: number): string => {
@@ -115,16 +115,16 @@ export function readProduced(text: string): Produced | undefined {
 }
 
 function messages([producer, ...parts]: readonly string[]): Produced['apply'] | undefined {
-  const told: { readonly message: Name; readonly entry: Id }[] = [];
+  const produced: { readonly message: Name; readonly entry: Id }[] = [];
   for (let i = 0; i + 1 < parts.length; i += 2) {
     const entry = idOf(parts[i + 1]);
     if (entry === undefined) return undefined;
-    told.push({ message: nameOf(parts[i]), entry });
+    produced.push({ message: nameOf(parts[i]), entry });
   }
-  if (told.length === 0) return undefined;
+  if (produced.length === 0) return undefined;
   return (producers, root) => {
     const memory = producers.memoryOf(root);
-    for (const { entry, message } of told) {
+    for (const { entry, message } of produced) {
       producers.remember(memory, nameOf(producer), message, entry);
     }
   };
@@ -136,7 +136,7 @@ function settings(parts: readonly string[]): Produced['apply'] | undefined {
     return parseInt64(bytes, 0, end) ?? -1n;
   });
   const isGood =
-    seconds > 0n && seconds <= secondsMax && most > 0n && most <= mostMax && !(added < 0n);
+    seconds > 0n && seconds <= secondsMax && most > 0n && most <= limitMax && !(added < 0n);
   if (!isGood || (parts.length !== 2 && parts.length !== 4)) return undefined;
   return (producers, root) => {
     const memory = producers.memoryOf(root);

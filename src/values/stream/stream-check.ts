@@ -61,6 +61,6 @@ function checkEntry(bytes: Uint8Array, fields: number): number {
     pieces = 2 * own;
   }
   if (!skip(bytes, pieces)) return -1;
-  const told = takeCount(bytes);
-  return told === pieces + ((flags & entryFlags.sameFields) === 0 ? 4 : 3) ? flags : -1;
+  const storedCount = takeCount(bytes);
+  return storedCount === pieces + ((flags & entryFlags.sameFields) === 0 ? 4 : 3) ? flags : -1;
 }

@@ -43,11 +43,11 @@ export const messageWords = { producer: 1, entry: 4 } as const;
 
 /** Upper limits for the retention time and for the messages per producer. */
 export const secondsMax = 86_400;
-export const mostMax = 10_000;
+export const limitMax = 10_000;
 
 /** The defaults of `stream-idmp-duration` and `stream-idmp-maxsize`. */
 export const defaultSeconds = 100;
-export const defaultMost = 100;
+export const defaultLimit = 100;
 
 /** Maximum number of expired messages removed per call. */
 const forgottenAtOnce = 100;
@@ -62,7 +62,7 @@ export interface Name {
 export class StreamProducers {
   /** `stream-idmp-duration` and `stream-idmp-maxsize`, for streams without their own settings. */
   secondsDefault = defaultSeconds;
-  mostDefault = defaultMost;
+  mostDefault = defaultLimit;
   /** Number of streams that have IDMP state. */
   size = 0;
   readonly #arena: Arena;
@@ -220,7 +220,7 @@ export class StreamProducers {
     const source = arena.i32(root, streamWords.producers);
     if (source === 0) return;
     const memory = this.memoryOf(copied);
-    const { added, most, recognized, seconds } = producerFigures(arena, source);
+    const { added, most, recognized, seconds } = producerStats(arena, source);
     this.configure(memory, seconds, most);
     const messages = new IdCursor(arena);
     const entry = new Id();
@@ -263,7 +263,7 @@ export class StreamProducers {
   }
 }
 
-export interface ProducerFigures {
+export interface ProducerStats {
   readonly seconds: number;
   readonly most: number;
   readonly producers: number;
@@ -272,7 +272,7 @@ export interface ProducerFigures {
   readonly recognized: bigint;
 }
 
-export function producerFigures(view: View, memory: number): ProducerFigures {
+export function producerStats(view: View, memory: number): ProducerStats {
   return {
     seconds: view.i32(memory, memoryWords.seconds),
     most: view.i32(memory, memoryWords.most),

@@ -19,7 +19,7 @@ import { IdTrees } from '../../structures/id-tree-editor.ts';
 import { byteLength, emptyBytes, headerBytes, nextAt, readOne } from '../../structures/listpack.ts';
 import { Listpacks } from '../../structures/listpack-editor.ts';
 import { rootOf } from '../value.ts';
-import type { ValueGround } from '../value-ground.ts';
+import type { ValueHost } from '../value-host.ts';
 import {
   entryFlags,
   greatestId,
@@ -73,7 +73,7 @@ export class Streams {
   /** Bytes of the node that has just become full, 0 for none. */
   #nodeBytes = 0;
 
-  constructor({ arena }: ValueGround) {
+  constructor({ arena }: ValueHost) {
     this.#arena = arena;
     this.#listpacks = new Listpacks(arena);
     this.#trees = new IdTrees(arena);

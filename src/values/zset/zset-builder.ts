@@ -12,7 +12,7 @@ import type { Hasher } from '../../structures/hasher.ts';
 import type { Tables } from '../../structures/table.ts';
 import type { Records } from '../records.ts';
 import { encodings, types } from '../value.ts';
-import type { ValueGround } from '../value-ground.ts';
+import type { ValueHost } from '../value-host.ts';
 import type { Zsets } from './zset.ts';
 import { createMember, memberScore, setMemberScore } from './zset-member.ts';
 
@@ -28,10 +28,10 @@ export class ZsetBuilder {
   #hash = 0;
   #record = 0;
 
-  constructor(ground: ValueGround, records: Records, zsets: Zsets) {
-    this.#arena = ground.arena;
-    this.#tables = ground.tables;
-    this.#hasher = ground.hasher;
+  constructor(host: ValueHost, records: Records, zsets: Zsets) {
+    this.#arena = host.arena;
+    this.#tables = host.tables;
+    this.#hasher = host.hasher;
     this.#records = records;
     this.#zsets = zsets;
   }

@@ -13,7 +13,7 @@ import type { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
 import { rootOf } from '../value.ts';
-import type { ValueGround } from '../value-ground.ts';
+import type { ValueHost } from '../value-host.ts';
 import { zsetRootWords } from './zset-cursor.ts';
 
 const foundMax = 64;
@@ -29,7 +29,7 @@ export class ZsetEnds {
   /** References to prefetch next. */
   readonly #places = new Int32Array(foundMax);
 
-  constructor({ arena, hasher, tables }: ValueGround, trees: OrderedTrees) {
+  constructor({ arena, hasher, tables }: ValueHost, trees: OrderedTrees) {
     this.#arena = arena;
     this.#tables = tables;
     this.#hasher = hasher;

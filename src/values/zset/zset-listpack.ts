@@ -179,7 +179,7 @@ export class ZsetListpacks {
 
   /** Inserts a pair in sort order. The bytes must not be in this listpack. */
   insert(root: number, score: number, bytes: Uint8Array, start: number, end: number): number {
-    const at = this.#placeFor(root, score, bytes, start, end);
+    const at = this.#insertionIndex(root, score, bytes, start, end);
     const scored = this.#insertScore(root, at, score);
     return this.#listpacks.insertBefore(scored, at, bytes, start, end);
   }
@@ -202,7 +202,13 @@ export class ZsetListpacks {
   }
 
   /** Returns the insertion point for a pair: the position of a member or of the terminator. */
-  #placeFor(root: number, score: number, bytes: Uint8Array, start: number, end: number): number {
+  #insertionIndex(
+    root: number,
+    score: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): number {
     const arena = this.#arena;
     const terminatorAt = byteLength(arena, root) - 1;
     const last = lastAt(arena, root);

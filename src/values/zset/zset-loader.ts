@@ -15,7 +15,7 @@ import { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
 import { rootOf } from '../value.ts';
-import type { ValueGround } from '../value-ground.ts';
+import type { ValueHost } from '../value-host.ts';
 import { zsetRootWords } from './zset-cursor.ts';
 import { createMember, memberScore } from './zset-member.ts';
 
@@ -42,7 +42,7 @@ export class ZsetLoader {
   readonly #runScores = new Float64Array(runMax);
   readonly #runRecords = new Int32Array(runMax);
 
-  constructor({ arena, hasher, tables }: ValueGround) {
+  constructor({ arena, hasher, tables }: ValueHost) {
     this.#arena = arena;
     this.#hasher = hasher;
     this.#tables = tables;

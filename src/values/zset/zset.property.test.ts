@@ -331,8 +331,8 @@ test('a sorted set sized for its first pairs does not move, and is not too large
   fc.assert(
     fc.property(pairs, (given) => {
       const arena = new PoisonedArena();
-      const ground = { arena, tables: new Tables(arena), hasher: new Hasher(1, 2) };
-      const { records, zsets } = new Values(ground);
+      const host = { arena, tables: new Tables(arena), hasher: new Hasher(1, 2) };
+      const { records, zsets } = new Values(host);
       const bytes = latin1Bytes(given.map(([, member]) => member).join(''));
       const bounds = new Int32Array(4 * given.length);
       let end = 0;

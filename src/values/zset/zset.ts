@@ -28,7 +28,7 @@ import { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { Tables } from '../../structures/table.ts';
 import { type Encoding, encodingOf, encodings, rootOf, setEncoding, setRoot } from '../value.ts';
-import type { ValueGround } from '../value-ground.ts';
+import type { ValueHost } from '../value-host.ts';
 import { ZsetCursor, zsetRootWords } from './zset-cursor.ts';
 import { ZsetEnds } from './zset-ends.ts';
 import { ZsetListpacks } from './zset-listpack.ts';
@@ -77,15 +77,15 @@ export class Zsets {
   #record = 0;
   #hash = 0;
 
-  constructor(ground: ValueGround) {
-    this.#arena = ground.arena;
-    this.#tables = ground.tables;
-    this.#hasher = ground.hasher;
-    this.#listpacks = new ZsetListpacks(ground.arena);
-    this.#trees = new OrderedTrees(ground.arena);
-    this.cursor = new ZsetCursor(ground.arena);
-    this.#inner = new ZsetCursor(ground.arena);
-    this.ends = new ZsetEnds(ground, this.#trees);
+  constructor(host: ValueHost) {
+    this.#arena = host.arena;
+    this.#tables = host.tables;
+    this.#hasher = host.hasher;
+    this.#listpacks = new ZsetListpacks(host.arena);
+    this.#trees = new OrderedTrees(host.arena);
+    this.cursor = new ZsetCursor(host.arena);
+    this.#inner = new ZsetCursor(host.arena);
+    this.ends = new ZsetEnds(host, this.#trees);
   }
 
   // Creation and freeing.

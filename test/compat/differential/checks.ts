@@ -20,7 +20,7 @@
  * An EXEC reply is compared element by element, using the check of each queued command.
  */
 import type { Reply } from '../../../src/resp/reply.ts';
-import { clientsText, describedText, infoText, slowText } from './figures.ts';
+import { clientsText, describedText, infoText, slowText } from './introspection.ts';
 import type { Received, Words } from './wire.ts';
 
 export interface Command {

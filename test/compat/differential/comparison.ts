@@ -17,7 +17,7 @@ import {
 import { deleteEverywhere, firstOfData, streamKeys } from './data.ts';
 import { isAvoided, knownAs, mayAffectWatchDifferently, type Replies } from './differences.ts';
 import { Generator, isDraw } from './generator.ts';
-import { firstOfReplicas, type Replicas, tellsOfReplicas } from './replica.ts';
+import { firstOfReplicas, type Replicas, reportsOnReplicas } from './replica.ts';
 import type { Kind } from './servers.ts';
 import type { Protocol, Side } from './side.ts';
 import { vectorKeys } from './sources/keys.ts';
@@ -54,7 +54,7 @@ export class Comparison {
   readonly known = new Map<string, number>();
   /** One difference of each kind, if the run continues after the first. */
   readonly unknown = new Map<string, Difference>();
-  goesOn = false;
+  keepsGoing = false;
   readonly #peer: Side;
   readonly #own: Side;
   readonly #kind: Kind;
@@ -74,7 +74,7 @@ export class Comparison {
   async run({ seed, commands, protocol }: Drawing): Promise<Difference | undefined> {
     const mayBeSent = (words: Words, isHeard: boolean): boolean =>
       !isAvoided(words, this.#kind, isHeard) &&
-      !(this.#replicas !== undefined && tellsOfReplicas(words));
+      !(this.#replicas !== undefined && reportsOnReplicas(words));
     const generator = new Generator(new Prng(seed), protocol, mayBeSent);
     const watches = new Watches((words) => mayAffectWatchDifferently(words, this.#kind));
     let digestAt = digestEvery;
@@ -149,7 +149,7 @@ export class Comparison {
     if (reload[1] === 'LOADAOF' && this.#kind.commands.has('vadd')) {
       await this.#both(({ server }) => deleteEverywhere(server, vectorKeys));
     }
-    // Peers leave consumers without entries out of the log. `followers.test.ts` checks our log.
+    // Peers leave consumers without entries out of the log. `propagation.test.ts` checks our log.
     if (reload[1] === 'LOADAOF') {
       const keys = await streamKeys(this.#own.server);
       if (keys.length > 0) await this.#both(({ server }) => deleteEverywhere(server, keys));
@@ -197,7 +197,7 @@ export class Comparison {
   /** Returns the difference to report, if any. Known differences are only counted. */
   #told(words: Words, [peer, own]: readonly string[]): Difference | undefined {
     if (peer === own || this.#isKnown(words, { peer, own })) return undefined;
-    if (this.goesOn) {
+    if (this.keepsGoing) {
       const kind = [...words.slice(0, 2), peer.slice(0, 9), own.slice(0, 9)].join(' ');
       if (!this.unknown.has(kind)) this.unknown.set(kind, { words, peer, own });
       return undefined;
@@ -292,9 +292,9 @@ export class Comparison {
     const ends = waiters.map((_, at): Words => ['CLIENT', 'UNBLOCK', idOf(waitersAt + at), end]);
     const unblocked = await this.#asked(batch.connection, ends);
     for (const [at, words] of waiters.entries()) {
-      const told = unblocked.map((side) => side[at].raw);
+      const reported = unblocked.map((side) => side[at].raw);
       const waited = await this.#both((side) => side.waited(at));
-      const replies = waited.map(([{ raw }], side) => `${raw}ended by hand: ${told[side]}`);
+      const replies = waited.map(([{ raw }], side) => `${raw}ended by hand: ${reported[side]}`);
       const differs = this.#told(words, replies);
       if (differs !== undefined) return differs;
     }

@@ -95,8 +95,10 @@ class Pair {
 
   async first(extent: Extent): Promise<Difference | undefined> {
     const indexes = Array.from({ length: databases }, (_, index) => String(index));
-    const told = await this.#both(indexes.map((database) => ({ database, ...exact('KEYS', '*') })));
-    const [peers, owns] = told.map((side) => side.map(({ reply }) => namesIn(reply).sort()));
+    const reported = await this.#both(
+      indexes.map((database) => ({ database, ...exact('KEYS', '*') })),
+    );
+    const [peers, owns] = reported.map((side) => side.map(({ reply }) => namesIn(reply).sort()));
     const at = owns.findIndex((keys, index) => keys.join() !== peers[index].join());
     if (at >= 0) {
       return { words: ['KEYS', String(at)], peer: shown(peers[at]), own: shown(owns[at]) };

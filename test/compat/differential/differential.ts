@@ -1,7 +1,7 @@
 /** Starts the two servers, compares them and reports the result. */
 import { Comparison, type Difference } from './comparison.ts';
 import type { Options } from './options.ts';
-import { Followed, type Replicas } from './replica.ts';
+import { ReplicaPair, type Replicas } from './replica.ts';
 import { RunningServer } from './servers.ts';
 import { shownStep, shrink } from './shrink.ts';
 import { Side } from './side.ts';
@@ -27,7 +27,10 @@ export async function differential(options: Options): Promise<Report> {
     if (!options.hasReplicas) {
       return await compared(options, [await starts[0]([]), await starts[1]([])]);
     }
-    const replicas = [await Followed.start(starts[0]), await Followed.start(starts[1])] as const;
+    const replicas = [
+      await ReplicaPair.start(starts[0]),
+      await ReplicaPair.start(starts[1]),
+    ] as const;
     return await compared(options, [replicas[0].primary, replicas[1].primary], replicas);
   } finally {
     for (const server of started) server.stop();
@@ -46,7 +49,7 @@ async function compared(
   for (const side of sides) await side.ask(0, [['CONFIG', 'RESETSTAT']]);
   const comparison = new Comparison(...sides, kind, replicas);
   const head = `seed ${seed}, protocol ${protocol}, peer ${kind.version}`;
-  comparison.goesOn = options.goesOn;
+  comparison.keepsGoing = options.keepsGoing;
   let found: Difference | undefined;
   try {
     found = await comparison.run(options);

@@ -8,10 +8,10 @@ import { commandTable } from './commands.ts';
 import type { Row, Sampled } from './families/family.ts';
 import { isCalm, isHarmless, keepsProtocol } from './guards.ts';
 import { blocked } from './scenarios/blocking.ts';
+import { guarded, killed, noise } from './scenarios/connections.ts';
 import { expired, paused, scanned, slow, watched } from './scenarios/data.ts';
 import { type Draws, exact, type Scenario } from './scenarios/draws.ts';
 import { monitored, notified, silenced, talk } from './scenarios/pubsub.ts';
-import { guarded, killed, noise } from './scenarios/visits.ts';
 import type { Protocol } from './side.ts';
 import { pick } from './sources/draws.ts';
 import { keptKeys } from './sources/keys.ts';
@@ -138,7 +138,7 @@ export class Generator implements Draws {
       const sent = isMutated ? mutated(this.prng, words) : words;
       if (!isHarmless(sent) || !keepsProtocol(sent, this.protocol)) continue;
       if (!this.#mayBeSent(sent, this.#isHeard)) continue;
-      const isExact = source.check === 'exact' && !tellsMore(sent);
+      const isExact = source.check === 'exact' && !hasVolatileReply(sent);
       if (isMutated) return [{ words: sent, check: isExact ? 'exact' : 'shape' }];
       if (/^sort/i.test(sent[0])) {
         return [...beforeSort(sent[1] ?? ''), { words: sent, check: source.check }];
@@ -209,7 +209,7 @@ function isFixed(words: Words): boolean {
 }
 
 /** Returns true if a valid form of the command may return times, sizes or random values. */
-function tellsMore(words: Words): boolean {
+function hasVolatileReply(words: Words): boolean {
   return /^(acl (genpass|log)|memory usage|xinfo (consumers|stream))$/i.test(
     words.slice(0, 2).join(' '),
   );

@@ -20,7 +20,7 @@ export interface Options {
   readonly peer: string;
   readonly hasReplicas: boolean;
   /** Lists one difference of each kind, for a peer that is new to the test. */
-  readonly goesOn: boolean;
+  readonly keepsGoing: boolean;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -55,6 +55,6 @@ export function readOptions(
     protocol: protocol as Protocol,
     peer: value('peer', 'redis-server'),
     hasReplicas: value('replicas', 'no') === 'yes',
-    goesOn: value('all', 'no') === 'yes',
+    keepsGoing: value('all', 'no') === 'yes',
   };
 }

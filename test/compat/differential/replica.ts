@@ -9,17 +9,17 @@ import { firstOfData } from './data.ts';
 import type { Kind, RunningServer } from './servers.ts';
 import type { Words } from './wire.ts';
 
-const looksMax = 3000;
-const lookMs = 20;
+const checksMax = 3000;
+const checkIntervalMs = 20;
 
 /** Returns true for commands that report replica offsets or addresses, which differ. */
-export function tellsOfReplicas(words: Words): boolean {
+export function reportsOnReplicas(words: Words): boolean {
   return /^(role|info|wait|waitaof)$/i.test(words[0]);
 }
 
 type Start = (more: readonly string[]) => Promise<RunningServer>;
 
-export class Followed {
+export class ReplicaPair {
   readonly primary: RunningServer;
   readonly replica: RunningServer;
 
@@ -28,12 +28,12 @@ export class Followed {
     this.replica = replica;
   }
 
-  static async start(start: Start): Promise<Followed> {
+  static async start(start: Start): Promise<ReplicaPair> {
     const port = `${await freePort()}`;
     const more = ['--repl-diskless-sync-delay', '0'];
     const primary = await start(['--port', port, '--bind', '127.0.0.1', ...more]);
     const replica = await start(['--replicaof', '127.0.0.1', port]);
-    const followed = new Followed(primary, replica);
+    const followed = new ReplicaPair(primary, replica);
     // MONITOR would show the replica's handshake.
     await followed.settled();
     return followed;
@@ -47,8 +47,8 @@ export class Followed {
 /** Waits until this server's replica has caught up. */
 export async function caughtUp(primary: RunningServer): Promise<void> {
   for (let looks = 0; !(await isCaughtUp(primary)); looks++) {
-    if (looks === looksMax) throw new Error(`no replica follows ${primary.name}`);
-    await new Promise((done) => setTimeout(done, lookMs));
+    if (looks === checksMax) throw new Error(`no replica follows ${primary.name}`);
+    await new Promise((done) => setTimeout(done, checkIntervalMs));
   }
 }
 
@@ -61,7 +61,7 @@ async function isCaughtUp(primary: RunningServer): Promise<boolean> {
 }
 
 /** The peer's replica and Starling's. */
-export type Replicas = readonly [peer: Followed, own: Followed];
+export type Replicas = readonly [peer: ReplicaPair, own: ReplicaPair];
 
 export async function firstOfReplicas(
   [peer, own]: Replicas,

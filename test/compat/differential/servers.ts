@@ -9,8 +9,8 @@ import { Wire } from './wire.ts';
 
 const ownPath = fileURLToPath(new URL('../../../src/bin/starling-server.js', import.meta.url));
 /** The maximum number of start-up polls. A count, unlike a timeout, survives a machine stall. */
-const looksMax = 10_000;
-const lookMs = 20;
+const checksMax = 10_000;
+const checkIntervalMs = 20;
 
 /** Redis 7.2.6 is 70206. Valkey versions are offset by `valkeyFrom`. */
 export type Version = number;
@@ -49,15 +49,15 @@ export class RunningServer {
   readonly path: string;
   readonly #child: ChildProcess;
   /** The server's working directory. */
-  readonly folder: string;
+  readonly directory: string;
   #output = '';
 
   private constructor(name: string, command: readonly string[], more: readonly string[]) {
     this.name = name;
-    this.folder = mkdtempSync(join(tmpdir(), 'compat-'));
-    this.path = join(this.folder, 'socket');
+    this.directory = mkdtempSync(join(tmpdir(), 'compat-'));
+    this.path = join(this.directory, 'socket');
     const args = [...command.slice(1), ...directives, ...more, '--unixsocket', this.path];
-    this.#child = spawn(command[0], args, { cwd: this.folder });
+    this.#child = spawn(command[0], args, { cwd: this.directory });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (bytes) => {
         this.#output += String(bytes);
@@ -82,11 +82,11 @@ export class RunningServer {
   ): Promise<RunningServer> {
     const server = new RunningServer(name, command, more);
     for (let looks = 0; !(await server.#isThere()); looks++) {
-      if (!server.isRunning || looks > looksMax) {
+      if (!server.isRunning || looks > checksMax) {
         server.stop();
         throw new Error(`${name} does not start:\n${server.#output}`);
       }
-      await new Promise((done) => setTimeout(done, lookMs));
+      await new Promise((done) => setTimeout(done, checkIntervalMs));
     }
     return server;
   }
@@ -131,7 +131,7 @@ export class RunningServer {
 
   stop(): void {
     this.#child.kill('SIGKILL');
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 

@@ -26,7 +26,7 @@ export async function shrink(
       deadline = 0;
       return false;
     });
-  const all = sent.flatMap(takenApart);
+  const all = sent.flatMap(splitSteps);
   let singles = sinceFlush(all);
   if (!(await differs(singles))) {
     singles = all;
@@ -44,7 +44,7 @@ export async function shrink(
   return singles.slice(-shownCommandsMax).flatMap(shownStep);
 }
 
-function takenApart(step: Step): Step[] {
+function splitSteps(step: Step): Step[] {
   if (step.is !== 'batch') return [step];
   const pieces: Step[] = [];
   let open: typeof step.commands = [];

@@ -11,7 +11,7 @@ export class Watches {
   readonly #isWatching = [false, false];
   readonly #isQueueing = [false, false];
 
-  /** `isTold` returns true for such a command. */
+  /** `hasMark` returns true for such a command. */
   constructor(isTold: (words: Words) => boolean) {
     this.#isTold = isTold;
   }

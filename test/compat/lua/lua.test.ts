@@ -41,8 +41,8 @@ function comparable(output: string): string[] {
 const isMissing = spawnSync('lua5.1', ['-v']).error !== undefined;
 
 test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'starling-lua-'));
-  const file = join(folder, 'program.lua');
+  const directory = mkdtempSync(join(tmpdir(), 'starling-lua-'));
+  const file = join(directory, 'program.lua');
   try {
     for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
       const hasCoroutines = seed % 2 === 0;
@@ -60,7 +60,7 @@ test('random programs print the same as with PUC Lua 5.1', { skip: isMissing }, 
       }
     }
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 
@@ -84,8 +84,8 @@ debug.sethook()
 io.stdout:write(table.concat(lines, ' '))`;
 
 test('lines begin where they do in PUC Lua 5.1', { skip: isMissing }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'starling-lua-'));
-  const [hook, file] = ['hook.lua', 'program.lua'].map((name) => join(folder, name));
+  const directory = mkdtempSync(join(tmpdir(), 'starling-lua-'));
+  const [hook, file] = ['hook.lua', 'program.lua'].map((name) => join(directory, name));
   writeFileSync(hook, hooking);
   try {
     for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
@@ -95,7 +95,7 @@ test('lines begin where they do in PUC Lua 5.1', { skip: isMissing }, () => {
       assert.equal(linesOf(text, file), peer.stdout, `seed ${seed}`);
     }
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 

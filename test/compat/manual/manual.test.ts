@@ -25,8 +25,8 @@ async function runSteps(terminal: Terminal, steps: readonly Step[]): Promise<voi
 
 // Most of the time is spent waiting for syncs, gossip and uploads, so pages run concurrently.
 test('the samples of the manual run as they are printed', { concurrency: 4 }, async (t) => {
-  const guides = ['operations', 'data-types', 'testing'].flatMap((folder) =>
-    readdirSync(new URL(folder, docs)).map((name) => `${folder}/${name}`),
+  const guides = ['operations', 'data-types', 'testing'].flatMap((directory) =>
+    readdirSync(new URL(directory, docs)).map((name) => `${directory}/${name}`),
   );
   const pages = ['getting-started.md', ...guides.filter((it) => it.endsWith('.md'))];
   const runs = pages.flatMap((page) => {

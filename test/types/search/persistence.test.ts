@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type StartServerOptions, startServer } from '../../../src/api/index.ts';
 import { schemaDump } from '../../../src/types/search/storage/testing.ts';
-import { scratchFolder } from '../../system/program.ts';
+import { scratchDirectory } from '../../system/program.ts';
 import { Client, debugging, until, type Words } from '../fixture.ts';
 
 const wordsOf = (line: string): Words => line.split(' ') as unknown as Words;
@@ -66,7 +66,7 @@ async function checkWrites(primary: Client, reader = primary): Promise<void> {
 }
 
 test('a background save, a restart and DEBUG RELOAD', async (t) => {
-  const dir = scratchFolder(t);
+  const dir = scratchDirectory(t);
   const { client } = await start(t, { dir });
   await fill(client);
   await check(client);
@@ -86,7 +86,7 @@ test('a background save, a restart and DEBUG RELOAD', async (t) => {
 for (const preamble of ['yes', 'no']) {
   test(`the AOF, before and after a rewrite with aof-use-rdb-preamble ${preamble}`, async (t) => {
     const directives = {
-      dir: scratchFolder(t),
+      dir: scratchDirectory(t),
       appendonly: 'yes',
       'aof-use-rdb-preamble': preamble,
     };
@@ -130,7 +130,7 @@ for (const load of ['disabled', 'swapdb']) {
 
 test('documents that are deleted in slices leave the replica and the AOF', async (t) => {
   const { client, server } = await start(t, {
-    dir: scratchFolder(t),
+    dir: scratchDirectory(t),
     appendonly: 'yes',
     'repl-diskless-sync-delay': 0,
   });
@@ -149,7 +149,7 @@ test('documents that are deleted in slices leave the replica and the AOF', async
 });
 
 test('a snapshot has the graph as it was when the snapshot began', async (t) => {
-  const dir = scratchFolder(t);
+  const dir = scratchDirectory(t);
   const { client } = await start(t, { dir });
   const graphIn = (path: string): string => {
     const file = readFileSync(join(dir, path), 'latin1');
@@ -193,7 +193,7 @@ test('the commands that a Redis primary sends', async (t) => {
 });
 
 test('a schema from a slot migration in Redis is restored once, and reaches the AOF', async (t) => {
-  const { client } = await start(t, { dir: scratchFolder(t), appendonly: 'yes' });
+  const { client } = await start(t, { dir: scratchDirectory(t), appendonly: 'yes' });
   const lines = ['HSET doc t lamp', 'FT.CREATE other SCHEMA t TAG', 'FT.ALIASADD taken other'];
   await client.runAll(lines.map(wordsOf));
   const schema = Buffer.from(
@@ -241,7 +241,7 @@ test('a replica without search is refused while there are indexes', async (t) =>
 });
 
 test('backup and restore, from a snapshot and the change log', async (t) => {
-  const backups = scratchFolder(t);
+  const backups = scratchDirectory(t);
   const { client } = await start(t, { 'enable-protected-configs': 'yes' });
   await fill(client);
   await client.run(
@@ -258,7 +258,7 @@ test('backup and restore, from a snapshot and the change log', async (t) => {
   await until(t, async () => (await client.info('backup_last_time')) !== '0');
   await client.run(...wordsOf('FT.ALIASADD later idx'));
   await client.waitFor('backup_changes_unsent_bytes', '0');
-  const dir = join(scratchFolder(t), 'restored');
+  const dir = join(scratchDirectory(t), 'restored');
   const program = fileURLToPath(new URL('../../../src/bin/starling-backup.js', import.meta.url));
   await promisify(execFile)(process.execPath, [program, 'restore', backups, dir]);
   const restored = (await start(t, { dir, appendonly: 'yes' })).client;

@@ -90,7 +90,7 @@ function createReader(builder: ValueBuilder, input: ModuleInput): TypeReader {
       if (count < 0) count = outcome;
       else numbers.push(input.value);
       if (numbers.length < count) return more;
-      const root = builder.ground.values.store(toyTag).create(numbers);
+      const root = builder.host.values.store(toyTag).create(numbers);
       builder.createCollection(toyTag, encodings.registered, root);
       return whole;
     },

@@ -3,8 +3,8 @@ import './register.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
-import { Asker, textOf } from '../../../src/sim/cluster/asker.ts';
 import type { ClusterMember } from '../../../src/sim/cluster/member.ts';
+import { RequestClient, textOf } from '../../../src/sim/cluster/request-client.ts';
 import { isPrimary, TestCluster } from '../../../src/sim/cluster/testing.ts';
 import { serverPort } from '../../../src/sim/simulation.ts';
 
@@ -24,9 +24,9 @@ function filled(replicasEach: number): TestCluster {
 /** Keeps a query in flight on each node. Returns the replies so far. */
 function keepQuerying({ members, world }: TestCluster): string[] {
   const replies: string[] = [];
-  const asker = new Asker(world.addMachine('reader').boot());
+  const requestClient = new RequestClient(world.addMachine('reader').boot());
   const query = (member: ClusterMember): void =>
-    asker.ask(member.machine.address, ['TOY.KEYS'], (reply) => {
+    requestClient.ask(member.machine.address, ['TOY.KEYS'], (reply) => {
       replies.push(textOf(reply));
       query(member);
     });
@@ -78,10 +78,10 @@ test("every shard applies the user's key patterns", () => {
   const [first, second] = cluster.members;
   const user = ['ACL', 'SETUSER', 'app', 'on', '>secret', '+@all', '~*1'];
   cluster.ask(first, ...user);
-  const asker = new Asker(cluster.world.addMachine('reader').boot());
+  const requestClient = new RequestClient(cluster.world.addMachine('reader').boot());
   const ask = (...words: string[]): string => {
     let text: string | undefined;
-    asker.ask(first.machine.address, words, (reply) => {
+    requestClient.ask(first.machine.address, words, (reply) => {
       text = textOf(reply);
     });
     cluster.until(() => text !== undefined);

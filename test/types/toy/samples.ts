@@ -1,7 +1,7 @@
 /** The conformance test of the toy type and of its auxiliary state; `toy.test.ts` runs them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scratchFolder } from '../../system/program.ts';
+import { scratchDirectory } from '../../system/program.ts';
 import { typeConformance } from '../conformance.ts';
 import { Client, Fixture, type Samples } from '../fixture.ts';
 import { toyType } from './descriptor.ts';
@@ -16,7 +16,7 @@ const fixture = new Fixture(toyType, samples);
 typeConformance(toyType, samples);
 
 test('auxiliary state is saved, rewritten, forked and cleared', async (t) => {
-  const directives = { dir: scratchFolder(t), appendonly: 'yes', 'aof-use-rdb-preamble': 'no' };
+  const directives = { dir: scratchDirectory(t), appendonly: 'yes', 'aof-use-rdb-preamble': 'no' };
   const { client, server } = await fixture.empty(t, directives);
   await client.run('TOY.LABEL', 'kept');
   const snapshot = await server.snapshot();

@@ -9,7 +9,7 @@ import { formatAllNotifyFlags, formatNotifyFlags, parseNotifyFlags } from '../no
 import { formatPercentile, parsePercentile } from '../percentile.ts';
 import { quote, quoteIfNeeded } from '../split-args.ts';
 import type { Address, ClientClass, OomScores } from '../values.ts';
-import type { Grammar, Wrong } from './special.ts';
+import type { Grammar, InvalidValue } from './special.ts';
 
 const wrongCount = 'wrong number of arguments';
 
@@ -72,7 +72,7 @@ function parseLimit(args: readonly string[]): ExactLimit | undefined {
   return int < 0 ? undefined : { hard, soft, seconds: int };
 }
 
-function limitWrong(what: string): Wrong {
+function limitWrong(what: string): InvalidValue {
   return { wrong: `${what} buffer limit configuration.` };
 }
 

@@ -40,11 +40,11 @@ export class IntegerSlot implements Slot {
     return this.#isGiven;
   }
 
-  set(args: readonly string[], _origin: Origin, scene: CheckContext): SetOutcome {
+  set(args: readonly string[], _origin: Origin, checkContext: CheckContext): SetOutcome {
     const parsed = this.#parse(args[0]);
     if (parsed === undefined) return { wrong: this.#unreadable() };
     const value = BigInt.asIntN(64, parsed);
-    const wrong = this.#outOfBounds(value) ?? this.row.check?.(Number(value), scene);
+    const wrong = this.#outOfBounds(value) ?? this.row.check?.(Number(value), checkContext);
     if (wrong !== undefined) return { wrong };
     const before = this.#exact;
     this.#isGiven = true;
@@ -53,7 +53,7 @@ export class IntegerSlot implements Slot {
   }
 
   /** Clamps the value to the row's `clampedTo` range. */
-  bend(): void {
+  clamp(): void {
     const [min, max] = this.row.clampedTo ?? [this.#value, this.#value];
     if (this.#value < min) this.#put(BigInt(min));
     else if (this.#value > max) this.#put(BigInt(max));

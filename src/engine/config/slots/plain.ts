@@ -27,11 +27,11 @@ export class BoolSlot implements Slot {
     return this.#value;
   }
 
-  set(args: readonly string[], _origin: Origin, scene: CheckContext): SetOutcome {
+  set(args: readonly string[], _origin: Origin, checkContext: CheckContext): SetOutcome {
     const word = asciiLower(untilNul(args[0]));
     if (word !== 'yes' && word !== 'no') return { wrong: "argument must be 'yes' or 'no'" };
     const value = word === 'yes';
-    const wrong = this.row.check?.(value, scene);
+    const wrong = this.row.check?.(value, checkContext);
     if (wrong !== undefined) return { wrong };
     const isChanged = value !== this.#value;
     this.#value = value;
@@ -69,9 +69,9 @@ export class TextSlot implements Slot {
     return this.#value;
   }
 
-  set(args: readonly string[], _origin: Origin, scene: CheckContext): SetOutcome {
+  set(args: readonly string[], _origin: Origin, checkContext: CheckContext): SetOutcome {
     const given = this.row.isBinary === true ? args[0] : untilNul(args[0]);
-    const wrong = this.row.check?.(given, scene);
+    const wrong = this.row.check?.(given, checkContext);
     if (wrong !== undefined) return { wrong };
     const value = this.row.normalize?.(given) ?? given;
     const isChanged = value !== this.#value;
@@ -161,13 +161,13 @@ export class FlagsSlot implements Slot {
     return this.#value;
   }
 
-  set(args: readonly string[], _origin: Origin, scene: CheckContext): SetOutcome {
+  set(args: readonly string[], _origin: Origin, checkContext: CheckContext): SetOutcome {
     const { choices, check, none = noFlags } = this.row;
     const words = args.map((arg) => asciiLower(untilNul(arg)));
     const isKnown = words.every((word) => word === none || choices.includes(word));
     if (words.length === 0 || !isKnown) return refusal([none, ...choices]);
     const value = choices.filter((choice) => words.includes(choice));
-    const wrong = check?.(value, scene);
+    const wrong = check?.(value, checkContext);
     if (wrong !== undefined) return { wrong };
     const before = this.get();
     this.#value = value;

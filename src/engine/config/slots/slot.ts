@@ -25,7 +25,7 @@ export interface RewriteLines {
 export interface Slot {
   readonly name: string;
   readonly row: DirectiveRow;
-  set(args: readonly string[], origin: Origin, scene: CheckContext): SetOutcome;
+  set(args: readonly string[], origin: Origin, checkContext: CheckContext): SetOutcome;
   /** The value in the form of CONFIG GET. */
   get(): string;
   /** Returns a function that restores the current value and returns an error message, if any. */

@@ -2,7 +2,7 @@
 import type { CheckContext, SpecialRow } from '../directive.ts';
 import type { Origin, RewriteLines, SetOutcome, Slot } from './slot.ts';
 
-export interface Wrong {
+export interface InvalidValue {
   readonly wrong: string;
 }
 
@@ -10,7 +10,7 @@ export interface Wrong {
 export interface Grammar<V> {
   readonly initial: V;
   /** Parses the new value, given the previous one. */
-  parse(args: readonly string[], before: V): { readonly value: V } | Wrong;
+  parse(args: readonly string[], before: V): { readonly value: V } | InvalidValue;
   format(value: V): string;
   rewrite(value: V, lines: RewriteLines): void;
   /** Apply only if the value changed. Other special directives are always applied, as in Redis. */
@@ -34,7 +34,7 @@ export class SpecialSlot<V> implements Slot {
     return this.#value;
   }
 
-  set(args: readonly string[], _origin: Origin, _scene: CheckContext): SetOutcome {
+  set(args: readonly string[], _origin: Origin, _checkContext: CheckContext): SetOutcome {
     const parsed = this.#grammar.parse(args, this.#value);
     if ('wrong' in parsed) return parsed;
     const before = this.get();

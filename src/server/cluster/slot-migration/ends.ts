@@ -83,7 +83,7 @@ export class SlotEnds implements MigrationEnds {
       case 'close':
         this.#close(step.job);
         return;
-      case 'tell':
+      case 'propagate':
         engine.feed?.command(0, step.words);
         if (engine.running === undefined) engine.feed?.unitEnds(false);
         return;
@@ -172,6 +172,6 @@ export class SlotEnds implements MigrationEnds {
 
   tick(): void {
     this.#inputBytesPeak = this.buffers.inputPeak;
-    for (const end of [...this.#exports.values(), ...this.#imports.values()]) end.look();
+    for (const end of [...this.#exports.values(), ...this.#imports.values()]) end.check();
   }
 }

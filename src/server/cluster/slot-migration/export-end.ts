@@ -18,7 +18,7 @@ import type { SnapshotOutcome } from '../../../persistence/snapshot-jobs.ts';
 import { pieceMemory, pieceOf, slotJob } from '../../../persistence/stream-job.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Connecting, Connection } from '../../../platform/network.ts';
-import { newerTypesIn } from '../../../replication/unable-replicas.ts';
+import { newerTypesIn } from '../../../replication/incompatible-replicas.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import { ReplyParser } from '../../../resp/reply-parser.ts';
 import { encodeRequest } from '../../../resp/request-writer.ts';
@@ -163,9 +163,9 @@ export class ExportEnd {
       if (!this.#isClosed) this.#mark();
     } else if (reply.is === 'array') {
       const [, , word = '', kind] = reply.items.map(textOf);
-      const told = asciiLower(word);
-      if (told === 'capa' && kind === 'mark') this.#marked();
-      this.#listener.heard(told);
+      const lowered = asciiLower(word);
+      if (lowered === 'capa' && kind === 'mark') this.#marked();
+      this.#listener.heard(lowered);
     } else {
       this.#listener.lost(`The target sent: ${error ?? reply.is}`);
     }
@@ -280,7 +280,7 @@ export class ExportEnd {
   /** Lets the snapshot job reuse the memory of the pieces that were sent. */
   #release(): void {
     const { snapshots } = this.#server;
-    if (this.#leaving > 0 && this.#isCopying) snapshots.tell(this.#leaving);
+    if (this.#leaving > 0 && this.#isCopying) snapshots.sendToJob(this.#leaving);
     this.#leaving = 0;
   }
 
@@ -296,7 +296,7 @@ export class ExportEnd {
   awaitTarget(): void {
     this.#isAwaited = true;
     this.#mark();
-    if (!this.#sendsMarksBack) this.look();
+    if (!this.#sendsMarksBack) this.check();
   }
 
   #mark(): void {
@@ -307,13 +307,13 @@ export class ExportEnd {
   #marked(): void {
     this.#sendsMarksBack = true;
     if (!this.#isAwaited) return;
-    const wayUs = this.#server.platform.clock.monotonicUs() - this.#markedUs;
-    if (wayUs <= caughtUpRoundTripUs + moreUs * this.#marks++) this.#caughtUp();
+    const roundTripUs = this.#server.platform.clock.monotonicUs() - this.#markedUs;
+    if (roundTripUs <= caughtUpRoundTripUs + moreUs * this.#marks++) this.#caughtUp();
     else this.#mark();
   }
 
   /** Called on every tick. */
-  look(): void {
+  check(): void {
     if (this.pendingBytes > waitingBytesMax) {
       this.#listener.lost('Too many changes are waiting to be sent to the target');
       return;

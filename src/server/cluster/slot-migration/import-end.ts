@@ -55,7 +55,7 @@ export class ImportEnd implements Inflow {
     this.#stream = new PrimaryStream(server.engine, this.session, server.batch, {
       needsAll: true,
       applied() {},
-      complain: (line) => server.log.write('warning', line),
+      reportError: (line) => server.log.write('warning', line),
     });
     connection.setHeld(true);
     connection.divert(this);
@@ -92,7 +92,7 @@ export class ImportEnd implements Inflow {
   }
 
   /** Applies the buffered data once a pause has ended. Called on every tick. */
-  look(): void {
+  check(): void {
     const { pause, keyspace } = this.#server.engine;
     if (!this.#isHeld || this.#isClosed || pause.holds(keyspace.nowMs)) return;
     this.#isHeld = false;

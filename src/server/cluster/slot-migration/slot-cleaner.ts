@@ -7,7 +7,7 @@ import type { Server } from '../../server.ts';
 
 const budgetUs = 1000;
 const keysPerClockCheck = 32;
-const restMs = 1;
+const delayMs = 1;
 /** The retry interval during a pause, when no key may be deleted. */
 const pausedMs = 10;
 
@@ -57,7 +57,7 @@ export class SlotCleaner {
       }
       if (left === 0) at++;
       if (monotonicUs() < endUs) continue;
-      this.#later(job, at, restMs);
+      this.#later(job, at, delayMs);
       return;
     }
     this.#owner.cleaned(job);

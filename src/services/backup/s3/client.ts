@@ -13,7 +13,14 @@ import type { Platform } from '../../../platform/platform.ts';
 import type { WebAnswer, WebRequest } from '../../../platform/web.ts';
 import { bucketAddress } from './addresses.ts';
 import { CredentialChain } from './credentials.ts';
-import { element, refusal, restBeforeTry, textOf, type Verdict, verdictOf } from './responses.ts';
+import {
+  backoffBeforeRetry,
+  element,
+  refusal,
+  textOf,
+  type Verdict,
+  verdictOf,
+} from './responses.ts';
 import type { S3Settings } from './settings.ts';
 import { escaped, queryText, type S3Credentials, signedHeaders } from './signature.ts';
 import { misconfigured, noBody, Transport } from './transport.ts';
@@ -142,7 +149,7 @@ export class S3Client {
 
   #retry(call: Call, failure: Failure): void {
     const { clock, random } = this.#platform;
-    const delayMs = restBeforeTry(call.retries++, random.float());
+    const delayMs = backoffBeforeRetry(call.retries++, random.float());
     if (delayMs === undefined) call.done(failure);
     else clock.after(delayMs, () => this.#attempt(call));
   }

@@ -55,8 +55,8 @@ export function refusal(service: 'S3' | 'STS', status: number, xml: string): Fai
 export type Verdict = 'good' | 'again' | 'clock' | 'keys' | 'region' | 'bad';
 
 const triesMax = 6;
-const restMsFirst = 250;
-const restMsMax = 20_000;
+const backoffMsFirst = 250;
+const backoffMsMax = 20_000;
 const passing: ReadonlySet<string> = new Set([
   'InternalError',
   'RequestTimeout',
@@ -76,9 +76,9 @@ export function verdictOf(status: number, code: string): Verdict {
 }
 
 /** Returns the backoff before a retry, or undefined to give up. `chance` is random in [0, 1). */
-export function restBeforeTry(tried: number, chance: number): number | undefined {
+export function backoffBeforeRetry(tried: number, chance: number): number | undefined {
   if (tried >= triesMax) return undefined;
-  const wholeMs = Math.min(restMsMax, restMsFirst * 2 ** tried);
+  const wholeMs = Math.min(backoffMsMax, backoffMsFirst * 2 ** tried);
   return Math.floor(wholeMs * (0.5 + chance / 2));
 }
 

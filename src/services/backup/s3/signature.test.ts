@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, createHmac } from 'node:crypto';
 import { test } from 'node:test';
-import { element, elements, partBytesOf, restBeforeTry, verdictOf } from './responses.ts';
+import { backoffBeforeRetry, element, elements, partBytesOf, verdictOf } from './responses.ts';
 import { escaped, queryText, signedHeaders } from './signature.ts';
 
 const nowMs = Date.UTC(2026, 11, 21, 14, 2, 59);
@@ -49,8 +49,8 @@ test('responses are parsed, and determine whether to retry', () => {
     ],
     ['good', 'again', 'again', 'bad', 'clock', 'keys', 'bad'],
   );
-  assert.equal(restBeforeTry(0, 0), 125);
-  assert.equal(restBeforeTry(6, 0), undefined);
+  assert.equal(backoffBeforeRetry(0, 0), 125);
+  assert.equal(backoffBeforeRetry(6, 0), undefined);
   const sizeBytes = 5e12;
   assert(Math.ceil(sizeBytes / partBytesOf(sizeBytes)) <= 10_000);
 });

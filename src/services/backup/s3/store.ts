@@ -37,16 +37,16 @@ export class S3Store implements BackupStore {
   /** Empty, or with a trailing slash. */
   readonly #prefix: string;
 
-  /** `place` is the part of the URL after `s3://`. */
-  constructor(platform: Platform, settings: S3Settings, place: string) {
-    const [bucket, ...parts] = place.split('/').filter((part) => part !== '');
+  /** `destination` is the part of the URL after `s3://`. */
+  constructor(platform: Platform, settings: S3Settings, destination: string) {
+    const [bucket, ...parts] = destination.split('/').filter((part) => part !== '');
     this.#platform = platform;
     this.#settings = settings;
     this.#client = new S3Client(platform, settings, bucket ?? '');
     this.#prefix = parts.map((part) => `${part}/`).join('');
   }
 
-  folders(done: Done<readonly string[]>): void {
+  directories(done: Done<readonly string[]>): void {
     const prefix = this.#prefix;
     this.#pages({ prefix, delimiter: '/' }, 'CommonPrefixes', (found) => {
       if (found instanceof Failure) done(found);
@@ -54,8 +54,8 @@ export class S3Store implements BackupStore {
     });
   }
 
-  list(folder: string, done: Done<readonly StoredFile[]>, after = ''): void {
-    const prefix = this.#key(folder, '');
+  list(directory: string, done: Done<readonly StoredFile[]>, after = ''): void {
+    const prefix = this.#key(directory, '');
     const start = after === '' ? {} : { 'start-after': prefix + after };
     this.#pages({ prefix, ...start }, 'Contents', (found) => {
       if (found instanceof Failure) {
@@ -98,8 +98,8 @@ export class S3Store implements BackupStore {
     next('');
   }
 
-  tidy(folder: string, done: Done<undefined>): void {
-    const prefix = this.#key(folder, '');
+  tidy(directory: string, done: Done<undefined>): void {
+    const prefix = this.#key(directory, '');
     const abortAll = (uploads: readonly string[]): void => {
       const [upload, ...rest] = uploads;
       if (upload === undefined) done(undefined);
@@ -124,8 +124,8 @@ export class S3Store implements BackupStore {
     this.#client.send({ method: 'DELETE', key, query: { uploadId } }, done);
   }
 
-  put(folder: string, name: string, body: Uint8Array, done: Done<undefined>): void {
-    const key = this.#key(folder, name);
+  put(directory: string, name: string, body: Uint8Array, done: Done<undefined>): void {
+    const key = this.#key(directory, name);
     this.#client.send({ method: 'PUT', key, headers: this.#headers(), body }, (answer) => {
       if (answer instanceof Failure) done(answer);
       // With an ETag the server confirms that it has stored a body that matches our digests.
@@ -159,11 +159,11 @@ export class S3Store implements BackupStore {
     check(1);
   }
 
-  stagingFolder(): undefined {
+  stagingDirectory(): undefined {
     return undefined;
   }
 
-  putFile(folder: string, name: string, path: string, done: Done<undefined>): void {
+  putFile(directory: string, name: string, path: string, done: Done<undefined>): void {
     const { disk } = this.#platform;
     const end = (failed: Failure | undefined): void => disk.unlink(path, () => done(failed));
     const stat = disk.statNow(path);
@@ -174,7 +174,7 @@ export class S3Store implements BackupStore {
       }
       const { sizeBytes } = stat;
       const partBytes = partBytesOf(sizeBytes);
-      const key = this.#key(folder, name);
+      const key = this.#key(directory, name);
       const closed = (failed: Failure | undefined): void =>
         file.close(() => {
           // If the response that completed an upload is lost, the retry no longer finds the upload.
@@ -187,7 +187,7 @@ export class S3Store implements BackupStore {
       }
       readWhole(file, 0, sizeBytes, (bytes) => {
         if (bytes instanceof Failure) closed(bytes);
-        else this.put(folder, name, bytes, closed);
+        else this.put(directory, name, bytes, closed);
       });
     });
   }
@@ -268,13 +268,13 @@ export class S3Store implements BackupStore {
   pathOf(): undefined {}
 
   readAt(
-    folder: string,
+    directory: string,
     name: string,
     { at, bytesMax }: { readonly at: number; readonly bytesMax: number },
     done: Done<Uint8Array>,
   ): void {
     const headers = { range: `bytes=${at}-${at + bytesMax - 1}` };
-    const key = this.#key(folder, name);
+    const key = this.#key(directory, name);
     this.#client.send({ method: 'GET', key, headers }, (answer) => {
       if (!(answer instanceof Failure)) {
         // Status 200 means that the server ignored the range.
@@ -286,14 +286,14 @@ export class S3Store implements BackupStore {
     });
   }
 
-  remove(folder: string, name: string, done: Done<undefined>): void {
-    this.#client.send({ method: 'DELETE', key: this.#key(folder, name) }, (answer) =>
+  remove(directory: string, name: string, done: Done<undefined>): void {
+    this.#client.send({ method: 'DELETE', key: this.#key(directory, name) }, (answer) =>
       done(answer instanceof Failure ? answer : undefined),
     );
   }
 
-  #key(folder: string, name: string): string {
-    return `${this.#prefix}${folder}/${name}`;
+  #key(directory: string, name: string): string {
+    return `${this.#prefix}${directory}/${name}`;
   }
 }
 

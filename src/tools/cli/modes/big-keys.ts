@@ -5,7 +5,7 @@
 
 import { quoteText } from '../../../base/words.ts';
 import { registeredTypes } from '../../../types/registry.ts';
-import { complain, failure, print } from '../output.ts';
+import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';
 import { askEach, databaseSize, KeyspaceScan } from './keyspace-scan.ts';
@@ -144,7 +144,7 @@ class BigKeySampler {
       if (reply === undefined) return 0;
       if (reply.is === 'integer') return Number(reply.value);
       const command = this.#measuresMemory ? 'MEMORY USAGE' : types[i]?.command;
-      complain(`Warning:  ${command} on ${quoteText(keys[i])} failed (may have changed type)`);
+      printError(`Warning:  ${command} on ${quoteText(keys[i])} failed (may have changed type)`);
       return 0;
     });
   }

@@ -4,7 +4,7 @@
  */
 
 import { quoteText } from '../../../base/words.ts';
-import { complain, failure, print } from '../output.ts';
+import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';
 import { askEach, databaseSize, KeyspaceScan } from './keyspace-scan.ts';
@@ -55,7 +55,7 @@ async function countersOf(session: Session, keys: readonly string[]): Promise<nu
   return replies.map((reply, i) => {
     if (reply?.is === 'integer') return Number(reply.value);
     if (reply?.is === 'error') throw failure(`Error: ${reply.text}`);
-    complain(`Warning: OBJECT freq on ${quoteText(keys[i])} failed (may have been deleted)`);
+    printError(`Warning: OBJECT freq on ${quoteText(keys[i])} failed (may have been deleted)`);
     return 0;
   });
 }

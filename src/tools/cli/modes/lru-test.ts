@@ -5,7 +5,7 @@
  */
 
 import { ConnectionLost } from '../connection.ts';
-import { complain, failure, print } from '../output.ts';
+import { failure, print, printError } from '../output.ts';
 import { padFixed } from '../printf.ts';
 import type { Session } from '../session.ts';
 
@@ -58,7 +58,7 @@ async function ask(session: Session, make: () => readonly string[]): Promise<str
   try {
     while (kinds.length < commandsAtOnce) {
       const reply = await session.nextReply();
-      if (reply.is === 'error') complain(reply.text);
+      if (reply.is === 'error') printError(reply.text);
       kinds.push(reply.is);
     }
   } catch (error) {

@@ -15,7 +15,7 @@ import type { Readable } from 'node:stream';
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import { ConnectionLost } from '../connection.ts';
 import { replyText } from '../format.ts';
-import { complain, Exit, print } from '../output.ts';
+import { Exit, print, printError } from '../output.ts';
 import type { Session } from '../session.ts';
 
 const sentinelBytes = 20;
@@ -55,7 +55,7 @@ class Pipe {
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
       if (!this.#timedOut) {
-        complain('Error reading replies from server');
+        printError('Error reading replies from server');
         throw new Exit(1);
       }
       this.errors++;
@@ -72,7 +72,7 @@ class Pipe {
     }
     this.replies++;
     if (reply.is === 'error') {
-      complain(reply.text);
+      printError(reply.text);
       this.errors++;
     }
     return false;
@@ -83,7 +83,7 @@ class Pipe {
     const { pipeTimeout } = this.#session.options;
     if (pipeTimeout <= 0) return;
     this.#timer = setTimeout(() => {
-      complain(`No replies for ${pipeTimeout} seconds: exiting.`);
+      printError(`No replies for ${pipeTimeout} seconds: exiting.`);
       this.#timedOut = true;
       this.#session.connection?.close();
     }, pipeTimeout * 1000);

@@ -5,7 +5,7 @@
 import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import { messageOf } from '../../failure.ts';
 import type { Connection } from '../connection.ts';
-import { complain, failure } from '../output.ts';
+import { failure, printError } from '../output.ts';
 import type { Session } from '../session.ts';
 import { fileName } from '../words.ts';
 import { receiveDataSet, replconf } from './sync.ts';
@@ -34,7 +34,7 @@ export async function saveDataSet(connection: Connection, file: string): Promise
     begins(totalBytes, marked) {
       isMarked = marked;
       const what = marked ? 'bytes of bulk transfer until EOF marker' : `${totalBytes} bytes`;
-      complain(`SYNC sent to master, writing ${what} to '${file}'`);
+      printError(`SYNC sent to master, writing ${what} to '${file}'`);
       output = open(file);
     },
     payload(bytes, start, end) {
@@ -43,7 +43,7 @@ export async function saveDataSet(connection: Connection, file: string): Promise
     },
   });
   connection.close();
-  complain(`Transfer finished with success${isMarked ? ` after ${savedBytes} bytes` : '.'}`);
+  printError(`Transfer finished with success${isMarked ? ` after ${savedBytes} bytes` : '.'}`);
   if (output !== standardOutput) finish(output, file);
 }
 

@@ -6,7 +6,7 @@ import { trimEnds } from '../../../base/ascii.ts';
 import { latin1 } from '../../../base/bytes.ts';
 import { type Connection, ConnectionLost } from '../connection.ts';
 import { formatCsv } from '../format.ts';
-import { complain, failure, print } from '../output.ts';
+import { failure, print, printError } from '../output.ts';
 import type { Session } from '../session.ts';
 import { nextBytes, receiveDataSet, replconf } from './sync.ts';
 
@@ -45,12 +45,12 @@ export async function followStream(session: Session, words: readonly string[]): 
 /** Discards the RDB payload and returns the stream bytes that arrived after it. */
 async function skipDataSet(connection: Connection): Promise<Uint8Array> {
   const first = await readAnswer(connection);
-  if (first.line.startsWith('+')) complain(`PSYNC replied ${first.line}`);
+  if (first.line.startsWith('+')) printError(`PSYNC replied ${first.line}`);
   const isPartial = first.line.startsWith('+CONTINUE');
   const how = isPartial ? 'Partial resync' : 'Full resync';
   if (isPartial) {
-    complain(`${how} with master...`);
-    complain(`${how} done. Logging commands from master.`);
+    printError(`${how} with master...`);
+    printError(`${how} done. Logging commands from master.`);
     return first.rest;
   }
   let receivedBytes = 0;
@@ -60,14 +60,14 @@ async function skipDataSet(connection: Connection): Promise<Uint8Array> {
       isMarked = marked;
       const count = marked ? '' : `${totalBytes} `;
       const end = marked ? ' until EOF marker' : '';
-      complain(`${how} with master, discarding ${count}bytes of bulk transfer${end}...`);
+      printError(`${how} with master, discarding ${count}bytes of bulk transfer${end}...`);
     },
     payload(_bytes, start, end) {
       receivedBytes += end - start;
     },
   });
   const after = isMarked ? ` after ${receivedBytes} bytes` : '';
-  complain(`${how} done${after}. Logging commands from master.`);
+  printError(`${how} done${after}. Logging commands from master.`);
   return rest;
 }
 

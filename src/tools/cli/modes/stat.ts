@@ -1,7 +1,7 @@
 /** Stat mode: prints one line of INFO statistics per interval, and a heading every 20 lines. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { replyText } from '../format.ts';
-import { complain, print } from '../output.ts';
+import { print, printError } from '../output.ts';
 import { persistentQuery } from '../persistent-query.ts';
 import type { Session } from '../session.ts';
 
@@ -19,7 +19,7 @@ export async function runStat(session: Session): Promise<number> {
   for (let line = 0; ; line++) {
     const reply = await persistentQuery(session, 'INFO');
     if (reply.is === 'error') {
-      complain(`ERROR: ${reply.text}`);
+      printError(`ERROR: ${reply.text}`);
       return 1;
     }
     const info = new Info(replyText(reply) ?? '');

@@ -6,14 +6,14 @@
  */
 import { Transfer, type TransferSink } from '../../../replication/transfer.ts';
 import { type Connection, ConnectionLost } from '../connection.ts';
-import { complain, failure } from '../output.ts';
+import { failure, printError } from '../output.ts';
 import type { Session } from '../session.ts';
 
 /** Sends REPLCONF. Returns false if the server refuses, as old versions do. */
 export async function replconf(session: Session, name: string, value: string): Promise<boolean> {
-  complain(`sending REPLCONF ${name} ${value}`);
+  printError(`sending REPLCONF ${name} ${value}`);
   const reply = await session.query('REPLCONF', name, value);
-  if (reply.is === 'error') complain(`REPLCONF ${name} error: ${reply.text}`);
+  if (reply.is === 'error') printError(`REPLCONF ${name} error: ${reply.text}`);
   return reply.is !== 'error';
 }
 

@@ -92,7 +92,7 @@ export function arrpop(ctx: Context): void {
     const out = new TextBuffer();
     writeNode(array.element(at)!, out);
     editor.removeElements(array, [at, at + 1]);
-    return JsonNode.ofText(storeOf(ctx).ground, out.take());
+    return JsonNode.ofText(storeOf(ctx).host, out.take());
   });
   const first = popped.find((value) => value !== undefined);
   if (first !== undefined) changed(ctx, 'json.arrpop');

@@ -98,7 +98,7 @@ export function arrindex(ctx: Context): void {
   const start = count > 4 ? integerAt(ctx, 4) : 0;
   const stop = count > 5 ? integerAt(ctx, 5) : 0;
   if (count > 6) fail(wrongArity('json.arrindex'));
-  const wanted = JsonNode.ofText(storeOf(ctx).ground, jsonAt(ctx, 3, 'ERR '));
+  const wanted = JsonNode.ofText(storeOf(ctx).host, jsonAt(ctx, 3, 'ERR '));
   answer(ctx, queries.arrindex, (array) => {
     const length = array.count();
     // A start past the end means the last element, and a stop of 0 means the end.

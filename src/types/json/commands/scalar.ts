@@ -63,7 +63,7 @@ function arithmetic(operation: Arithmetic): (ctx: Context) => void {
     const isNumber = (node: JsonNode) => isNumeric(node.kind);
     let results: (Operand | undefined)[] = matches.map(() => undefined);
     if (matches.some(isNumber)) {
-      const argument = JsonNode.ofText(storeOf(ctx).ground, jsonAt(ctx, 3, 'ERR '));
+      const argument = JsonNode.ofText(storeOf(ctx).host, jsonAt(ctx, 3, 'ERR '));
       if (!isNumber(argument)) fail('bad input number');
       results = calculateAll(matches, operation, operandOf(argument));
       checkGrowth(editor, matches.length * numberBytesMax);

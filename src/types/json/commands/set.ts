@@ -151,7 +151,7 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   return () => {
     // Deeper targets come first, so that no change removes a target that is still due.
     for (const location of [...new Set(locate(targets))].sort((a, b) => b.depth - a.depth)) {
-      if (isMerge) mergePatch(editor, location, JsonNode.ofText(store.ground, value));
+      if (isMerge) mergePatch(editor, location, JsonNode.ofText(store.host, value));
       else editor.replace(location.find(editor)!, value);
     }
   };

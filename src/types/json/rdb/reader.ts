@@ -75,7 +75,7 @@ export class JsonReader implements TypeReader {
   }
 
   #create(text: JsonText): number {
-    const store = this.#builder.ground.values.store(jsonTag);
+    const store = this.#builder.host.values.store(jsonTag);
     const root = store.builder.block(store.parser.parseLoaded(text));
     this.#builder.createCollection(jsonTag, encodings.registered, root);
     return whole;

@@ -2,7 +2,7 @@
  * C's `strftime` and `strptime` in the C locale and in UTC, for `timefmt` and `parsetime`. Date
  * libraries have other format languages, and depend on `Date` and the local time zone.
  */
-import { asciiLower, asciiUpper, isBlank } from '../../../base/ascii.ts';
+import { asciiLower, asciiUpper, isWhitespace } from '../../../base/ascii.ts';
 import { type CivilDate, dateOf, daysOf, weekdayOf } from '../../../base/calendar.ts';
 
 export const daySeconds = 86_400;
@@ -149,7 +149,7 @@ export function parseTime(text: string, pattern: string): number | undefined {
   const fields: Fields = {};
   let at = 0;
   for (const [whole, letter] of expanded(pattern).matchAll(/%[-_0^]?[EO]?([\0-\xff])|[\0-\xff]/g)) {
-    if (isBlank(whole[0]) || letter === 'n' || letter === 't') at = afterBlanks(text, at);
+    if (isWhitespace(whole[0]) || letter === 'n' || letter === 't') at = afterBlanks(text, at);
     else if (letter === undefined || letter === '%') at = text[at] === whole[0] ? at + 1 : -1;
     else at = readField(text, afterBlanks(text, at), synonyms[letter] ?? letter, fields);
     if (at < 0) return undefined;
@@ -159,7 +159,7 @@ export function parseTime(text: string, pattern: string): number | undefined {
 
 function afterBlanks(text: string, from: number): number {
   let at = from;
-  while (at < text.length && isBlank(text[at])) at++;
+  while (at < text.length && isWhitespace(text[at])) at++;
   return at;
 }
 

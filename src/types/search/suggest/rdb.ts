@@ -40,7 +40,7 @@ export class SuggestionReader implements TypeReader {
   #head(): number {
     const entries = this.#input.unsigned();
     if (entries < 0) return entries;
-    const root = this.#builder.ground.values.store(suggestionTag).create();
+    const root = this.#builder.host.values.store(suggestionTag).create();
     this.#builder.createCollection(suggestionTag, encodings.registered, root);
     this.#left = entries;
     return more;
@@ -58,7 +58,7 @@ export class SuggestionReader implements TypeReader {
     const documents = this.#version > 1 ? input.unsigned() : 0;
     if (documents < 0) return documents;
     if (Number.isNaN(score)) return input.input.fail('Invalid suggestion: the score is NaN');
-    const { arena, values } = this.#builder.ground;
+    const { arena, values } = this.#builder.host;
     values.store(suggestionTag).set(rootOf(arena, this.#builder.ref), { text, score, payload });
     this.#left--;
     return more;

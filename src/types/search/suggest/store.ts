@@ -9,7 +9,7 @@ import { longKeyWords, writeRecordKey } from '../../../structures/record.ts';
 import { relocateOrderedTree } from '../../../structures/relocation.ts';
 import type { TypeStore } from '../../../values/type-registry.ts';
 import { rootOf } from '../../../values/value.ts';
-import type { ValueGround } from '../../../values/value-ground.ts';
+import type { ValueHost } from '../../../values/value-host.ts';
 import { foldCase } from '../text/case-folding.ts';
 import {
   bitsOfScore,
@@ -26,7 +26,7 @@ export class SuggestionStore implements TypeStore {
   readonly #trees: OrderedTrees;
   readonly #cursor: TreeCursor;
 
-  constructor({ arena }: ValueGround) {
+  constructor({ arena }: ValueHost) {
     this.#arena = arena;
     this.#trees = new OrderedTrees(arena);
     this.#cursor = new TreeCursor(arena);

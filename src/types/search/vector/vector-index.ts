@@ -154,7 +154,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   // Changes.
 
   parse(input: FieldInput): readonly NodeImage[] | IndexingFailure | undefined {
-    if (!this.#memory.arena.isScarce) return this.#encoding.parse(input);
+    if (!this.#memory.arena.isLowOnMemory) return this.#encoding.parse(input);
     return new IndexingFailure('The vector indexes have reached their size limit');
   }
 

@@ -31,16 +31,16 @@ export function talk(draws: Draws): Step[] {
 }
 
 /** Keyspace notifications for random commands. */
-export function notified({ prng, heard }: Draws): Step[] {
+export function notified({ prng, heard: received }: Draws): Step[] {
   const classes = pick(prng, ['KEA', 'KA', 'Eg$', 'Exm', 'KEAm', 'Kzl', 'AKEn', 'KEAmn']);
   const set = (value: string): Step =>
     batchOn(0, exact('CONFIG', 'SET', 'notify-keyspace-events', value));
   return [
     listening(['RESET'], ['PSUBSCRIBE', '__key*__:*']),
     set(classes),
-    heard(),
+    received(),
     listening(['PING']),
-    heard(),
+    received(),
     set(''),
     listening(['RESET']),
   ];

@@ -1,0 +1,73 @@
+/**
+ * Helpful errors for method names that users know from Redis, other test libraries or fake timers.
+ * Using one throws an error that gives the correct name. The types do not declare these names.
+ */
+type Guesses = Readonly<Record<string, string>>;
+
+const ofNodes: Guesses = {
+  stop: 'close(), or kill() to restart it later',
+  shutdown: 'close()',
+  start: 'restart()',
+  disconnect: 'dropConnections()',
+  slow: 'delay(50)',
+  latency: 'delay(50)',
+  flushall: 'reset()',
+  flushAll: 'reset()',
+  flush: 'reset()',
+  clear: 'reset()',
+  fail: "failNext('GET')",
+  seed: 'load({ key: value })',
+  advance: "clock.advance('1 minute')",
+  tick: "clock.advance('1 minute')",
+};
+
+const ofGroups: Guesses = {
+  stop: 'close()',
+  shutdown: 'close()',
+  partition: 'cut(one, other)',
+  isolate: 'cut(node)',
+  disconnect: 'cut(one, other)',
+  reconnect: 'heal()',
+  flushall: 'reset()',
+  flushAll: 'reset()',
+  seed: 'load({ key: value })',
+  failover: 'kill() of the primary, then waitForPrimary() or waitForClusterOk()',
+  waitForFailover: 'waitForPrimary() or waitForClusterOk()',
+  advance: "clock.advance('1 minute')",
+  tick: "clock.advance('1 minute')",
+};
+
+const ofClocks: Guesses = {
+  tick: 'advance(1000)',
+  advanceBy: 'advance(1000)',
+  advanceTimersByTime: 'advance(1000)',
+  advanceTimersByTimeAsync: 'advance(1000)',
+  stop: 'freeze()',
+  pause: 'freeze()',
+  restore: 'reset()',
+};
+
+const tables = { ofNodes, ofGroups, ofClocks };
+
+/** Guessed properties. If they were undefined, a client would connect to its default address. */
+const properties: Guesses = { uri: 'url', connectionString: 'url' };
+
+/** Installs the guessed names. Call once for each class whose instances users receive. */
+export function addMethodHints(
+  held: { readonly prototype: object },
+  of: keyof typeof tables,
+): void {
+  const answer = (name: string, meant: string): never => {
+    throw new TypeError(`${name} does not exist; use ${meant}`);
+  };
+  for (const [name, meant] of Object.entries(tables[of])) {
+    if (name in held.prototype) continue;
+    const value = (): never => answer(`${name}()`, meant);
+    Object.defineProperty(held.prototype, name, { value, configurable: true, writable: true });
+  }
+  if (of !== 'ofNodes') return;
+  for (const [name, meant] of Object.entries(properties)) {
+    const get = (): never => answer(name, meant);
+    Object.defineProperty(held.prototype, name, { get, configurable: true });
+  }
+}

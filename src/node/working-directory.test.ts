@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { codeOf } from '../platform/trial.conformance.ts';
+import { guestDirectory, onWindows, processDirectory, socketPath } from './working-directory.ts';
+
+function scratch(t: TestContext): string {
+  const directory = realpathSync(mkdtempSync(join(tmpdir(), 'starling-folder-')));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+test('the process can enter directories with non-ASCII or invalid UTF-8 names', (t) => {
+  const before = process.cwd();
+  // Registered first, because Windows cannot remove a process's working directory.
+  t.after(() => process.chdir(before));
+  const scratchPath = scratch(t);
+  // On Windows all names are Unicode.
+  for (const name of ['\xc3\xa9t\xc3\xa9', ...(onWindows ? [] : ['caf\xe9'])]) {
+    const path = join(scratchPath, name);
+    mkdirSync(Buffer.from(path, 'latin1'));
+    assert.equal(processDirectory.change(path), undefined);
+    assert.equal(processDirectory.path, path);
+  }
+});
+
+test('a removed working directory has no name', {
+  skip: onWindows && 'it cannot be removed there',
+}, (t) => {
+  const before = process.cwd();
+  t.after(() => process.chdir(before));
+  const path = join(scratch(t), 'gone');
+  mkdirSync(path);
+  process.chdir(path);
+  rmSync(path, { recursive: true });
+  assert.equal(processDirectory.path, '');
+});
+
+test('a guest changes its own working directory, not that of the process', (t) => {
+  const scratchPath = scratch(t);
+  const before = process.cwd();
+  mkdirSync(join(scratchPath, 'été'));
+  const directory = guestDirectory();
+  assert.equal(directory.path, before);
+  assert.equal(directory.change(scratchPath), undefined);
+  assert.equal(directory.change('\xc3\xa9t\xc3\xa9'), undefined);
+  assert.equal(directory.path, join(scratchPath, '\xc3\xa9t\xc3\xa9'));
+  assert.equal(directory.at('log').toString(), join(scratchPath, 'été', 'log'));
+  assert.equal(directory.at('/log').toString(), '/log');
+  assert.equal(codeOf(directory.change('none')), 'ENOENT');
+  assert.equal(process.cwd(), before);
+});
+
+test('a socket whose path is too long for the system is refused', {
+  skip: onWindows && 'pipes have names of any length (pipe-name.test.ts)',
+}, (t) => {
+  const directory = guestDirectory();
+  directory.change(scratch(t));
+  assert.equal(typeof socketPath(directory, 'redis.sock'), 'string');
+  assert.equal(codeOf(socketPath(directory, 'x'.repeat(120))), 'ENAMETOOLONG');
+});

@@ -1,0 +1,47 @@
+/**
+ * Group commit: decides how long a turn collects changes that share one fsync.
+ *
+ * An fsync takes as long as many requests, so it should cover as many as possible. Clients that
+ * just got a reply usually send again at once, but the event loop may go idle before all of them
+ * have. A turn therefore continues:
+ *
+ * (1) while each event loop iteration brings new events, for up to `roundsMax` iterations;
+ * (2) without new events, while fewer clients are waiting than the previous turn replied to, for up
+ *     to an eighth of that turn's fsync time. A single client never waits.
+ */
+
+const roundsMax = 20;
+const shareOfSync = 1 / 8;
+/** Upper bound on the wait, because the event loop spins during it. */
+const quietUsMax = 500;
+
+export class GroupCommit {
+  #rounds = 0;
+  #eventsBefore = 0;
+  /** When the idle period began, or -1 if the last iteration brought events. */
+  #quietFromUs = -1;
+  /** Reply count and idle allowance from the last turn that wrote. */
+  #answered = 0;
+  #quietUs = 0;
+
+  /** Returns true if the turn continues. `events` is a running total; `waiting` counts clients. */
+  shouldContinue(events: number, waiting: number, nowUs: number): boolean {
+    const hasHappened = events !== this.#eventsBefore;
+    this.#eventsBefore = events;
+    if (hasHappened) {
+      this.#quietFromUs = -1;
+      return this.#rounds++ < roundsMax;
+    }
+    if (waiting >= this.#answered) return false;
+    if (this.#quietFromUs < 0) this.#quietFromUs = nowUs;
+    return nowUs - this.#quietFromUs < this.#quietUs;
+  }
+
+  /** Ends a turn that replied to `answered` clients after a write and fsync of `us` µs. */
+  ends(answered: number, us: number): void {
+    this.#rounds = 0;
+    this.#quietFromUs = -1;
+    this.#answered = answered;
+    this.#quietUs = Math.min(us * shareOfSync, quietUsMax);
+  }
+}

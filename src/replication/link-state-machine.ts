@@ -1,0 +1,213 @@
+/**
+ * The state machine of a replica's link: it decides when to connect, wait or disconnect. It takes
+ * events and returns effects.
+ *
+ *   connect ──▶ connecting ──▶ handshake ──▶ transfer ──▶ loading ──▶ connected
+ *      ▲                           └── partial resync ────────────────────▲
+ *      └──── any failure, in any state ◀──────────────────────────────────┘
+ *
+ *   link lost               reconnect immediately, up to `fastRetriesMax` times a second
+ *   transfer interrupted    the same, but once a second; likewise after a protocol error
+ *   primary unreachable     retry 10 times a second, logging only at debug level
+ *   payload unusable        retry with exponential backoff (`sync-failures.ts`)
+ */
+
+import type { StreamRefusal } from './stream.ts';
+import { SyncFailures } from './sync-failures.ts';
+
+export type LinkState =
+  | 'connect'
+  | 'connecting'
+  | 'handshake'
+  | 'transfer'
+  | 'loading'
+  | 'connected';
+
+export type LinkEffect =
+  | { readonly do: 'connect'; readonly isQuiet: boolean }
+  /** Close the connection and discard any partial payload. */
+  | { readonly do: 'disconnect' }
+  /** A unit was only partly applied, so the data matches no state of the primary. */
+  | { readonly do: 'forget' }
+  | { readonly do: 'log'; readonly level: 'debug' | 'notice' | 'warning'; readonly text: string };
+
+const secondMs = 1000;
+const fastRetriesMax = 100;
+const fastRetriesAfterProtocolError = 1;
+const seekPeriodMs = 90;
+const absences: readonly string[] = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'];
+
+const disconnect = { do: 'disconnect' } as const;
+
+export class LinkStateMachine {
+  readonly syncFailures = new SyncFailures();
+  state: LinkState = 'connect';
+  /** True if a primary may know our history, so that a partial resync can be attempted. */
+  known: boolean;
+  /** When data last arrived, and when the link went down (0 if it is up or has never been up). */
+  lastIoMs = 0;
+  downSinceMs = 0;
+  readonly #address: string;
+  /** The number of immediate reconnects in the current second. */
+  #fastRetries = 0;
+  /** The last attempt found the primary unreachable. */
+  #isAbsent = false;
+  /** This attempt is a fast retry, which is logged only at debug level. */
+  #isQuiet = false;
+
+  constructor(address: string, knows: boolean) {
+    this.#address = address;
+    this.known = knows;
+  }
+
+  // Events.
+
+  begun(nowMs: number, isQuiet: boolean): LinkEffect[] {
+    this.#isQuiet = isQuiet;
+    this.#isAbsent = false;
+    this.state = 'connecting';
+    this.lastIoMs = nowMs;
+    return [this.#attemptLog(`Connecting to MASTER ${this.#address}`, 'notice')];
+  }
+
+  /** The connection attempt failed. */
+  failed(code: string, message: string): LinkEffect[] {
+    this.#isAbsent = absences.includes(code);
+    return [
+      this.#attemptLog(`Error condition on socket for SYNC: ${message}`, 'warning'),
+      disconnect,
+    ];
+  }
+
+  /** The connection was lost. */
+  lost(reason: string): LinkEffect[] {
+    const effects: LinkEffect[] = [];
+    if (reason !== '') effects.push(log('notice', `Reading from client: ${reason}`));
+    if (this.state === 'transfer') {
+      effects.push(log('warning', 'I/O error trying to sync with MASTER: connection lost'));
+    } else if (this.state === 'handshake') {
+      const text = 'Master did not respond to command during SYNC handshake';
+      effects.push(log('warning', text));
+    }
+    if (this.state === 'transfer') {
+      return [
+        ...effects,
+        disconnect,
+        ...this.#retryNow(this.#again, fastRetriesAfterProtocolError),
+      ];
+    }
+    if (this.state !== 'connected') return [...effects, disconnect];
+    effects.push(log('notice', 'Connection with master lost.'));
+    if (this.known) effects.push(log('notice', 'Caching the disconnected master state.'));
+    const most = this.known ? fastRetriesMax : fastRetriesAfterProtocolError;
+    return [...effects, disconnect, ...this.#retryNow(this.#again, most)];
+  }
+
+  get #again(): string {
+    return `Reconnecting to MASTER ${this.#address}`;
+  }
+
+  /** The server has closed the connection, as `disconnect` requested. */
+  disconnected(nowMs: number): void {
+    if (this.state === 'connected') this.downSinceMs = nowMs;
+    this.state = 'connect';
+  }
+
+  /** The RDB payload could not be used. */
+  fullSyncFailed(reason: string, nowMs: number): LinkEffect[] {
+    this.syncFailures.fullSyncFailed(reason, nowMs);
+    const seconds = this.syncFailures.waitMs(nowMs) / secondMs;
+    if (seconds === 0) {
+      const why = `Reconnecting to MASTER ${this.#address} after failure`;
+      return [disconnect, ...this.#retryNow(why, fastRetriesAfterProtocolError)];
+    }
+    const why = `The data set of the master cannot be used: ${reason}`;
+    return [disconnect, log('warning', `${why}. Retrying the full sync in ${seconds} seconds.`)];
+  }
+
+  /** A full sync would discard lost writes that cannot be saved. */
+  unsaved(reason: string, nowMs: number): LinkEffect[] {
+    this.syncFailures.fullSyncFailed(reason, nowMs);
+    const seconds = Math.max(1, this.syncFailures.waitMs(nowMs) / secondMs);
+    const text =
+      `Lost writes: ${reason}. Until they are saved, this server keeps its data and does not ` +
+      `replicate from ${this.#address}. Free some disk space. The next attempt is in ${seconds} ` +
+      's; REPLICAOF with the same address retries immediately.';
+    return [disconnect, log('warning', text)];
+  }
+
+  /** The stream contains a protocol error. */
+  protocolError(): LinkEffect[] {
+    this.known = false;
+    return this.lost('');
+  }
+
+  /** The stream contains a command that cannot be run. Replication stops before it. */
+  refused({ isTorn, text }: StreamRefusal, offset: number): LinkEffect[] {
+    const line = log('warning', this.syncFailures.stop(text, offset));
+    return isTorn ? [{ do: 'forget' }, disconnect, line] : [disconnect, line];
+  }
+
+  /** The sync is complete and streaming begins. */
+  online(): void {
+    this.state = 'connected';
+    this.downSinceMs = 0;
+    this.known = true;
+    this.syncFailures.clear();
+  }
+
+  // Timers.
+
+  /** Called on every tick. */
+  soon(nowMs: number): LinkEffect[] {
+    const isDue = nowMs - this.lastIoMs >= seekPeriodMs;
+    const seeks = this.#isAbsent && this.state === 'connect' && isDue;
+    return seeks ? [{ do: 'connect', isQuiet: true }] : [];
+  }
+
+  /** Called once a second. */
+  second(nowMs: number, timeoutMs: number): LinkEffect[] {
+    this.#fastRetries = 0;
+    // If the clock was set back, timestamps in the future would delay the timeout.
+    this.lastIoMs = Math.min(this.lastIoMs, nowMs);
+    this.downSinceMs = Math.min(this.downSinceMs, nowMs);
+    if (nowMs - this.lastIoMs > timeoutMs) {
+      if (this.state === 'connecting' || this.state === 'handshake') {
+        return [
+          log('warning', 'Timeout connecting to the MASTER...'),
+          disconnect,
+          ...this.#next(nowMs),
+        ];
+      }
+      if (this.state === 'transfer') {
+        const text =
+          'Timeout receiving bulk data from MASTER... If the problem persists try to set the ' +
+          "'repl-timeout' parameter in redis.conf to a larger value.";
+        return [log('warning', text), disconnect, ...this.#next(nowMs)];
+      }
+      if (this.state === 'connected') {
+        return [log('warning', 'MASTER timeout: no data nor PING received...'), ...this.lost('')];
+      }
+    }
+    return this.state === 'connect' ? this.#next(nowMs) : [];
+  }
+
+  #next(nowMs: number): LinkEffect[] {
+    return this.syncFailures.waitMs(nowMs) === 0 ? [{ do: 'connect', isQuiet: false }] : [];
+  }
+
+  /** Reconnects immediately, at most `most` times a second; after that the timer does it. */
+  #retryNow(why: string, most: number): LinkEffect[] {
+    if (this.#fastRetries >= most) return [];
+    this.#fastRetries++;
+    return [log('notice', why), { do: 'connect', isQuiet: false }];
+  }
+
+  #attemptLog(text: string, level: 'notice' | 'warning'): LinkEffect {
+    return log(this.#isQuiet ? 'debug' : level, text);
+  }
+}
+
+function log(level: 'debug' | 'notice' | 'warning', text: string): LinkEffect {
+  return { do: 'log', level, text };
+}
