@@ -6,6 +6,7 @@ import { Prng } from '../../base/prng.ts';
 import type { Part, TestEngine } from '../../engine/testing.ts';
 import { feedAll, saved, testReader } from '../../persistence/rdb/testing.ts';
 import { rootOf } from '../../values/value.ts';
+import { Centroids, capacityOf } from '../t-digest/centroids.ts';
 import { tDigestFields } from '../t-digest/store.ts';
 import { configure, digestOf, names, newEngine } from './testing.ts';
 
@@ -196,4 +197,19 @@ test('a t-digest keeps the sign of a zero when it is loaded', () => {
   const digest = digestOf(engine);
   assert.equal(engine.run('RESTORE', 'k', 0, dump(engine, 'k'), 'REPLACE'), 'OK');
   assert.equal(digestOf(engine), digest);
+});
+
+test('a t-digest of very many observations has no more centroids than can be loaded', () => {
+  const digest = new Centroids(1);
+  // From both ends inwards, each centroid is too heavy to join its neighbor.
+  const rising = [1, 1, 1e3, 1e6, 1e9, 1e12, 1e15].flatMap((weight) => [weight, 1]);
+  const weights = [...rising, ...rising.toReversed()];
+  const means = weights.map((_, i) => i);
+  const total = weights.reduce((sum, weight) => sum + weight);
+  digest.merge({ means, weights, total, min: 0, max: means.length });
+  assert.ok(digest.means.length <= capacityOf(1), `${digest.means.length} centroids`);
+  assert.equal(
+    digest.weights.reduce((sum, weight) => sum + weight),
+    total,
+  );
 });

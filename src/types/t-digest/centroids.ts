@@ -4,6 +4,7 @@
  * ends of the distribution, so extreme quantiles are the most accurate.
  *
  * (1) The centroids are sorted by their means, which lie between `min` and `max`.
+ * (2) They do not exceed the capacity, because no server could load the digest otherwise.
  */
 
 /** The number of centroids that Redis allocates, which the RDB encoding includes. */
@@ -37,13 +38,30 @@ export class Centroids {
     }
   }
 
-  /**
-   * Walks both sorted lists and joins each centroid to its predecessor if the size limit allows.
-   */
   merge(other: Pick<Centroids, 'max' | 'means' | 'min' | 'total' | 'weights'>): void {
     if (other.total === 0) return;
     const total = this.total + other.total;
-    const scale = this.compression / (2 * Math.PI * total * Math.log(total));
+    this.total = total;
+    this.min = Math.min(this.min, other.min);
+    this.max = Math.max(this.max, other.max);
+    // A loaded count can be at the limit of what can be loaded.
+    if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
+    let scale = this.compression / (2 * Math.PI * total * Math.log(total));
+    this.#join(other, scale);
+    // A low compression and very many observations can break (2). The caller refuses a total that
+    // is not exact.
+    while (this.means.length >= capacityOf(this.compression) && Number.isSafeInteger(total)) {
+      scale /= 2;
+      this.#join({ means: [], weights: [] }, scale);
+    }
+  }
+
+  /**
+   * Walks both sorted lists and joins each centroid to its predecessor if the size limit allows. A
+   * lower `scale` allows larger centroids.
+   */
+  #join(other: Pick<Centroids, 'means' | 'weights'>, scale: number): void {
+    const { total } = this;
     const means: number[] = [];
     const weights: number[] = [];
     let before = 0;
@@ -70,11 +88,6 @@ export class Centroids {
     }
     this.means = means;
     this.weights = weights;
-    this.total = total;
-    this.min = Math.min(this.min, other.min);
-    this.max = Math.max(this.max, other.max);
-    // A loaded count can be at the limit of what can be loaded.
-    if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
   }
 }
 
