@@ -38,6 +38,14 @@ test('a user runs what its rules allow, on the keys that they name', () => {
   assert.deepEqual(bob.run('APPEND', 'a1', 'x'), noCommand('append'));
 });
 
+test('the lines of an ACL file may end with LF, CRLF or CR', () => {
+  const { users } = testEngine(families).engine.acl;
+  for (const end of ['\n', '\r\n', '\r']) {
+    const read = users.read(`user ada on ~a*${end}user bob on >secret${end}`, 'file');
+    assert.deepEqual(typeof read === 'string' ? read : [...read.keys()], ['ada', 'bob']);
+  }
+});
+
 test('an ACL file keeps the last byte of each rule', () => {
   const { users } = testEngine(families).engine.acl;
   for (const text of ['l\xc3\xa0', '\xd0\xa0', '\xc3\x85']) {

@@ -132,7 +132,7 @@ export class Users {
   read(text: string, path: string): ReadonlyMap<string, User> | string {
     const users = new Map<string, User>();
     let errors = '';
-    for (const [i, line] of text.split('\n').entries()) {
+    for (const [i, line] of text.split(text.includes('\n') ? '\n' : '\r').entries()) {
       const words = trimEnds(line, ' \t\r\n').split(' ');
       if (words[0] !== '') errors += this.#readLine(words, `${path}:${i + 1}`, users, i + 1);
     }
