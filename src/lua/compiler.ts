@@ -2,9 +2,10 @@
  * Compiles the source of a chunk to a function. `writer.ts` describes the generated code and
  * explains why a script cannot inject anything into it.
  */
+import { bindingsOf, type ScriptEnvironment } from './bindings.ts';
 import { chunkName, nameRoom } from './chunk-name.ts';
 import { LuaError } from './error.ts';
-import { writeFunction } from './function-writer.ts';
+import { writeMain } from './function-writer.ts';
 import type { Heap } from './heap.ts';
 import { type Linkage, passing } from './linkage.ts';
 import { parse } from './parser.ts';
@@ -25,6 +26,8 @@ export interface Compiler {
   readonly canPause: boolean;
   /** Notified of each line. Tracing requires `canPause`. */
   readonly tracer: Tracer | undefined;
+  /** Enables the optimizations of `bindings.ts`. */
+  readonly script?: ScriptEnvironment;
 }
 
 export interface ChunkCode {
@@ -36,19 +39,21 @@ interface Translation {
   readonly canPause: boolean;
   readonly traces: boolean;
   readonly heap: Heap;
+  readonly script?: ScriptEnvironment | undefined;
 }
 
 /**
  * Translates a chunk to JavaScript, or throws a Lua syntax error. See `chunk-name.ts` for `name`.
  */
 export function translate(text: string, name: string, options: Translation): ChunkCode {
-  const { canPause, heap, traces } = options;
-  const writer = new ChunkWriter(canPause, traces);
+  const { canPause, heap, script, traces } = options;
   const source = chunkName(name, nameRoom.syntax);
   try {
+    const chunk = parse(text, source, heap);
+    const writer = new ChunkWriter(canPause, traces, canPause ? undefined : bindingsOf(chunk, script));
     // Site 0 is the position of a function that has not reached any other site yet.
     writer.site(1, undefined);
-    const main = writeFunction(writer, parse(text, source, heap));
+    const main = writeMain(writer, chunk.body);
     return { code: `'use strict';${writer.declarations()}return [${main}];`, writer };
   } catch (error) {
     // Code within Lua's own nesting limits may still overflow the JavaScript stack.
@@ -59,11 +64,12 @@ export function translate(text: string, name: string, options: Translation): Chu
 
 /** Compiles a chunk and binds it to the functions in `linkage`. */
 export function compile(text: string, name: string, compiler: Compiler): CompiledChunk {
-  const { canPause, linkage, tracer } = compiler;
+  const { canPause, linkage, script, tracer } = compiler;
   const { code, writer } = translate(text, name, {
     canPause,
     traces: tracer !== undefined,
     heap: linkage.R.heap,
+    script,
   });
   const source = chunkName(name, nameRoom.run);
   const { scopes, sites } = writer;

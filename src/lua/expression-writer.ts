@@ -51,6 +51,8 @@ export abstract class ExpressionWriter {
 
   /** Generates a single value. */
   value(expression: Expression): string {
+    const known = this.chunk.bindings?.constantOf(expression);
+    if (known !== undefined) return this.chunk.constant(known);
     switch (expression.is) {
       case 'constant':
       case 'local':
@@ -84,8 +86,9 @@ export abstract class ExpressionWriter {
   /** The name of a constant or a variable in the code. */
   #operand(expression: Extract<Expression, { is: 'constant' | 'local' | 'held' }>): string {
     if (expression.is === 'held') return expression.code;
-    if (expression.is === 'local') return `l${expression.variable.id}`;
-    return this.chunk.constant(expression.value);
+    if (expression.is === 'constant') return this.chunk.constant(expression.value);
+    const known = this.chunk.bindings?.constantOf(expression);
+    return known === undefined ? `l${expression.variable.id}` : this.chunk.constant(known);
   }
 
   /** Like `value`, for an operand that Lua's instruction refers to directly, without a load. */
@@ -113,10 +116,14 @@ export abstract class ExpressionWriter {
   /** Generates a call. `T` receives the callee's steps if it suspends, or else its results. */
   protected call(call: CallExpression): { readonly code: string; readonly called: string } {
     this.calls = true;
-    const called = this.temporaries.take();
     const name = calledName(call);
     const note = environmentNames.has(name?.name ?? '') ? 'R.caller=this,' : '';
     const site = `${note}${this.chunk.callSite(call.line, name)}`;
+    if (call.method === undefined && this.chunk.bindings?.isFunction(call.called) === true) {
+      const known = this.value(call.called);
+      return { code: this.#run(known, '', call.args, site), called: known };
+    }
+    const called = this.temporaries.take();
     const find = `${called} instanceof F||(${called}=O.callable(${called}))`;
     if (call.method === undefined) {
       const run = this.#run(called, '', call.args, site);
@@ -212,6 +219,8 @@ export abstract class ExpressionWriter {
   }
 
   #global(name: string, line: number): string {
+    const input = this.chunk.bindings?.input(name);
+    if (input !== undefined) return input;
     const site = this.chunk.site(line, undefined);
     return this.#finishing(`O.field(this.env,${this.chunk.key(name)},${site})`);
   }

@@ -5,6 +5,7 @@
  * Lua variables become `let` variables in the corresponding blocks, so each loop iteration has its
  * own, as closures require.
  */
+import type { Bindings } from './bindings.ts';
 import { ExpressionWriter } from './expression-writer.ts';
 import type {
   Block,
@@ -27,13 +28,22 @@ const slotsMax = 60_000;
 const stepCodeLength = 256;
 const stepsMax = 2000;
 
-export function writeFunction(chunk: ChunkWriter, body: FunctionBody): string {
-  return new FunctionWriter(chunk).function(body);
+const loops: ReadonlySet<Statement['is']> = new Set(['while', 'repeat', 'numeric-for', 'generic-for']);
+
+export function writeMain(chunk: ChunkWriter, body: FunctionBody): string {
+  return new FunctionWriter(chunk, chunk.bindings).function(body);
 }
 
 class FunctionWriter extends ExpressionWriter {
   #variables = 0;
   readonly #trace = new TraceWriter(this.chunk);
+  /** Set while writing code that runs at most once in each run of a script. */
+  #once: Bindings | undefined;
+
+  constructor(chunk: ChunkWriter, once: Bindings | undefined) {
+    super(chunk);
+    this.#once = once;
+  }
 
   /**
    * Generates the budget check for a call or loop iteration whose code is `body`. If the script is
@@ -55,7 +65,8 @@ class FunctionWriter extends ExpressionWriter {
     this.#trace.show(body.arg === undefined ? body.parameters : [...body.parameters, body.arg]);
     const block = this.#block(body.block);
     const ends = body.block.at(-1)?.is === 'return' ? '' : `${this.#trace.end(body)}return Z;`;
-    const code = `${arg}${block}${ends}`;
+    const code = `${arg}${this.#inputs()}${block}${ends}`;
+    const clearing = this.#once?.clearing() ?? '';
     const head = `let S=0,T${this.temporaries.declarations()};`;
     const list = parameters.join(',');
     const caught = `catch(e){throw pass(e,S)}`;
@@ -64,24 +75,46 @@ class FunctionWriter extends ExpressionWriter {
       const enter = `${head}let J=0;const G=D.enter();try{${count()}`;
       return `function*(${list}){${enter}${code}}${caught}finally{G.leave()}},true`;
     }
-    if (!this.calls) return `function(${list}){${head}${code}},false`;
+    if (!this.calls && clearing === '') return `function(${list}){${head}${code}},false`;
     if (this.chunk.canPause) {
       return `function*(${list}){${head}try{${count()}${code}}${caught}},true`;
     }
     // The JavaScript stack is small and its free space is unknown, so calls count their slots.
     const slots = frameSlots + this.#variables + this.temporaries.most;
     const enter = `if((R.slots+=${slots})>${slotsMax})deep();${count()}`;
-    const leave = `finally{R.slots-=${slots}}`;
+    const leave = `finally{R.slots-=${slots};${clearing}}`;
     return `function(${list}){${head}try{${enter}${code}}${caught}${leave}},false`;
   }
 
   protected override closure(body: FunctionBody): string {
-    return `close(this,${writeFunction(this.chunk, body)})`;
+    return this.#once?.define(this.#shared(body, this.#once)) ?? `close(this,${this.#inner(body)})`;
+  }
+
+  #inner(body: FunctionBody): string {
+    return new FunctionWriter(this.chunk, undefined).function(body);
+  }
+
+  /** Generates a function that all runs of a script share. */
+  #shared(body: FunctionBody, { globals }: Bindings): string {
+    return `new F(${this.#inner(body)},${this.chunk.constant(globals)},false)`;
+  }
+
+  /** Generates the code that copies a script's inputs to their variables. */
+  #inputs(): string {
+    const inputs = [...(this.#once?.usedInputs ?? [])];
+    return inputs
+      .map(([name, code]) => `${code}=O.field(this.env,${this.chunk.key(name)});`)
+      .join('');
   }
 
   #block(block: Block): string {
-    const write = (statement: Statement): string =>
-      this.#trace.statement() + this.#statement(statement);
+    const write = (statement: Statement): string => {
+      const once = this.#once;
+      if (loops.has(statement.is)) this.#once = undefined;
+      const code = this.#trace.statement() + this.#statement(statement);
+      this.#once = once;
+      return code;
+    };
     return this.#trace.block(() =>
       block.map((statement) => this.temporaries.during(() => write(statement))).join(''),
     );
@@ -97,12 +130,8 @@ class FunctionWriter extends ExpressionWriter {
         this.#trace.show(variables);
         return isEmpty ? this.#trace.nil(line) + code : code;
       }
-      case 'declare-function': {
-        const name = declared(statement.variable);
-        this.#trace.show([statement.variable]);
-        const mark = this.#trace.mark(statement.body.endLine);
-        return `let ${name};${mark}${name}=${this.closure(statement.body)};`;
-      }
+      case 'declare-function':
+        return this.#declareFunction(statement.variable, statement.body);
       case 'assign':
         return this.#assign(statement.targets, statement.values, statement.line);
       case 'call':
@@ -138,14 +167,42 @@ class FunctionWriter extends ExpressionWriter {
   }
 
   #declare(variables: readonly Variable[], values: readonly Expression[]): string {
-    this.#variables += variables.length;
-    if (values.length === 0) return `let ${variables.map(declared).join(',')};`;
-    if (variables.length === 1 && values.length === 1) {
-      return `let ${declared(variables[0])}=${this.value(values[0])};`;
+    const [only] = values;
+    const isSingle = variables.length === 1 && values.length === 1;
+    if (isSingle && only.is === 'function' && this.#once !== undefined) {
+      return this.#declareFunction(variables[0], only.body);
     }
+    this.#variables += variables.length;
+    if (values.length === 0) return variables.map((each) => this.#let(each, 'void 0')).join('');
+    for (const [i, value] of values.slice(0, variables.length).entries()) {
+      this.chunk.bindings?.declare(variables[i], value);
+    }
+    if (isSingle) return this.#let(variables[0], this.value(only));
     const { code, names } = this.#spread(values, variables.length);
-    const pairs = variables.map((variable, i) => `${declared(variable)}=${names[i]}`);
-    return `${code}let ${pairs.join(',')};`;
+    return code + variables.map((variable, i) => this.#let(variable, names[i])).join('');
+  }
+
+  #declareFunction(variable: Variable, body: FunctionBody): string {
+    const name = declared(variable);
+    const once = this.#once;
+    if (!variable.isAssigned) this.chunk.bindings?.declareFunction(variable);
+    if (once === undefined) {
+      this.#trace.show([variable]);
+      const mark = this.#trace.mark(body.endLine);
+      return `let ${name};${mark}${name}=${this.closure(body)};`;
+    }
+    if (variable.isAssigned) return this.#let(variable, this.closure(body));
+    once.define(this.#shared(body, once), name);
+    return '';
+  }
+
+  /** Generates the declaration of a variable. */
+  #let(variable: Variable, value: string): string {
+    const name = declared(variable);
+    if (this.chunk.bindings?.isConstant(variable) === true) return '';
+    if (this.#once === undefined || !variable.isCaptured) return `let ${name}=${value};`;
+    this.#once.addStatic(name);
+    return `${name}=${value};`;
   }
 
   /** Evaluates all values and adjusts them to `wanted` results, which `names` refers to. */

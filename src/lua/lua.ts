@@ -138,6 +138,15 @@ export class Lua {
     return compile(text, name, this.#compiler);
   }
 
+  /**
+   * Compiles a chunk that only the host calls, and from whose runs nothing is kept. `inputs` are
+   * the globals that the host sets before each run. Read-only tables must not change otherwise.
+   */
+  compileScript(text: string, name: string, inputs: readonly string[]): LuaFunction {
+    const script = { globals: this.globals, inputs };
+    return this.functionOf(compile(text, name, { ...this.#compiler, script }));
+  }
+
   functionOf(chunk: CompiledChunk): LuaFunction {
     return functionOf(chunk, this.globals);
   }

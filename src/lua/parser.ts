@@ -8,6 +8,7 @@ import { Lexer, tokens } from './lexer.ts';
 import type {
   Arm,
   Block,
+  Chunk,
   Expression,
   FunctionBody,
   Statement,
@@ -22,15 +23,15 @@ const targetsMax = 200;
 const codeBytesPerToken = 400;
 
 /** `source`: the name of the chunk, as errors show it. */
-export function parse(text: string, source: string, heap: Heap): FunctionBody {
+export function parse(text: string, source: string, heap: Heap): Chunk {
   const lexer = new Lexer(text, source, heap);
-  const body = new Parser(lexer).chunk();
+  const chunk = new Parser(lexer).chunk();
   heap.reserve(lexer.tokenCount * codeBytesPerToken);
-  return body;
+  return chunk;
 }
 
 class Parser extends ExpressionParser {
-  chunk(): FunctionBody {
+  chunk(): Chunk {
     const body: FunctionBody = {
       parameters: [],
       isVariadic: true,
@@ -44,7 +45,7 @@ class Parser extends ExpressionParser {
     body.block = this.statements();
     this.check(tokens.end);
     body.endLine = this.lexer.lastLine;
-    return body;
+    return { body, globalNames: this.scopes.globalNames };
   }
 
   protected override statements(): Block {
@@ -215,7 +216,6 @@ class Parser extends ExpressionParser {
 
   #localFunction(): Statement {
     const variable = this.scopes.create(this.name(), 0);
-    variable.isAssigned = true;
     this.scopes.show([variable]);
     return { is: 'declare-function', variable, body: this.body(false, this.lexer.line) };
   }

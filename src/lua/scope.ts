@@ -28,6 +28,8 @@ export interface Found {
 }
 
 export class Scopes {
+  /** The global variables that the chunk names. */
+  readonly globalNames = new Set<string>();
   readonly #lexer: Lexer;
   #current: FunctionScope | undefined;
   #count = 0;
@@ -105,6 +107,7 @@ export class Scopes {
       if (isUpvalue) this.#capture(variable, scope);
       return { variable, isUpvalue };
     }
+    this.globalNames.add(name);
     return undefined;
   }
 

@@ -4,6 +4,12 @@
  */
 import type { LuaValue } from './value.ts';
 
+export interface Chunk {
+  readonly body: FunctionBody;
+  /** The global variables that it names. */
+  readonly globalNames: ReadonlySet<string>;
+}
+
 /** A local variable or a parameter. */
 export interface Variable {
   /** Unique within the chunk. */

@@ -40,7 +40,7 @@ export function print(text: string, name: string, options: Partial<LuaOptions>):
   lua.globals.set('print', show);
   let stopped: Stop['why'] | undefined;
   try {
-    lua.call(lua.functionOf(lua.compile(text, `@${name}`)), []);
+    lua.call(lua.compileScript(text, `@${name}`, []), []);
   } catch (error) {
     if (error instanceof Stop) stopped = error.why;
     else if (error instanceof LuaError) lines.push(`error: ${describe(error.value, lua.heap)}`);

@@ -9,7 +9,7 @@
  * `t2` is a temporary. `T` carries a value from one step of an expression to the next, `S` is the
  * number of the current site, and `V` holds the varargs. Other upper-case letters and words are the
  * names in `Linkage`. In a traced script, `D` is its `ChunkTrace` and `G` the `Frame` of the
- * running function.
+ * running function. `c3` and `g0` are a function and an input of a script (`bindings.ts`).
  *
  * A chunk is generated in one of two modes:
  *
@@ -19,6 +19,7 @@
  *   receives their results, and it yields undefined when the budget is used up. `Machine` drives
  *   it.
  */
+import type { Bindings } from './bindings.ts';
 import type { Name, Site } from './error.ts';
 import { hashOfString } from './table.ts';
 import type { LuaValue } from './value.ts';
@@ -33,10 +34,13 @@ export class ChunkWriter {
   readonly traces: boolean;
   /** The names of the variables in each recorded scope. */
   readonly scopes: (readonly string[])[] = [];
+  /** Set only for the plain form of a script. */
+  readonly bindings: Bindings | undefined;
   readonly #constantIds = new Map<LuaValue, number>();
   readonly #siteIds = new Map<string, number>();
 
-  constructor(canPause: boolean, traces: boolean) {
+  constructor(canPause: boolean, traces: boolean, bindings: Bindings | undefined) {
+    this.bindings = bindings;
     this.canPause = canPause;
     this.traces = traces;
   }
@@ -99,12 +103,13 @@ export class ChunkWriter {
     return id;
   }
 
-  /** Generates the declarations of all constants. */
+  /** Generates the declarations of all constants. Unlike `const`, `var` is read without a check. */
   declarations(): string {
     const names = this.constants.map((value, id) =>
       typeof value === 'string' ? `k${id}=K[${id}],h${id}=H[${id}]` : `k${id}=K[${id}]`,
     );
-    return names.length === 0 ? '' : `const ${names.join(',')};`;
+    const constants = names.length === 0 ? '' : `var ${names.join(',')};`;
+    return constants + (this.bindings?.declarations() ?? '');
   }
 }
 

@@ -1,7 +1,7 @@
 /** The script cache, indexed by SHA-1. */
 import { asciiLower } from '../base/ascii.ts';
 import type { Args } from '../engine/args.ts';
-import type { CompiledChunk } from '../lua/compiler.ts';
+import type { LuaFunction } from '../lua/value.ts';
 
 /** Limit on scripts cached by EVAL alone, because some clients generate a new one per call. */
 const evalScriptsMax = 500;
@@ -12,9 +12,10 @@ export interface Script {
   /** The source code without the shebang. */
   readonly body: string;
   readonly flags: number;
-  readonly plain: CompiledChunk;
+  /** Compiled code belongs to one Lua state. A copy of the cache may be used with another. */
+  plain: LuaFunction;
   /** The pausable version, compiled on demand. */
-  pausing: CompiledChunk | undefined;
+  pausing: LuaFunction | undefined;
   /** A logical timestamp for LRU eviction. */
   lastUse: number;
 }

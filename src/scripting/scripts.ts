@@ -13,13 +13,12 @@ import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
 import type { Engine } from '../engine/engine.ts';
 import { fail } from '../engine/reply-error.ts';
-import type { CompiledChunk } from '../lua/compiler.ts';
 import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
 import { Stop } from '../lua/stop.ts';
 import type { LuaTable } from '../lua/table.ts';
-import { first } from '../lua/value.ts';
+import { first, type LuaFunction } from '../lua/value.ts';
 import { admit } from './admission.ts';
 import { requireRoom, rethrowAsReply } from './memory-refusal.ts';
 import { newRun, type ScriptRun } from './run.ts';
@@ -28,6 +27,7 @@ import { type Script, ScriptCache } from './script-cache.ts';
 import { readShebang } from './shebang.ts';
 
 const chunkName = '@user_script';
+const inputs = ['KEYS', 'ARGV'];
 
 export class Scripts {
   readonly #engine: Engine;
@@ -81,9 +81,9 @@ export class Scripts {
     return this.#plainLua;
   }
 
-  #compile(body: string): CompiledChunk {
+  #compile(body: string): LuaFunction {
     try {
-      return this.#plain.compile(body, chunkName);
+      return this.#plain.compileScript(body, chunkName, inputs);
     } catch (error) {
       if (!(error instanceof LuaError)) rethrowAsReply(error);
       return fail(`ERR Error compiling script (new function): ${String(error.value)}`);
@@ -106,6 +106,10 @@ export class Scripts {
   /** Runs a script for the client whose command is in the context, and replies. */
   eval(ctx: Context, script: Script, keyCount: number): void {
     this.cache.use(script);
+    if (script.plain.env !== this.#plain.globals) {
+      script.plain = this.#compile(script.body);
+      script.pausing = undefined;
+    }
     const run = this.#admit(ctx, script);
     requireRoom(this.#runner.machine.allowance, ctx.args);
     const [keys, values] = argumentsOf(ctx, keyCount);
@@ -121,7 +125,7 @@ export class Scripts {
     journal.write();
     try {
       setArguments(plain, keys, values);
-      plain.call(plain.functionOf(script.plain), []);
+      plain.call(script.plain, []);
       runner.reply(first(plain.machine.results));
       return true;
     } catch (error) {
@@ -135,13 +139,13 @@ export class Scripts {
     this.#pausing ??= runner.newLua(true, this.#json);
     const lua = this.#pausing;
     try {
-      script.pausing ??= lua.compile(script.body, chunkName);
+      script.pausing ??= lua.compileScript(script.body, chunkName, inputs);
       setArguments(lua, keys, values);
     } catch (error) {
       runner.replyFailure(lua, error);
       return true;
     }
-    return runner.begin(lua, lua.functionOf(script.pausing), []);
+    return runner.begin(lua, script.pausing, []);
   }
 }
 
