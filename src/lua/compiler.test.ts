@@ -1,23 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { translate } from './compiler.ts';
-import { Heap } from './heap.ts';
+import { newLua } from './testing.ts';
 
-const heap = new Heap(() => 2 ** 30);
+const { globals, heap } = newLua({});
+globals.isReadOnly = true;
+const script = { globals, inputs: ['x'] };
 
 /** Every word that the templates have, besides numbered names. */
 const words = new Set(
   (
-    'const return function try catch throw finally let if else while for break void typeof ' +
+    'var new return function try catch throw finally let if else while for break void typeof ' +
     'instanceof true false yield this number T S V K H e a b c f s p run suspends isNative env ' +
-    'steps budget slots caller push valueAt keyAt getNumber use strict pass ' +
+    'steps budget slots caller setString push valueAt keyAt getNumber use strict pass ' +
     'O R F B Q W Z one all yes floor pow isList close table list arg count tick deep seek next ' +
     'G D J line site begins sees enter leave follows ' +
     'inext callable field index setField setIndex arithmetic concat concatInner length equal less lessEqual ' +
     '__add __sub __mul __div __mod __pow __unm'
   ).split(' '),
 );
-const numbered = /^[lkht]\d+$/;
+const numbered = /^[cghklt]\d+$/;
 
 /** Returns the parts of the code that are not template words, numbered names or punctuation. */
 function strangers(code: string): string[] {
@@ -54,6 +56,7 @@ const programs: readonly string[] = [
   'local a, b, c = f(), ...; a.x, b[c], c = 1, 2, a; x = #a + -b * c ^ 2 % 3 / 4 - 5',
   'return a < b, a <= b, a > b, a >= b, a == b, a ~= b, a and b or c, not a, (...)',
   'local function f(...) return arg, getfenv(1), setfenv(f, {}) end return f(f(...))',
+  'local t, a = type, x local function f() return t(a) end return f(function() end)',
 ];
 
 test('nothing of a script stands in its code', () => {
@@ -63,8 +66,10 @@ test('nothing of a script stands in its code', () => {
       [true, false],
       [true, true],
     ]) {
-      const { code } = translate(program, '=test', { canPause, traces, heap });
-      assert.deepEqual(strangers(code), [], `${program}\n${code}`);
+      for (const form of [{}, { script }]) {
+        const { code } = translate(program, '=test', { canPause, traces, heap, ...form });
+        assert.deepEqual(strangers(code), [], `${program}\n${code}`);
+      }
     }
   }
 });

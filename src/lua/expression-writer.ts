@@ -359,6 +359,9 @@ export abstract class ExpressionWriter {
     const values = this.temporaries.take();
     let hasValues = false;
     const steps = items.map(({ key, value, line }, i) => {
+      if (key?.is === 'constant' && typeof key.value === 'string' && !this.chunk.traces) {
+        return `${target}.setString(${this.chunk.key(key.value)},${this.#direct(value)})`;
+      }
       if (key !== undefined) {
         const site = this.chunk.site(line, undefined);
         return `O.setIndex(${target},${this.#direct(key)},${this.#direct(value)},${site})`;

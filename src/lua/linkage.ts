@@ -38,7 +38,7 @@ export interface Linkage {
   readonly isList: (results: Results) => boolean;
   readonly close: (outer: LuaFunction, run: Run, suspends: boolean) => LuaFunction;
   readonly table: (arraySize: number, hashSize: number) => LuaTable;
-  readonly list: (table: LuaTable, values: readonly LuaValue[]) => LuaTable;
+  readonly list: (table: LuaTable, values: LuaValue[]) => LuaTable;
   readonly arg: (values: readonly LuaValue[]) => LuaTable;
   readonly count: (value: LuaValue, which: 0 | 1 | 2) => number;
   /** Called when a plain script has used up its budget. */
@@ -70,7 +70,7 @@ export interface LinkageParts {
 
 export function linkageOf({ state, operators, power, tick, next, inext }: LinkageParts): Linkage {
   const { heap } = state;
-  const list = (table: LuaTable, values: readonly LuaValue[]): LuaTable => {
+  const list = (table: LuaTable, values: LuaValue[]): LuaTable => {
     table.fill(values);
     return table;
   };
@@ -95,7 +95,7 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
     table: (arraySize, hashSize) => new LuaTable(heap, arraySize, hashSize),
     list,
     arg: (values) => {
-      const table = list(new LuaTable(heap, values.length, 1), values);
+      const table = list(new LuaTable(heap, values.length, 1), values.slice());
       table.set('n', values.length);
       return table;
     },

@@ -1,5 +1,7 @@
 /** Formats numbers as Lua does (%.14g), and parses whole strings like C's strtod. */
+import { latin1, writeLatin1 } from '../base/bytes.ts';
 import { formatGeneral, placePoint } from '../base/decimal.ts';
+import { integerLength, writeInteger } from '../base/number.ts';
 
 const precision = 14;
 const shortMax = 1e14;
@@ -8,48 +10,50 @@ const minus = 45;
 const point = 46;
 const zero = 48;
 
+/** The longest result of `writeNumber`, such as -1.2345678901234e-308. */
+export const numberBytesMax = 21;
+
+const scratch = new Uint8Array(numberBytesMax);
+
 export function numberText(value: number): string {
   if ((value | 0) === value && value !== 0) return `${value}`;
-  if (value === 0) return 1 / value < 0 ? '-0' : '0';
+  return latin1(scratch, 0, writeNumber(value, scratch, 0));
+}
+
+/** Writes the same as `numberText`. Returns the position after it. */
+export function writeNumber(value: number, target: Uint8Array, start: number): number {
+  if (Number.isNaN(value)) return writeLatin1('-nan', target, start);
+  let at = start;
+  if (value < 0 || Object.is(value, -0)) target[at++] = minus;
   const size = Math.abs(value);
-  if (size >= 1e-4 && size < shortMax) {
-    const text = Number.isInteger(size) ? `${size}` : fixedText(size);
-    if (text !== undefined) return value < 0 ? `-${text}` : text;
+  if (size < shortMax) {
+    if (Number.isInteger(size)) return writeInteger(size, target, at);
+    const end = size < 1e-4 ? -1 : writeFixed(size, target, at);
+    if (end >= 0) return end;
   }
-  if (Number.isNaN(value)) return '-nan';
-  if (size === Infinity) return value < 0 ? '-inf' : 'inf';
-  return (value < 0 ? '-' : '') + longText(size);
+  return writeLatin1(size === Infinity ? 'inf' : longText(size), target, at);
 }
 
 /**
  * Rounds by scaling to a 14-digit integer. The scale is exact and the product is off by less than
- * 0.01, so only a value that close to a tie needs the exact method; the result is then undefined.
+ * 0.01, so only a value that close to a tie needs the exact method; the result is then -1.
  */
-function fixedText(size: number): string | undefined {
+function writeFixed(size: number, target: Uint8Array, at: number): number {
   let places = 0;
   while (places < precision + 3 && size * powersOfTen[places] < shortMax / 10) places++;
-  const scaled = size * powersOfTen[places];
-  let digits = Math.round(scaled);
-  if (Math.abs(scaled - digits) > 0.48 || digits >= shortMax) return undefined;
-  for (let step = 8; step > 0; step >>= 1) {
-    const shorter = digits / powersOfTen[step];
-    if (step > places || !Number.isInteger(shorter)) continue;
-    digits = shorter;
-    places -= step;
-  }
-  if (places === 0) return `${digits}`;
-  const whole = Math.floor(digits / powersOfTen[places]);
-  return `${whole}.${padded(digits - whole * powersOfTen[places], places)}`;
-}
-
-/** V8 converts 31-bit integers much faster than larger ones. */
-function padded(value: number, width: number): string {
-  if (width <= 9) {
-    const text = `${value | 0}`;
-    return text.length === width ? text : text.padStart(width, '0');
-  }
-  const high = Math.floor(value / 1e9);
-  return padded(high, width - 9) + padded(value - high * 1e9, 9);
+  const scale = powersOfTen[places];
+  const scaled = size * scale;
+  const digits = Math.round(scaled);
+  if (Math.abs(scaled - digits) > 0.48 || digits >= shortMax) return -1;
+  const whole = Math.floor(digits / scale);
+  const fraction = digits - whole * scale;
+  let end = writeInteger(whole, target, at);
+  if (fraction === 0) return end;
+  target[end++] = point;
+  for (let zeros = places - integerLength(fraction); zeros > 0; zeros--) target[end++] = zero;
+  end = writeInteger(fraction, target, end);
+  while (target[end - 1] === zero) end--;
+  return end;
 }
 
 /** Parses `-?digits[.digits]` of at most 15 digits, which one division rounds correctly, or NaN. */

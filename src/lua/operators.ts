@@ -114,7 +114,7 @@ export class Operators {
 
   index(object: LuaValue, key: LuaValue): LuaValue {
     if (object instanceof LuaTable) {
-      const value = object.get(key);
+      const value = typeof key === 'number' ? object.getNumber(key) : object.get(key);
       if (value !== undefined || object.meta === undefined) return value;
     }
     return this.#indexByMeta(object, key);

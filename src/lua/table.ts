@@ -64,6 +64,14 @@ function hashOfNumber(value: number): number {
   return (words[0] + words[1]) >>> 0;
 }
 
+/** A hash part without its values. */
+export interface Layout {
+  readonly nodes: readonly LuaValue[];
+  readonly free: number;
+  /** The node of each key, or -1 if it has none. */
+  readonly places: readonly number[];
+}
+
 export class LuaTable extends LuaObject {
   #array: LuaValue[] = [];
   /** The keys 1 to `size` live in the array part. */
@@ -86,6 +94,40 @@ export class LuaTable extends LuaObject {
     if (hashSize > 0) this.#newNodes(hashSize);
   }
 
+  /** Creates a list. The table takes over the array. */
+  static ofList(heap: Heap, values: LuaValue[]): LuaTable {
+    const table = new LuaTable(heap, values.length, 0);
+    table.#adopt(values);
+    return table;
+  }
+
+  /** `fields` alternates the keys that the layout was made for with their values. The caller counts the memory of the nodes. */
+  static ofLayout(heap: Heap, layout: Layout, fields: readonly LuaValue[]): LuaTable {
+    const { free, places } = layout;
+    const table = new LuaTable(heap, 0, 0);
+    const nodes = layout.nodes.slice();
+    for (let i = 0; i < places.length; i++) {
+      if (places[i] >= 0) nodes[places[i] + 1] = fields[2 * i + 1];
+    }
+    table.#nodes = nodes;
+    table.#mask = nodes.length / width - 1;
+    table.#free = free;
+    return table;
+  }
+
+  /** Returns the layout of a table that has no array part and no other keys than these. */
+  layoutOf(keys: readonly LuaValue[]): Layout {
+    return {
+      nodes: this.#nodes.map((value, i) => (i % width === 1 ? undefined : value)),
+      free: this.#free,
+      places: keys.map((key) => this.#find(key, this.#placeOf(key, hashOf(key, this.#heap)))),
+    };
+  }
+
+  get hasHashPart(): boolean {
+    return this.#nodes !== noNodes;
+  }
+
   get(key: LuaValue): LuaValue {
     if (typeof key === 'string') return this.getString(key, hashOfString(key));
     if (typeof key === 'number') return this.getNumber(key);
@@ -99,7 +141,7 @@ export class LuaTable extends LuaObject {
     const nodes = this.#nodes;
     let at = (hash & this.#mask) * width;
     do {
-      if (nodes[at] === key) return nodes[at + 1];
+      if (nodes[at + 3] === hash && nodes[at] === key) return nodes[at + 1];
       at = nodes[at + 2] as number;
     } while (at >= 0);
     return undefined;
@@ -143,7 +185,7 @@ export class LuaTable extends LuaObject {
     const nodes = this.#nodes;
     let at = (hash & this.#mask) * width;
     do {
-      if (nodes[at] === key) {
+      if (nodes[at + 3] === hash && nodes[at] === key) {
         if (nodes[at + 1] === undefined) return false;
         nodes[at + 1] = value;
         return true;
@@ -205,18 +247,24 @@ export class LuaTable extends LuaObject {
     return place < size ? this.#array[place] : this.#nodes[(place - size) * width + 1];
   }
 
-  /** Assigns the values to the keys 1, 2 and so on, like the list part of a constructor. */
-  fill(values: readonly LuaValue[]): void {
+  /** Assigns the values to the keys 1, 2 and so on, like the list part of a constructor. The table may take over the array. */
+  fill(values: LuaValue[]): void {
     const count = values.length;
     if (count > this.#size) this.#resize(count, this.#nodes === noNodes ? 0 : this.#mask + 1);
     if (this.#array.length > 0) {
       for (let i = 0; i < count; i++) this.setNumber(i + 1, values[i]);
       return;
     }
-    this.#array = values.slice();
-    if (values.includes(undefined)) {
+    this.#adopt(values);
+  }
+
+  #adopt(values: LuaValue[]): void {
+    this.#array = values;
+    for (let i = 0; i < values.length; i++) {
+      if (values[i] !== undefined) continue;
       this.#hasHoles = true;
       this.#trim();
+      return;
     }
   }
 

@@ -80,6 +80,13 @@ export function many(results: Results): readonly LuaValue[] {
   return Array.isArray(results) ? results : [results as LuaValue];
 }
 
+/** Returns V8's canonical copy of a string. Two such copies are compared by their addresses. */
+export function internalized(text: string): string {
+  const names: Record<string, boolean> = Object.create(null);
+  names[text] = true;
+  return Object.keys(names)[0];
+}
+
 export function isTrue(value: LuaValue): boolean {
   return value !== undefined && value !== false;
 }

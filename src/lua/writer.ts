@@ -22,7 +22,7 @@
 import type { Bindings } from './bindings.ts';
 import type { Name, Site } from './error.ts';
 import { hashOfString } from './table.ts';
-import type { LuaValue } from './value.ts';
+import { internalized, type LuaValue } from './value.ts';
 
 export class ChunkWriter {
   readonly constants: LuaValue[] = [];
@@ -58,7 +58,7 @@ export class ChunkWriter {
     const isShared = !Object.is(value, -0);
     const known = isShared ? this.#constantIds.get(value) : undefined;
     if (known !== undefined) return `k${known}`;
-    const id = this.constants.push(value) - 1;
+    const id = this.constants.push(isName(value) ? internalized(value) : value) - 1;
     this.hashes.push(typeof value === 'string' ? hashOfString(value) : 0);
     if (isShared) this.#constantIds.set(value, id);
     return `k${id}`;
@@ -111,6 +111,11 @@ export class ChunkWriter {
     const constants = names.length === 0 ? '' : `var ${names.join(',')};`;
     return constants + (this.bindings?.declarations() ?? '');
   }
+}
+
+/** Returns true for a string that is short enough to be a likely table key. */
+function isName(value: LuaValue): value is string {
+  return typeof value === 'string' && value.length <= 64;
 }
 
 function nameKey(name: Name | undefined): string {

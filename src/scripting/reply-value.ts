@@ -12,7 +12,7 @@ import { latin1, textBytesMax } from '../base/bytes.ts';
 import { flat } from '../lua/heap.ts';
 import type { Lua } from '../lua/lua.ts';
 import { textNumber } from '../lua/number-text.ts';
-import type { LuaTable } from '../lua/table.ts';
+import { LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
 
 const dollar = 36;
@@ -147,9 +147,7 @@ export class ReplyReader {
     if (count < 0) return false;
     const values: LuaValue[] = [];
     for (let i = 0; i < count; i++) values.push(this.#value());
-    const table = this.#lua.newTable(0, 0);
-    table.fill(values);
-    return table;
+    return LuaTable.ofList(this.#lua.heap, values);
   }
 
   /** The table is not presized, so that `pairs` returns the same order as in Redis. */

@@ -1,6 +1,6 @@
 /** Encodes the arguments of `redis.call` as a request. All calls share one buffer. */
 import { writeLatin1 } from '../base/bytes.ts';
-import { formatDouble } from '../base/number.ts';
+import { formatDouble, integerBytesMax, writeInteger } from '../base/number.ts';
 import type { InnerRequest } from '../engine/frame.ts';
 import { Stop } from '../lua/stop.ts';
 import type { LuaValue } from '../lua/value.ts';
@@ -23,17 +23,29 @@ export class ScriptRequest implements InnerRequest {
     let at = 0;
     for (let i = 0; i < args.length; i++) {
       const arg = args[i];
-      let text: string;
-      if (typeof arg === 'string') text = arg;
-      else if (typeof arg === 'number') text = argumentText(arg);
-      else return false;
-      if (at + text.length > this.bytes.length) this.#grow(at + text.length);
       this.bounds[2 * i] = at;
-      at = writeLatin1(text, this.bytes, at);
+      if (typeof arg === 'string') at = this.#text(arg, at);
+      else if (typeof arg === 'number') at = this.#number(arg, at);
+      else return false;
       this.bounds[2 * i + 1] = at;
     }
     this.count = args.length;
     return true;
+  }
+
+  #text(text: string, at: number): number {
+    if (at + text.length > this.bytes.length) this.#grow(at + text.length);
+    return writeLatin1(text, this.bytes, at);
+  }
+
+  /** Writes a number with full precision, unlike Lua's own conversion to a string. */
+  #number(value: number, at: number): number {
+    if (!Number.isSafeInteger(value)) {
+      const isInt64 = Number.isInteger(value) && Math.abs(value) < 2 ** 63;
+      return this.#text(isInt64 ? BigInt(value).toString() : formatDouble(value), at);
+    }
+    if (at + integerBytesMax > this.bytes.length) this.#grow(at + integerBytesMax);
+    return writeInteger(value, this.bytes, at);
   }
 
   #grow(size: number): void {
@@ -42,11 +54,4 @@ export class ScriptRequest implements InnerRequest {
     grown.set(this.bytes);
     this.bytes = grown;
   }
-}
-
-/** Formats a number with full precision, unlike Lua's own conversion to a string. */
-function argumentText(value: number): string {
-  if (Number.isSafeInteger(value) && !Object.is(value, -0)) return `${value}`;
-  if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) return BigInt(value).toString();
-  return formatDouble(value);
 }

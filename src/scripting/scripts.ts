@@ -17,7 +17,7 @@ import { LuaError } from '../lua/error.ts';
 import { JsonSettings } from '../lua/library/json.ts';
 import type { Lua } from '../lua/lua.ts';
 import { Stop } from '../lua/stop.ts';
-import type { LuaTable } from '../lua/table.ts';
+import { LuaTable } from '../lua/table.ts';
 import { first, type LuaFunction } from '../lua/value.ts';
 import { admit } from './admission.ts';
 import { requireRoom, rethrowAsReply } from './memory-refusal.ts';
@@ -171,7 +171,5 @@ export function setArguments(lua: Lua, keys: readonly string[], values: readonly
 }
 
 export function listOf(lua: Lua, texts: readonly string[]): LuaTable {
-  const table = lua.newTable(0, 0);
-  table.fill(texts);
-  return table;
+  return LuaTable.ofList(lua.heap, texts.slice());
 }

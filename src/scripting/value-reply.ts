@@ -44,6 +44,10 @@ function writeInteger(reply: ReplyWriter, value: number): void {
 }
 
 function writeTable(target: ReplyTarget, table: LuaTable, depth: number): void {
+  if (!table.hasHashPart) {
+    writeList(target, table, depth);
+    return;
+  }
   const { reply } = target;
   const error = table.get('err');
   if (typeof error === 'string') {

@@ -50,11 +50,6 @@ export function numberAt(text: string, at: number, size: number): number {
   return value;
 }
 
-export function int64At(text: string, at: number): bigint {
-  take(text, at, 8);
-  return view.getBigInt64(0);
-}
-
 /** The low 32 bits of a number, rounded to the nearest integer, halves to even. */
 export function lowBits(value: number): number {
   view.setFloat64(0, value + 6755399441055744);

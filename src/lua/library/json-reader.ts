@@ -6,6 +6,7 @@ import { utf8Of } from '../../base/byte-text.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { shortDecimal, textNumber } from '../number-text.ts';
+import { RecordBuilder } from '../record.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { type LuaValue, nullPointer } from '../value.ts';
@@ -257,17 +258,17 @@ export class JsonReader {
   }
 
   #object(): LuaTable {
-    const table = new LuaTable(this.#heap, 0, 0);
+    const record = new RecordBuilder(this.#heap);
     let token = this.#next();
-    if (token === 'T_OBJ_END') return table;
+    if (token === 'T_OBJ_END') return record.finish();
     for (;;) {
       if (token !== 'T_STRING') this.#fail('object key string');
       const key = this.#value;
       this.#expect('T_COLON', 'colon');
       this.#next();
-      table.set(key, this.#read());
+      record.add(key, this.#read());
       token = this.#next();
-      if (token === 'T_OBJ_END') return table;
+      if (token === 'T_OBJ_END') return record.finish();
       if (token !== 'T_COMMA') this.#fail('comma or object end');
       token = this.#next();
     }

@@ -1,10 +1,10 @@
 /** The encoder and settings of `cjson`, compatible with lua-cjson 2.1. `json-reader.ts` decodes. */
 import { formatGeneral } from '../../base/decimal.ts';
+import { ByteBuilder } from '../byte-builder.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { numberText } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
-import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
 import { type LuaFunction, type LuaValue, nullPointer } from '../value.ts';
 import { type Args, intArg, isAbsent, type Library, plain, stringArg } from './arguments.ts';
@@ -154,30 +154,34 @@ function escapeAll(text: string): string {
   return text.replace(escaped, escapeOf);
 }
 
-/** For a short string, a loop is faster than calling `replace`. */
-function isShortAndPlain(text: string): boolean {
-  if (text.length > 64) return false;
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    if (code < 32 || code === 34 || code === 47 || code === 92 || code === 127) return false;
-  }
-  return true;
+/** Up to this length, a loop is faster than calling `replace`. */
+const shortStringMax = 256;
+const quote = 34;
+const comma = 44;
+const colon = 58;
+const openBracket = 91;
+const closeBracket = 93;
+const openBrace = 123;
+const closeBrace = 125;
+
+function needsEscape(code: number): boolean {
+  return code < 32 || code === quote || code === 47 || code === 92 || code === 127;
 }
 
 class JsonWriter {
-  readonly output: TextBuilder;
+  readonly output: ByteBuilder;
   readonly #settings: JsonSettings;
   #depth = 0;
 
   constructor(settings: JsonSettings, heap: Heap) {
     this.#settings = settings;
-    this.output = new TextBuilder(heap);
+    this.output = new ByteBuilder(heap);
   }
 
   write(value: LuaValue): void {
     const { output } = this;
     if (typeof value === 'string') this.#string(value);
-    else if (typeof value === 'number') output.add(this.#number(value));
+    else if (typeof value === 'number') this.#number(value);
     else if (typeof value === 'boolean') output.add(value ? 'true' : 'false');
     else if (value instanceof LuaTable) this.#table(value);
     else if (value === undefined || value === nullPointer) output.add('null');
@@ -186,23 +190,30 @@ class JsonWriter {
 
   #string(text: string): void {
     const { output } = this;
-    if (isShortAndPlain(text)) {
-      output.add(`"${text}"`);
-      return;
+    output.byte(quote);
+    if (text.length > shortStringMax) output.flush().addConverted(text, escapeAll);
+    else {
+      for (let i = 0; i < text.length; i++) {
+        const code = text.charCodeAt(i);
+        if (needsEscape(code)) output.add(escapeOf(text[i]));
+        else output.byte(code);
+      }
     }
-    output.add('"');
-    output.addConverted(text, escapeAll);
-    output.add('"');
+    output.byte(quote);
   }
 
-  #number(value: number): string {
+  #number(value: number): void {
+    if (Number.isFinite(value) && this.#settings.precision === 14) this.output.number(value);
+    else this.output.add(this.#unusualNumber(value));
+  }
+
+  #unusualNumber(value: number): string {
     const { encodesInvalid, precision } = this.#settings;
     if (!Number.isFinite(value)) {
       if (encodesInvalid === 'null') return 'null';
       if (!encodesInvalid) return fail(value, 'must not be NaN or Inf');
       return Number.isNaN(value) ? 'nan' : numberText(value);
     }
-    if (precision === 14) return numberText(value);
     const sign = value < 0 || Object.is(value, -0) ? '-' : '';
     return sign + formatGeneral(Math.abs(value), precision, false);
   }
@@ -220,26 +231,29 @@ class JsonWriter {
 
   #array(table: LuaTable, length: number): void {
     for (let i = 1; i <= length; i++) {
-      this.output.add(i === 1 ? '[' : ',');
+      this.output.byte(i === 1 ? openBracket : comma);
       this.write(table.getNumber(i));
     }
-    this.output.add(']');
+    this.output.byte(closeBracket);
   }
 
   #object(table: LuaTable): void {
     const { output } = this;
     const first = table.seek(0);
-    output.add('{');
+    output.byte(openBrace);
     for (let place = first; place >= 0; place = table.seek(place + 1)) {
       const key = table.keyAt(place);
-      if (place !== first) output.add(',');
+      if (place !== first) output.byte(comma);
       if (typeof key === 'string') this.#string(key);
-      else if (typeof key === 'number') output.add(`"${this.#number(key)}"`);
-      else fail(key, 'table key must be a number or string');
-      output.add(':');
+      else if (typeof key === 'number') {
+        output.byte(quote);
+        this.#number(key);
+        output.byte(quote);
+      } else fail(key, 'table key must be a number or string');
+      output.byte(colon);
       this.write(table.valueAt(place));
     }
-    output.add('}');
+    output.byte(closeBrace);
   }
 
   /** Returns the largest key if all keys are positive integers, or -1 for an object. */

@@ -1,8 +1,9 @@
 /** The `cmsgpack` library. Its MessagePack output is identical to that of lua-cmsgpack 0.4. */
+import { ByteBuilder } from '../byte-builder.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
+import { RecordBuilder } from '../record.ts';
 import { LuaTable } from '../table.ts';
-import { TextBuilder } from '../text-builder.ts';
 import type { LuaValue, Results } from '../value.ts';
 import { type Args, integerArg, isAbsent, type Library, plain, stringArg } from './arguments.ts';
 import {
@@ -12,7 +13,6 @@ import {
   doubleText,
   floatAt,
   floatText,
-  int64At,
   numberAt,
 } from './bytes.ts';
 import { resultsMax } from './string.ts';
@@ -28,7 +28,7 @@ export function messagePackLibrary(heap: Heap): Library {
   return {
     pack: plain((...args) => {
       if (args.length === 0) throw LuaError.argument(0, 'MessagePack pack needs input.');
-      const output = new TextBuilder(heap);
+      const output = new ByteBuilder(heap);
       for (const value of args) pack(output, value, 0);
       return output.finish();
     }),
@@ -43,7 +43,7 @@ export function messagePackLibrary(heap: Heap): Library {
   };
 }
 
-function pack(output: TextBuilder, value: LuaValue, level: number): void {
+function pack(output: ByteBuilder, value: LuaValue, level: number): void {
   if (typeof value === 'string') {
     output.add(stringHeader(value.length));
     output.add(value);
@@ -100,13 +100,13 @@ function isArray(table: LuaTable): boolean {
   return largest === count;
 }
 
-function packArray(output: TextBuilder, table: LuaTable, level: number): void {
+function packArray(output: ByteBuilder, table: LuaTable, level: number): void {
   const { length } = table;
   output.add(packLength(length, 0x90, 0xdc));
   for (let i = 1; i <= length; i++) pack(output, table.getNumber(i), level + 1);
 }
 
-function packMap(output: TextBuilder, table: LuaTable, level: number): void {
+function packMap(output: ByteBuilder, table: LuaTable, level: number): void {
   let count = 0;
   for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) count++;
   output.add(packLength(count, 0x80, 0xde));
@@ -203,7 +203,7 @@ class Unpacker {
       case 0xce:
         return this.#number(1 << (code - 0xcc));
       case 0xcf:
-        return Number(BigInt.asUintN(64, int64At(text, this.#take(8))));
+        return this.#number(4) * 2 ** 32 + this.#number(4);
       case 0xd0:
         return (this.#number(1) << 24) >> 24;
       case 0xd1:
@@ -211,7 +211,7 @@ class Unpacker {
       case 0xd2:
         return this.#number(4) | 0;
       case 0xd3:
-        return Number(int64At(text, this.#take(8)));
+        return (this.#number(4) | 0) * 2 ** 32 + this.#number(4);
       case 0xd9:
       case 0xda:
       case 0xdb:
@@ -227,27 +227,28 @@ class Unpacker {
     }
   }
 
-  #descend(): LuaTable {
+  #descend(): void {
     if (++this.#depth > unpackDepthMax) {
       throw LuaError.inRun('stack overflow (in function mp_decode_to_lua_array)');
     }
-    return new LuaTable(this.#heap, 0, 0);
   }
 
   #array(length: number): LuaTable {
-    const table = this.#descend();
+    this.#descend();
+    const table = new LuaTable(this.#heap, 0, 0);
     for (let i = 1; i <= length; i++) table.setNumber(i, this.read());
     this.#depth--;
     return table;
   }
 
   #map(length: number): LuaTable {
-    const table = this.#descend();
+    this.#descend();
+    const record = new RecordBuilder(this.#heap);
     for (let i = 0; i < length; i++) {
       const key = this.read();
-      table.set(key, this.read());
+      record.add(key, this.read());
     }
     this.#depth--;
-    return table;
+    return record.finish();
   }
 }

@@ -1,0 +1,53 @@
+/**
+ * Builds a string from many small pieces, for the encoders. The pieces are written to a buffer,
+ * because each concatenation would allocate.
+ *
+ * (1) All builders share the buffer, so only one may be in use at a time.
+ */
+import { latin1, writeLatin1 } from '../base/bytes.ts';
+import type { Heap } from './heap.ts';
+import { numberBytesMax, writeNumber } from './number-text.ts';
+import { TextBuilder } from './text-builder.ts';
+
+const buffer = new Uint8Array(4096);
+
+export class ByteBuilder {
+  readonly #heap: Heap;
+  #at = 0;
+  /** The part of the string that has left the buffer. */
+  #text: TextBuilder | undefined = undefined;
+
+  constructor(heap: Heap) {
+    this.#heap = heap;
+  }
+
+  byte(code: number): void {
+    if (this.#at === buffer.length) this.flush();
+    buffer[this.#at++] = code;
+  }
+
+  add(piece: string): void {
+    if (this.#at + piece.length > buffer.length) this.flush().add(piece);
+    else this.#at = writeLatin1(piece, buffer, this.#at);
+  }
+
+  /** Adds a number in Lua's format. */
+  number(value: number): void {
+    if (this.#at + numberBytesMax > buffer.length) this.flush();
+    this.#at = writeNumber(value, buffer, this.#at);
+  }
+
+  /** Empties the buffer. Returns the string so far, to which long pieces can be added directly. */
+  flush(): TextBuilder {
+    this.#text ??= new TextBuilder(this.#heap);
+    this.#text.add(latin1(buffer, 0, this.#at));
+    this.#at = 0;
+    return this.#text;
+  }
+
+  finish(): string {
+    if (this.#text !== undefined) return this.flush().finish();
+    this.#heap.charge(this.#at);
+    return latin1(buffer, 0, this.#at);
+  }
+}
