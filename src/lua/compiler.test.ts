@@ -10,7 +10,7 @@ const script = { globals, inputs: ['x'] };
 /** Every word that the templates have, besides numbered names. */
 const words = new Set(
   (
-    'var new return function try catch throw finally let if else while for break void typeof ' +
+    'const var new return function try catch throw finally let if else while for break void typeof ' +
     'instanceof true false yield this number T S V K H e a b c f s p run suspends isNative env ' +
     'steps budget slots caller setString push valueAt keyAt getNumber use strict pass ' +
     'O R F B Q W Z one all yes floor pow isList close table list arg count tick deep seek next ' +
