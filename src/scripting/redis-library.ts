@@ -5,7 +5,7 @@ import { sha1Hex } from '../base/sha1.ts';
 import type { Engine } from '../engine/engine.ts';
 import { redisVersion, starlingVersion } from '../engine/version.ts';
 import { LuaError } from '../lua/error.ts';
-import { type Args, type Library, plain } from '../lua/library/arguments.ts';
+import { type Args, type Library, large, plain } from '../lua/library/arguments.ts';
 import type { Lua } from '../lua/lua.ts';
 import { numberText, textNumber } from '../lua/number-text.ts';
 import { LuaTable } from '../lua/table.ts';
@@ -65,11 +65,11 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
     return errorTable(lua, `ERR ${text}`, false);
   };
   return {
-    call: plain((...args) => {
+    call: large((args) => {
       lua.spend(loopsPerCall);
       return callCommand(host, reader, args, true);
     }),
-    pcall: plain((...args) => {
+    pcall: large((args) => {
       lua.spend(loopsPerCall);
       return callCommand(host, reader, args, false);
     }),

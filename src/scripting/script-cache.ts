@@ -5,6 +5,7 @@ import type { LuaFunction } from '../lua/value.ts';
 
 /** Limit on scripts cached by EVAL alone, because some clients generate a new one per call. */
 const evalScriptsMax = 500;
+const recentSlots = 128;
 
 export interface Script {
   readonly sha: string;
@@ -29,7 +30,7 @@ export class ScriptCache {
   /** Number of EVAL scripts evicted. */
   evicted = 0;
   #uses = 0;
-  #latest: Script | undefined;
+  readonly #recent = new Array<Script | undefined>(recentSlots);
 
   get size(): number {
     return this.#scripts.size;
@@ -39,14 +40,14 @@ export class ScriptCache {
     return this.#scripts.get(asciiLower(sha));
   }
 
-  /**
-   * Looks up the SHA-1 in an argument. Clients usually repeat the last script, so check it first.
-   */
+  /** Looks up the SHA-1 in an argument. For a recently used script, that needs no string. */
   findBy(args: Args, index: number): Script | undefined {
-    const latest = this.#latest;
-    if (latest !== undefined && args.is(index, latest.sha)) return latest;
-    this.#latest = this.find(args.text(index));
-    return this.#latest;
+    const start = args.start(index);
+    const slot = (args.bytes[start] * 23 + args.bytes[start + 1]) % recentSlots;
+    const recent = this.#recent[slot];
+    if (recent !== undefined && args.is(index, recent.sha)) return recent;
+    this.#recent[slot] = this.find(args.text(index));
+    return this.#recent[slot];
   }
 
   add(script: Script): void {
@@ -83,7 +84,7 @@ export class ScriptCache {
     this.#scripts.clear();
     this.#passing.clear();
     this.textBytes = 0;
-    this.#latest = undefined;
+    this.#recent.fill(undefined);
   }
 
   #forgetOldest(): void {
@@ -96,6 +97,6 @@ export class ScriptCache {
     this.#passing.delete(oldest);
     this.#scripts.delete(oldest.sha);
     this.textBytes -= oldest.body.length;
-    if (this.#latest === oldest) this.#latest = undefined;
+    this.#recent.fill(undefined);
   }
 }

@@ -7,7 +7,7 @@
  *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
-import { latin1Bytes } from '../base/bytes.ts';
+import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { sha1Hex } from '../base/sha1.ts';
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
@@ -151,13 +151,18 @@ export class Scripts {
 
 /** Index of the first key argument of EVAL and FCALL. */
 const firstKey = 3;
+/** A request up to this size is converted to one string, of which the arguments are slices. */
+const sharedBytesMax = 2048;
 
 /** Splits the script's arguments into keys and other arguments. */
 export function argumentsOf({ args }: Context, keyCount: number): [string[], string[]] {
   const keys: string[] = [];
   const values: string[] = [];
+  const start = args.start(firstKey - 1);
+  const end = args.end(args.count - 1);
+  const whole = end - start <= sharedBytesMax ? latin1(args.bytes, start, end) : undefined;
   for (let i = firstKey; i < args.count; i++) {
-    const text = args.longText(i);
+    const text = whole?.slice(args.start(i) - start, args.end(i) - start) ?? args.longText(i);
     if (i < firstKey + keyCount) keys.push(text);
     else values.push(text);
   }

@@ -6,7 +6,7 @@ import { LuaError } from '../error.ts';
 import { numberText, textNumber } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { typeName } from '../type-name.ts';
-import { LuaFunction, type LuaValue, type Results, type Steps } from '../value.ts';
+import { first, LuaFunction, type LuaValue, nothing, type Results, type Steps } from '../value.ts';
 
 export type Args = readonly LuaValue[];
 
@@ -16,6 +16,22 @@ export type Library = Readonly<Record<string, LuaFunction>>;
 /** Wraps a native function that never suspends. */
 export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
   return new LuaFunction(run, false, undefined, true);
+}
+
+/**
+ * Like `plain`, for a function with much code. V8 would compile that code again into each Lua
+ * function that calls it. It cannot inline a function that it reads from an array, at a call site
+ * that has seen several functions.
+ */
+export function large(run: (args: Args) => Results): LuaFunction {
+  // V8 starts to record the targets of a call only after a few calls.
+  for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [nothing] : [first], []);
+  const holder = [run];
+  return plain((...args) => callFirst(holder, args));
+}
+
+function callFirst(holder: readonly ((args: Args) => Results)[], args: Args): Results {
+  return holder[0](args);
 }
 
 /** Wraps a native function that calls other functions and may suspend. */

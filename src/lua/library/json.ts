@@ -7,7 +7,7 @@ import { numberText } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { typeName } from '../type-name.ts';
 import { type LuaFunction, type LuaValue, nullPointer } from '../value.ts';
-import { type Args, intArg, isAbsent, type Library, plain, stringArg } from './arguments.ts';
+import { type Args, intArg, isAbsent, type Library, large, plain, stringArg } from './arguments.ts';
 import { JsonReader } from './json-reader.ts';
 
 /** Settings that scripts can change. They persist across scripts until the scripts are flushed. */
@@ -44,12 +44,12 @@ function jsonLibrary(settings: JsonSettings, heap: Heap): Library {
   const number = (name: Names<number>, min: number, max: number): LuaFunction =>
     plain((...args) => setNumber(settings, name, { args: limited(args, 1), index: 0, min, max }));
   return {
-    encode: plain((...args) => {
+    encode: large((args) => {
       const writer = new JsonWriter(settings, heap);
       writer.write(onlyArgument(args));
       return writer.output.finish();
     }),
-    decode: plain((...args) => {
+    decode: large((args) => {
       onlyArgument(args);
       return new JsonReader(stringArg(args, 0), settings, heap).read();
     }),

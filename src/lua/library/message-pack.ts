@@ -5,7 +5,7 @@ import type { Heap } from '../heap.ts';
 import { RecordBuilder } from '../record.ts';
 import { LuaTable } from '../table.ts';
 import type { LuaValue, Results } from '../value.ts';
-import { type Args, integerArg, isAbsent, type Library, plain, stringArg } from './arguments.ts';
+import { type Args, integerArg, isAbsent, type Library, large, plain, stringArg } from './arguments.ts';
 import {
   bigEndian,
   bigEndian64,
@@ -26,13 +26,13 @@ const tooManyResults =
 
 export function messagePackLibrary(heap: Heap): Library {
   return {
-    pack: plain((...args) => {
+    pack: large((args) => {
       if (args.length === 0) throw LuaError.argument(0, 'MessagePack pack needs input.');
       const output = new ByteBuilder(heap);
       for (const value of args) pack(output, value, 0);
       return output.finish();
     }),
-    unpack: plain((...args) => unpack(args, 0, 0, heap)),
+    unpack: large((args) => unpack(args, 0, 0, heap)),
     unpack_one: plain((...args) => {
       return unpack(args, 1, isAbsent(args, 1) ? 0 : integerArg(args, 1), heap);
     }),
