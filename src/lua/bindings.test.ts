@@ -39,20 +39,36 @@ test('each run of a script has its own variables and inputs', () => {
   check('local n = 0 local function add() n = n + INPUT end add() add() return n', [2, 4, 6]);
   check('local a, b local function f() a = a or INPUT return a end return f()', [1, 2, 3]);
   check('local t = {} local f = function() t[#t + 1] = 1 end f() return #t', [1, 1, 1]);
-  check('local n local function f() return n end if INPUT == 1 then n = 7 error("x", 0) end return f()', ['x', undefined, undefined]);
+  check(
+    'local n local function f() return n end if INPUT == 1 then n = 7 error("x", 0) end return f()',
+    ['x', undefined, undefined],
+  );
 });
 
 test('functions that are created more than once have their own variables', () => {
   const sum = 'return t[1]() + 10 * t[2]()';
   check(`local t = {} for i = 1, 2 do t[i] = function() return i end end ${sum}`, [21, 21, 21]);
-  check(`local t = {} repeat local n = #t + INPUT t[#t + 1] = function() return n end until t[2] ${sum}`, [21, 32, 43]);
-  check(`local function f(n) return function() return n end end local t = {f(1), f(INPUT)} ${sum}`, [11, 21, 31]);
-  check('local t = {} while table.insert(t, function() end) or #t < 2 do end return t[1] == t[2]', [false, false, false]);
+  check(
+    `local t = {} repeat local n = #t + INPUT t[#t + 1] = function() return n end until t[2] ${sum}`,
+    [21, 32, 43],
+  );
+  check(
+    `local function f(n) return function() return n end end local t = {f(1), f(INPUT)} ${sum}`,
+    [11, 21, 31],
+  );
+  check('local t = {} while table.insert(t, function() end) or #t < 2 do end return t[1] == t[2]', [
+    false,
+    false,
+    false,
+  ]);
 });
 
 test('a variable that is assigned is not a constant', () => {
   check('local f = math.max if INPUT == 2 then f = math.min end return f(1, 5)', [5, 1, 5]);
-  check('local function f() return 0 end local function g() return f() end if INPUT == 2 then function f() return 9 end end return g()', [0, 9, 0]);
+  check(
+    'local function f() return 0 end local function g() return f() end if INPUT == 2 then function f() return 9 end end return g()',
+    [0, 9, 0],
+  );
   check('local math = {max = math.min} return math.max(INPUT, 2)', [1, 2, 2]);
 });
 

@@ -50,7 +50,11 @@ export function translate(text: string, name: string, options: Translation): Chu
   const source = chunkName(name, nameRoom.syntax);
   try {
     const chunk = parse(text, source, heap);
-    const writer = new ChunkWriter(canPause, traces, canPause ? undefined : bindingsOf(chunk, script));
+    const writer = new ChunkWriter(
+      canPause,
+      traces,
+      canPause ? undefined : bindingsOf(chunk, script),
+    );
     // Site 0 is the position of a function that has not reached any other site yet.
     writer.site(1, undefined);
     const main = writeMain(writer, chunk.body);

@@ -28,7 +28,12 @@ const slotsMax = 60_000;
 const stepCodeLength = 256;
 const stepsMax = 2000;
 
-const loops: ReadonlySet<Statement['is']> = new Set(['while', 'repeat', 'numeric-for', 'generic-for']);
+const loops: ReadonlySet<Statement['is']> = new Set([
+  'while',
+  'repeat',
+  'numeric-for',
+  'generic-for',
+]);
 
 export function writeMain(chunk: ChunkWriter, body: FunctionBody): string {
   return new FunctionWriter(chunk, chunk.bindings).function(body);

@@ -101,7 +101,10 @@ export class LuaTable extends LuaObject {
     return table;
   }
 
-  /** `fields` alternates the keys that the layout was made for with their values. The caller counts the memory of the nodes. */
+  /**
+   * `fields` alternates the keys that the layout was made for with their values. The caller counts
+   * the memory of the nodes.
+   */
   static ofLayout(heap: Heap, layout: Layout, fields: readonly LuaValue[]): LuaTable {
     const { free, places } = layout;
     const table = new LuaTable(heap, 0, 0);
@@ -247,7 +250,10 @@ export class LuaTable extends LuaObject {
     return place < size ? this.#array[place] : this.#nodes[(place - size) * width + 1];
   }
 
-  /** Assigns the values to the keys 1, 2 and so on, like the list part of a constructor. The table may take over the array. */
+  /**
+   * Assigns the values to the keys 1, 2 and so on, like the list part of a constructor. The table
+   * may take over the array.
+   */
   fill(values: LuaValue[]): void {
     const count = values.length;
     if (count > this.#size) this.#resize(count, this.#nodes === noNodes ? 0 : this.#mask + 1);

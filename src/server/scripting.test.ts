@@ -143,7 +143,8 @@ redis.register_function{
 
 test('a restored script runs with the arguments and the time limit of its new server', () => {
   const [from, to] = [new TestServer(), new TestServer({ 'busy-reply-threshold': '1' })];
-  const text = 'local function first() return ARGV[1] end while first() == "" do end return first()';
+  const text =
+    'local function first() return ARGV[1] end while first() == "" do end return first()';
   const sha = from.connect().ask('SCRIPT', 'LOAD', text).slice(5, -2);
   to.server.scripting.scripts.cache.become(from.server.scripting.scripts.cache);
   assert.equal(to.connect().ask('EVALSHA', sha, '0', 'new'), '$3\r\nnew\r\n');

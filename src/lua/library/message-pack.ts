@@ -5,7 +5,15 @@ import type { Heap } from '../heap.ts';
 import { RecordBuilder } from '../record.ts';
 import { LuaTable } from '../table.ts';
 import type { LuaValue, Results } from '../value.ts';
-import { type Args, integerArg, isAbsent, type Library, large, plain, stringArg } from './arguments.ts';
+import {
+  type Args,
+  integerArg,
+  isAbsent,
+  type Library,
+  large,
+  plain,
+  stringArg,
+} from './arguments.ts';
 import {
   bigEndian,
   bigEndian64,
