@@ -13,7 +13,7 @@
  */
 import type { Chunk, Expression, Variable } from './syntax.ts';
 import { LuaTable } from './table.ts';
-import { LuaFunction, LuaObject } from './value.ts';
+import { LuaFunction, type LuaObject } from './value.ts';
 
 /** The environment of all runs of a script. */
 export interface ScriptEnvironment {
@@ -70,7 +70,7 @@ export class Bindings {
     if (!(table instanceof LuaTable && table.isReadOnly)) return undefined;
     if (table === this.globals && this.#inputs.includes(name)) return undefined;
     const value = table.get(name);
-    return value instanceof LuaObject ? value : undefined;
+    return typeof value === 'object' ? value : undefined;
   }
 
   /** Returns true if the expression always evaluates to a function. */

@@ -1,15 +1,13 @@
 /** The state that the compiled code, operators and libraries of one machine share. */
 import type { Heap } from './heap.ts';
 import type { LuaTable } from './table.ts';
-import { type LuaFunction, LuaObject, type Steps } from './value.ts';
-
-class Marker extends LuaObject {}
+import type { LuaFunction, LuaObject, Steps } from './value.ts';
 
 /** Returned by an operator if a function must run first. Its steps are in `State.steps`. */
-export const pending: LuaObject = new Marker();
+export const pending: LuaObject = { address: 0 };
 
 /** Returned by a function for a tail call. The callee's steps are in `State.steps`. */
-export const tail: LuaObject = new Marker();
+export const tail: LuaObject = { address: 0 };
 
 export interface State {
   /** Loop iterations and calls left until the next clock check. */

@@ -18,7 +18,7 @@
 import { LuaError } from './error.ts';
 import { type Heap, objectBytes } from './heap.ts';
 import { Stop } from './stop.ts';
-import { LuaObject, type LuaValue } from './value.ts';
+import type { LuaObject, LuaValue } from './value.ts';
 
 const width = 4;
 const none = -1;
@@ -72,7 +72,8 @@ export interface Layout {
   readonly places: readonly number[];
 }
 
-export class LuaTable extends LuaObject {
+export class LuaTable implements LuaObject {
+  address = 0;
   #array: LuaValue[] = [];
   /** The keys 1 to `size` live in the array part. */
   #size = 0;
@@ -87,7 +88,6 @@ export class LuaTable extends LuaObject {
   isReadOnly = false;
 
   constructor(heap: Heap, arraySize: number, hashSize: number) {
-    super();
     this.#heap = heap;
     heap.charge(objectBytes.table);
     if (arraySize > 0) this.#resizeArray(arraySize);

@@ -1,10 +1,10 @@
 /** The call stack of a script or a coroutine. */
-import type { LuaFunction, LuaValue, Steps } from './value.ts';
-import { LuaObject } from './value.ts';
+import type { LuaFunction, LuaObject, LuaValue, Steps } from './value.ts';
 
 export type ThreadStatus = 'suspended' | 'running' | 'normal' | 'dead';
 
-export class Thread extends LuaObject {
+export class Thread implements LuaObject {
+  address = 0;
   readonly frames: Steps[] = [];
   status: ThreadStatus = 'suspended';
   /** The function to run, or undefined once it has started. */
@@ -13,7 +13,6 @@ export class Thread extends LuaObject {
   resumer: Thread | undefined = undefined;
 
   constructor(body: LuaFunction | undefined) {
-    super();
     this.body = body;
   }
 }

@@ -5,7 +5,7 @@
  *   boolean   boolean
  *   number    number
  *   string    string with one character per byte (codes 0 to 255)
- *   others    subclasses of `LuaObject`, compared by identity
+ *   others    implementations of `LuaObject`, compared by identity
  *
  * A call returns a single result as a value, and any other number of results as an array. No Lua
  * value is a JavaScript array, so this is unambiguous. Result arrays are never modified.
@@ -19,15 +19,16 @@ export type Results = LuaValue | readonly LuaValue[];
 /** The generator of a running function that can suspend. `Machine` interprets what it yields. */
 export type Steps = Generator<unknown, Results, Results>;
 
-/** Everything with an identity. */
-export abstract class LuaObject {
+/** Everything with an identity. It is no base class, because derived constructors are slower. */
+export interface LuaObject {
   /** A pseudo-address for `tostring` and for hashing. It is 0 until it is first needed. */
-  address = 0;
+  address: number;
 }
 
 export type Run = (this: LuaFunction, ...args: LuaValue[]) => Results | Steps;
 
-export class LuaFunction extends LuaObject {
+export class LuaFunction implements LuaObject {
+  address = 0;
   /**
    * Called with the function as `this`. Returns the results or, if `suspends` is set, the steps
    * that compute them.
@@ -40,7 +41,6 @@ export class LuaFunction extends LuaObject {
   readonly isNative: boolean;
 
   constructor(run: Run, suspends: boolean, env: LuaTable | undefined, isNative: boolean) {
-    super();
     this.run = run;
     this.suspends = suspends;
     this.env = env;
@@ -49,12 +49,12 @@ export class LuaFunction extends LuaObject {
 }
 
 /** An opaque host value, such as cjson.null. */
-export class Userdata extends LuaObject {
+export class Userdata implements LuaObject {
+  address = 0;
   meta: LuaTable | undefined;
   readonly isLight: boolean;
 
   constructor(isLight: boolean, meta: LuaTable | undefined) {
-    super();
     this.isLight = isLight;
     this.meta = meta;
   }

@@ -116,6 +116,12 @@ export class ReplyChunks {
     if (this.length === 0) this.#giveCurrent();
   }
 
+  /** Like `rewind(0)`, but keeps a small buffer despite (3). For replies that are read in place. */
+  startOver(): void {
+    if (this.#fullBytes === 0 && this.limit === replyBufferBytes) this.at = 0;
+    else this.rewind(0);
+  }
+
   /** Drops everything pending. */
   reset(): void {
     this.#dropFull();

@@ -182,7 +182,7 @@ export class ScriptCalls {
     // The reply is usually in a single buffer and can be read in place.
     if (reply.roomFor(0) !== length) return reply.take();
     const bytes = reply.roomBytes;
-    reply.rewind(0);
+    reply.startOver();
     return bytes;
   }
 }

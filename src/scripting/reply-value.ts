@@ -12,7 +12,7 @@ import { latin1, textBytesMax } from '../base/bytes.ts';
 import { flat } from '../lua/heap.ts';
 import type { Lua } from '../lua/lua.ts';
 import { textNumber } from '../lua/number-text.ts';
-import { LuaTable } from '../lua/table.ts';
+import { hashOfString, LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
 
 const dollar = 36;
@@ -31,6 +31,7 @@ const carriageReturn = 13;
 const zero = 48;
 /** Memory overhead per reply element. */
 const valueBytes = 48;
+const okHash = hashOfString('ok');
 
 /** Converts complete replies. */
 export class ReplyReader {
@@ -55,7 +56,9 @@ export class ReplyReader {
   }
 
   ok(): LuaValue {
-    return this.#labelled('ok', 'OK');
+    const table = this.#lua.newTable(0, 1);
+    table.setString('ok', okHash, 'OK');
+    return table;
   }
 
   /** Returns an error table for an error that did not come from a reply. */

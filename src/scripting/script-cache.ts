@@ -9,6 +9,7 @@ const recentSlots = 128;
 
 export interface Script {
   readonly sha: string;
+  readonly shaBytes: Uint8Array;
   readonly text: string;
   /** The source code without the shebang. */
   readonly body: string;
@@ -40,12 +41,12 @@ export class ScriptCache {
     return this.#scripts.get(asciiLower(sha));
   }
 
-  /** Looks up the SHA-1 in an argument. For a recently used script, that needs no string. */
+  /** Looks up an argument of 40 bytes. For a recently used script, that needs no string. */
   findBy(args: Args, index: number): Script | undefined {
     const start = args.start(index);
     const slot = (args.bytes[start] * 23 + args.bytes[start + 1]) % recentSlots;
     const recent = this.#recent[slot];
-    if (recent !== undefined && args.is(index, recent.sha)) return recent;
+    if (recent !== undefined && hasSha(recent, args.bytes, start)) return recent;
     this.#recent[slot] = this.find(args.text(index));
     return this.#recent[slot];
   }
@@ -99,4 +100,9 @@ export class ScriptCache {
     this.textBytes -= oldest.body.length;
     this.#recent.fill(undefined);
   }
+}
+
+function hasSha({ shaBytes }: Script, bytes: Uint8Array, start: number): boolean {
+  for (let i = 0; i < shaBytes.length; i++) if (bytes[start + i] !== shaBytes[i]) return false;
+  return true;
 }

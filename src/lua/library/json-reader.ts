@@ -40,6 +40,8 @@ const signs: (Token | undefined)[] = Array.from({ length: 256 }, (_, code) => {
   return tokens['{}[]:,\0'.indexOf(String.fromCharCode(code))];
 });
 const quote = 34;
+const comma = 44;
+const colon = 58;
 const backslash = 92;
 /** A longer string is scanned faster by a regular expression. */
 const shortStringMax = 48;
@@ -264,18 +266,21 @@ export class JsonReader {
     for (;;) {
       if (token !== 'T_STRING') this.#fail('object key string');
       const key = this.#value;
-      this.#expect('T_COLON', 'colon');
+      if (!this.#skips(colon) && this.#next() !== 'T_COLON') this.#fail('colon');
       this.#next();
       record.add(key, this.#read());
-      token = this.#next();
+      token = this.#skips(comma) ? 'T_COMMA' : this.#next();
       if (token === 'T_OBJ_END') return record.finish();
       if (token !== 'T_COMMA') this.#fail('comma or object end');
       token = this.#next();
     }
   }
 
-  #expect(token: Token, name: string): void {
-    if (this.#next() !== token) this.#fail(name);
+  /** Consumes the next character if it has this code, which is faster than reading a token. */
+  #skips(code: number): boolean {
+    if (this.#at >= this.#text.length || this.#text.charCodeAt(this.#at) !== code) return false;
+    this.#at++;
+    return true;
   }
 
   #array(): LuaTable {
@@ -283,7 +288,7 @@ export class JsonReader {
     if (this.#next() === 'T_ARR_END') return table;
     for (let i = 1; ; i++) {
       table.setNumber(i, this.#read());
-      const token = this.#next();
+      const token = this.#skips(comma) ? 'T_COMMA' : this.#next();
       if (token === 'T_ARR_END') return table;
       if (token !== 'T_COMMA') this.#fail('comma or array end');
       this.#next();
