@@ -41,6 +41,11 @@ export type Allowance = (wanted: number) => number;
 export class Heap {
   /** Large, emptied hash parts for reuse, keyed by length. See `table.ts`. */
   readonly outgrown = new Map<number, LuaValue[]>();
+  /**
+   * One instance of each class whose objects last only for a library call. Otherwise each full
+   * garbage collection would discard V8's description of the class, and all code that uses it.
+   */
+  readonly specimens: object[] = [];
   /** The remaining allowance. The initial value is enough for the libraries. */
   #spare = firstBytes;
   #allocated = 0;

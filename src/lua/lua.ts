@@ -13,7 +13,7 @@ import type { Library } from './library/arguments.ts';
 import { baseLibrary, inext, next } from './library/base.ts';
 import { bitLibrary } from './library/bit.ts';
 import { coroutineLibrary } from './library/coroutine.ts';
-import { type JsonSettings, jsonTable } from './library/json.ts';
+import { type JsonSettings, jsonSpecimens, jsonTable } from './library/json.ts';
 import { mathLibrary, type Random } from './library/math.ts';
 import { messagePackLibrary } from './library/message-pack.ts';
 import { stringLibrary } from './library/string.ts';
@@ -22,6 +22,7 @@ import { tableLibrary } from './library/table.ts';
 import { linkageOf } from './linkage.ts';
 import { budgetMax, driven, Machine } from './machine.ts';
 import { Operators, power } from './operators.ts';
+import { RecordBuilder } from './record.ts';
 import type { State } from './state.ts';
 import { Stop } from './stop.ts';
 import { LuaTable } from './table.ts';
@@ -102,6 +103,7 @@ export class Lua {
   /** The libraries that Redis adds to Lua's own. */
   #addPacking(json: JsonSettings): void {
     const { heap } = this;
+    heap.specimens.push(new RecordBuilder(heap), ...jsonSpecimens(json, heap));
     this.globals.set('cjson', jsonTable(json, heap));
     const cmsgpack = this.addLibrary('cmsgpack', messagePackLibrary(heap));
     cmsgpack.set('_NAME', 'cmsgpack');

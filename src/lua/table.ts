@@ -14,6 +14,8 @@
  *     chains of different main positions never merge.
  * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` needs
  *     it.
+ * (4) Sizes are stored as 32-bit integers. One double would change V8's layout of all tables, and
+ *     code that uses an older table, such as the globals, would be deoptimized again and again.
  */
 import { LuaError } from './error.ts';
 import { type Heap, objectBytes } from './heap.ts';
@@ -113,7 +115,7 @@ export class LuaTable implements LuaObject {
       if (places[i] >= 0) nodes[places[i] + 1] = fields[2 * i + 1];
     }
     table.#nodes = nodes;
-    table.#mask = nodes.length / width - 1;
+    table.#mask = (nodes.length / width - 1) | 0;
     table.#free = free;
     return table;
   }
@@ -451,7 +453,7 @@ export class LuaTable implements LuaObject {
     this.#newNodes(hashSize);
     if (arraySize < this.#size) {
       const rest = this.#array.splice(arraySize);
-      this.#size = arraySize;
+      this.#size = arraySize | 0;
       this.#trim();
       for (let i = 0; i < rest.length; i++) {
         if (rest[i] !== undefined) this.setNumber(arraySize + i + 1, rest[i]);
@@ -471,7 +473,7 @@ export class LuaTable implements LuaObject {
 
   #resizeArray(size: number): void {
     this.#heap.charge((size - this.#size) * objectBytes.slot);
-    this.#size = size;
+    this.#size = size | 0;
   }
 
   #newNodes(size: number): void {

@@ -63,7 +63,16 @@ export class Scripts {
     if (known !== undefined) return known;
     const { body, flags } = readShebang(text);
     const plain = this.#compile(body);
-    const script: Script = { sha, shaBytes: latin1Bytes(sha), text, body, flags, plain, pausing: undefined, lastUse: 0 };
+    const script: Script = {
+      sha,
+      shaBytes: latin1Bytes(sha),
+      text,
+      body,
+      flags,
+      plain,
+      pausing: undefined,
+      lastUse: 0,
+    };
     this.cache.add(script);
     return script;
   }

@@ -29,6 +29,11 @@ type Names<T> = {
 
 const intMax = 0x7fffffff;
 
+/** See `Heap.specimens`. */
+export function jsonSpecimens(settings: JsonSettings, heap: Heap): object[] {
+  return [new JsonReader('', settings, heap), new JsonWriter(settings, heap)];
+}
+
 /** Creates the `cjson` table. Each instance from `cjson.new` has its own settings. */
 export function jsonTable(settings: JsonSettings, heap: Heap): LuaTable {
   const library = jsonLibrary(settings, heap);

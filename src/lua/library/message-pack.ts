@@ -33,6 +33,7 @@ const tooManyResults =
   'stack overflow (too many return values at once; use unpack_one or unpack_limit instead.)';
 
 export function messagePackLibrary(heap: Heap): Library {
+  heap.specimens.push(new Unpacker('', 0, heap));
   return {
     pack: large((args) => {
       if (args.length === 0) throw LuaError.argument(0, 'MessagePack pack needs input.');
@@ -159,7 +160,7 @@ class Unpacker {
   constructor(text: string, at: number, heap: Heap) {
     this.#text = text;
     this.#heap = heap;
-    this.at = at;
+    this.at = at | 0;
   }
 
   get isAtEnd(): boolean {
@@ -170,7 +171,7 @@ class Unpacker {
   #take(count: number): number {
     const { at } = this;
     if (at + count > this.#text.length) throw LuaError.inRun('Missing bytes in input.');
-    this.at = at + count;
+    this.at = (at + count) | 0;
     return at;
   }
 

@@ -43,6 +43,7 @@ export const resultsMax = 8000;
 
 export function stringLibrary(state: State, operators: Operators): Library {
   const { heap } = state;
+  heap.specimens.push(new Matcher('', ''), new TextBuilder(heap));
   const gmatch = plain((...args) => matches(args, heap));
   return {
     byte: plain((...args) => byte(args, heap)),
