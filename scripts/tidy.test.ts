@@ -93,7 +93,8 @@ describe('imports', () => {
     assertOne(problemsOf('src/server/x.ts', "import 'node:fs';\n"), /node:fs in a pure layer/);
     assert.deepEqual(problemsOf('src/node/x.ts', "import 'node:fs';\n"), []);
     assertOne(problemsOf('src/node/x.ts', "import fc from 'fast-check';\n"), /for tests only/);
-    assert.deepEqual(problemsOf('src/base/x.test.ts', "import fc from 'fast-check';\n"), []);
+    assert.deepEqual(problemsOf('src/base/x.test.ts', "import 'ioredis';\n"), []);
+    assertOne(problemsOf('src/base/x.test.ts', "import 'fast-check';\n"), /without a seed/);
     assertOne(problemsOf('src/node/x.ts', "import 'left-pad';\n"), /no run-time dependency/);
   });
 

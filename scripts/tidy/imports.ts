@@ -18,6 +18,9 @@ const fileNames = /['"`](\.{1,2}\/[^'"`\n]+\.[jt]sx?)['"`]/g;
 /** Packages that only tests may use. */
 const testPackages: ReadonlySet<string> = new Set(['fast-check']);
 
+/** Gives property tests their seed. */
+const seededFastCheck = 'src/base/fast-check.conformance.ts';
+
 /** The console's libraries, which are included in its bundle. */
 const pagePackages = /^(?:preact|uplot)(?:\/|$)/;
 
@@ -81,7 +84,10 @@ function fileProblem(from: string, to: string): string {
 }
 
 function packageProblem(from: string, specifier: string): string {
-  if (isTest(from)) return '';
+  if (isTest(from)) {
+    const isUnseeded = specifier === 'fast-check' && from !== seededFastCheck;
+    return isUnseeded ? `fast-check without a seed: import { fc } from ${seededFastCheck}` : '';
+  }
   const isBuiltIn = specifier.startsWith('node:');
   if (isBuiltIn && (layerOf(from)?.pure !== true || isExcepted('purity', from))) return '';
   if (isBuiltIn) return `${specifier} in a pure layer: use the platform (src/platform/)`;

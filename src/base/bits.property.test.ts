@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { andWords, countOnes, findBit, notWords, orWords, readBits, xorWords } from './bits.ts';
+import { fc } from './fast-check.conformance.ts';
 
 /** The range as text of 0 and 1. */
 function bitText(bytes: Uint8Array, start: number, end: number): string {

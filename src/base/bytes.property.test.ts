@@ -1,7 +1,6 @@
 /** Tests the byte range functions against Node's Buffer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import {
   bytesEqual,
   compareBytes,
@@ -12,6 +11,7 @@ import {
   latin1Bytes,
   writeLatin1,
 } from './bytes.ts';
+import { fc } from './fast-check.conformance.ts';
 
 /** Bytes with a range in them; few byte values, so that equal ranges are common. */
 const range = fc

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from './bytes.ts';
 import { crc16, keySlot, patternSlot, slotCount } from './crc16.ts';
+import { fc } from './fast-check.conformance.ts';
 
 const slotOf = (key: string) => keySlot(latin1Bytes(`{${key}}`), 1, 1 + key.length);
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from './bytes.ts';
 import { Crc64 } from './crc64.ts';
+import { fc } from './fast-check.conformance.ts';
 
 /** The definition, bit by bit, most significant bit of the polynomial first, bytes reflected. */
 function twin(bytes: Uint8Array): bigint {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from './bytes.ts';
+import { fc } from './fast-check.conformance.ts';
 import { globMatch } from './glob.ts';
 
 /** A token eats one byte if its set has it; 'star' eats any run. */

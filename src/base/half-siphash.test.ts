@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from './fast-check.conformance.ts';
 import { halfSipHash } from './half-siphash.ts';
 
 const mask = 0xffff_ffffn;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from './fast-check.conformance.ts';
 import { Heap, type HeapEntry } from './heap.ts';
 
 test('equal keys come out in the order they went in', () => {

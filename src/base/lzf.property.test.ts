@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from './fast-check.conformance.ts';
 import { lzfCompress, lzfDecompress } from './lzf.ts';
 
 /** Bytes that compress well, badly or not at all, made of repeated and of new pieces. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from './bytes.ts';
+import { fc } from './fast-check.conformance.ts';
 import {
   bigintOf,
   hiOf,

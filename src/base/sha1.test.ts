@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from './bytes.ts';
+import { fc } from './fast-check.conformance.ts';
 import { Sha1, sha1Bytes, sha1Hex } from './sha1.ts';
 
 const nodeHex = (bytes: Uint8Array) => createHash('sha1').update(bytes).digest('hex');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from './fast-check.conformance.ts';
 import { copyShared, moveShared } from './shared-copy.ts';
 
 /** Room for the longest move from the highest offset: 70 000 + 50 + 70 001. */

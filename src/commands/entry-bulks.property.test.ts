@@ -1,8 +1,8 @@
 /** The WebAssembly output must equal the reply writer's output for each element. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
 import { Element } from '../structures/element.ts';

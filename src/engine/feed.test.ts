@@ -1,8 +1,8 @@
 /** The bytes that a feed stream contains after commands and units. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { RequestParser } from '../resp/request-parser.ts';
 import { encodeRequest } from '../resp/request-writer.ts';
 import { Args } from './args.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { Arena } from './arena.ts';
 import { PageCopies } from './pages.ts';

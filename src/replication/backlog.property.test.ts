@@ -1,7 +1,7 @@
 /** Checks the backlog against one plain array. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Backlog } from './backlog.ts';
 
 /** All that a reader at `from` gets. */
@@ -37,7 +37,7 @@ test('reading from a retained offset returns the bytes appended there', () => {
         }
       },
     ),
-    { numRuns: 60, seed: 4 },
+    { numRuns: 60 },
   );
 });
 

@@ -1,8 +1,8 @@
 /** Checks `ReplayedWrites` against a plain set of offsets, and the tracking of changed keys. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { ChangedKeys } from './changed-keys.ts';
 import { ReplayedWrites } from './replayed-writes.ts';
 

@@ -1,8 +1,8 @@
 /** An RDB payload must arrive intact, however it is split into reads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Transfer } from './transfer.ts';
 
 const mark = 'm'.repeat(40);
@@ -49,7 +49,7 @@ test('a payload of known length ends there, and the following bytes are not cons
         assert.equal(taken.transfer.receivedBytes, text.length);
       },
     ),
-    { numRuns: 300, seed: 1 },
+    { numRuns: 300 },
   );
 });
 
@@ -62,7 +62,7 @@ test('a payload with an EOF mark is complete, and excludes the mark', () => {
       assert.equal(taken.payload, body);
       assert.equal(taken.rest, 0);
     }),
-    { numRuns: 300, seed: 2 },
+    { numRuns: 300 },
   );
 });
 

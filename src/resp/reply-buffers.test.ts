@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../base/fast-check.conformance.ts';
 import { ReplyBuffer, ReplyBuffers } from './reply-buffers.ts';
 
 test('the most recently returned buffer is lent first', () => {

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { unreachable } from '../base/assert.ts';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import type { Broken, Entry, Reply } from './reply.ts';
 import { ReplyBuffers } from './reply-buffers.ts';
 import { ReplyParser } from './reply-parser.ts';

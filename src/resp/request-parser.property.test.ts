@@ -1,8 +1,8 @@
 /** The request parser returns any encoded requests unchanged, however the input is split. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { needMore, protocolError, RequestParser, RequestScratch } from './request-parser.ts';
 
 const bytesText = fc

@@ -8,8 +8,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import type { Reply } from '../resp/reply.ts';
 import { ReplyParser } from '../resp/reply-parser.ts';
 import { requestOf, type TestClient, TestServer } from './testing.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { shortReadBytesMax } from '../platform/network.ts';
 import { Hasher } from '../structures/hasher.ts';
@@ -42,7 +42,7 @@ test('requests get the same replies singly and in a prefetched batch', () => {
       together.send(requests.map((parts) => requestOf(...parts)).join(''));
       assert.equal(together.heard(), expected);
     }),
-    { numRuns: 40, seed: 9 },
+    { numRuns: 40 },
   );
 });
 

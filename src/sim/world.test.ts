@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import type { File } from '../platform/disk.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Connection, ConnectionHandler } from '../platform/network.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { FloatingListpacks, startOf } from './floating-listpack.ts';
 import { byteLength, count, firstAt, lastAt, nextAt, previousAt, seek } from './listpack.ts';
 import { Listpacks } from './listpack-editor.ts';

@@ -4,8 +4,8 @@
  * elements for random tests.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import type { Arena } from '../memory/arena.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import type { View } from '../memory/view.ts';

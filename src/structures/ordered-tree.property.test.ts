@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { compareBytes, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { Arena } from '../memory/arena.ts';
 import { PoisonedArena } from '../memory/testing.ts';
@@ -204,7 +204,7 @@ test('a tree of tiny nodes agrees with a sorted array after every change', () =>
       twin.checkRanks(new Prng(1));
       twin.end();
     }),
-    { numRuns: 60, seed: 7 },
+    { numRuns: 60 },
   );
 });
 

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import type { Element } from '../structures/element.ts';
@@ -194,7 +194,7 @@ test('hashes with the same fields behave like Maps, and leak nothing', () => {
       for (const ref of [...twins.keys()]) world.delete(ref);
       assert.equal(arena.usedBytes, world.bytesBefore);
     }),
-    { numRuns: 400, seed: 5 },
+    { numRuns: 400 },
   );
   assert(formed > 300, `${formed} hashes filled in a form at the end`);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import type { Element } from '../structures/element.ts';
@@ -138,7 +138,7 @@ for (const [name, limits] of encodingsOfLimits) {
         hash.weigh();
         hash.end(items + 1);
       }),
-      { numRuns: 60, seed: 11 },
+      { numRuns: 60 },
     );
   });
 }

@@ -1,7 +1,7 @@
 /** In either encoding, a HyperLogLog has the same registers as a plain array. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import {
   denseBytes,

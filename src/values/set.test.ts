@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { PoisonedArena } from '../memory/testing.ts';
 import type { Element } from '../structures/element.ts';
@@ -178,7 +178,7 @@ for (const [name, limits, encoding, members] of kinds) {
         sets.weigh();
         sets.end(items + 1);
       }),
-      { numRuns: 60, seed: 12 },
+      { numRuns: 60 },
     );
   });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { sortPartly } from './sort-partial.ts';
 
 test('the requested positions are as in a fully sorted array', () => {

@@ -7,7 +7,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';
 import { arrayCommands } from '../../types/array/commands.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
 import { genericCommands } from '../generic/generic.ts';
 import { stringCommands } from '../string/string.ts';
@@ -296,6 +296,6 @@ test('a deleted hash leaks no memory, after any operations', () => {
       test.run('DEL', 'h');
       assert.equal(test.keyspace.arena.usedBytes, before);
     }),
-    { numRuns: 60, seed: 5 },
+    { numRuns: 60 },
   );
 });

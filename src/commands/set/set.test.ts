@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';
 import { genericCommands } from '../generic/generic.ts';
 import { stringCommands } from '../string/string.ts';
@@ -391,7 +391,7 @@ test('intersections, unions and differences are those of Sets, whatever the enco
         assert.equal(test.run('SINTERCARD', keys.length, ...keys), inAll.length);
       },
     ),
-    { numRuns: 100, seed: 3 },
+    { numRuns: 100 },
   );
 });
 
@@ -423,6 +423,6 @@ test('deleted sets leak no memory, after any operations', () => {
       test.run('DEL', 'a', 'b', 'c', 'd', 'none');
       assert.equal(test.keyspace.arena.usedBytes, before);
     }),
-    { numRuns: 100, seed: 4 },
+    { numRuns: 100 },
   );
 });

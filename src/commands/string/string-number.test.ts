@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { testEngine } from '../../engine/testing.ts';
 import { encodingNames, encodingOf } from '../../values/value.ts';
 import { stringCommands } from './string.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { byteText } from '../../base/byte-text.ts';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { splitWords } from '../../base/words.ts';
 import { bytesOfDraft, draftOf, piecesOf, promptCommand, shellCommand, shownText } from './text.ts';
 

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { asciiLower } from '../../base/ascii.ts';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { formatMemory, parseLoose, parseMemory, parseStrict, untilNul } from './c-text.ts';
 
 test('memory sizes take units of 1000 and of 1024, in any case', () => {

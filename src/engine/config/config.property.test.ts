@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { Config } from './config.ts';
 import { loadConfig } from './config-file.ts';
 import type { DirectiveRow, IntegerRow } from './directive.ts';

@@ -1,7 +1,7 @@
 /** Letters of notify-keyspace-events and their mask. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import {
   formatAllNotifyFlags,
   formatNotifyFlags,

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { NameTable } from './name-table.ts';
 
 /** Few letters and their neighbours in the case bit, so that near misses are common. */
@@ -44,7 +44,7 @@ test('a name is found only if it was added, in any case and at any buffer offset
         }
       },
     ),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

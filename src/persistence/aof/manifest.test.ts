@@ -1,7 +1,7 @@
 /** The manifest's file names, changes and Redis-compatible format. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import {
   emptyManifest,
   formatManifest,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { requestOf, type TestClient, TestServer } from '../testing.ts';
 
 const clients = 4;
@@ -51,7 +51,7 @@ test('clients get the same replies whether their requests arrive in one turn or 
     fc.property(fc.array(step, { maxLength: 90 }), (steps) => {
       assert.deepEqual(receivedBy(steps, true), receivedBy(steps, false));
     }),
-    { numRuns: 100, seed: 17 },
+    { numRuns: 100 },
   );
 });
 

@@ -1,7 +1,7 @@
 /** Replicas at different speeds must each send every piece unchanged. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { type PieceReader, SharedPieces } from './shared-pieces.ts';
 
 /** A producer that reuses the memory of released pieces. */

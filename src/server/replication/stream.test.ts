@@ -1,8 +1,8 @@
 /** Tests how a replica applies its primary's stream, however it is split into reads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { Digester } from '../../engine/digest.ts';
 import { fakeSession } from '../../persistence/aof/fake-session.ts';
 import { PrimaryStream } from '../../replication/stream.ts';
@@ -78,7 +78,7 @@ test('a stream is applied and forwarded identically however it is split', () => 
       assert.equal(applied.pendingBytes, short.length - good.length);
       assert.equal(applied.digest, apply(good, []).digest);
     }),
-    { numRuns: 40, seed: 3 },
+    { numRuns: 40 },
   );
 });
 

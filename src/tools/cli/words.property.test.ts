@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { quoteText, splitWords } from '../../base/words.ts';
 import { textToUtf8, utf8ToText } from './words.ts';
 

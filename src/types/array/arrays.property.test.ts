@@ -1,8 +1,8 @@
 /** Compares arrays with a simple model: a map from index to string. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { integerOf } from '../../base/integer.ts';
 import { PoisonedArena } from '../../memory/testing.ts';
 import { Element } from '../../structures/element.ts';

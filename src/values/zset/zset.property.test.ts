@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { compareBytes, latin1, latin1Bytes } from '../../base/bytes.ts';
+import { fc } from '../../base/fast-check.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { PoisonedArena } from '../../memory/testing.ts';
 import { Element } from '../../structures/element.ts';
@@ -246,7 +246,7 @@ for (const [name, maxListpackEntries] of [
         for (let excluded = 0; excluded < 4; excluded++) twin.checkScoreRange(min, max, excluded);
         twin.end();
       }),
-      { numRuns: 150, seed: 11 },
+      { numRuns: 150 },
     );
   });
 
@@ -262,7 +262,7 @@ for (const [name, maxListpackEntries] of [
         }
         twin.end();
       }),
-      { numRuns: 100, seed: 12 },
+      { numRuns: 100 },
     );
   });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { formatGeneral } from '../../../base/decimal.ts';
+import { fc } from '../../../base/fast-check.conformance.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { Expression } from './expression.ts';
 import { functions, resultBytesMax } from './functions.ts';
@@ -83,7 +83,7 @@ test('contains counts overlapping occurrences of needles of any length', () => {
     const starts = Array.from({ length: text.length + 1 }, (_, at) => text.startsWith(needle, at));
     assert.equal(run(`contains("${text}", "${needle}")`), starts.filter(Boolean).length);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test('times are formatted and parsed as Date does it', () => {
@@ -95,7 +95,7 @@ test('times are formatted and parsed as Date does it', () => {
       assert.equal(run(`parsetime(timefmt(${seconds}, "${pattern}"), "${pattern}")`), seconds);
     }
   });
-  fc.assert(property, { seed: 2, numRuns: 200 });
+  fc.assert(property, { numRuns: 200 });
   check({
     'timefmt(1609459200, "%G-W%V")': '2020-W53',
     'parsetime("1970-01-01 02:00 +02:00", "%F %R %z")': 0,
@@ -110,7 +110,7 @@ test('fractions are printed with 12 significant digits', () => {
   const property = fc.property(fraction, (value) => {
     assert.equal(numberText(-value), `-${formatGeneral(value, 12, false)}`);
   });
-  fc.assert(property, { seed: 3, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
   assert.equal(numberText(2 ** 62), '4611686018427387904');
 });
 
@@ -142,5 +142,5 @@ test('any sequence of tokens gives a value or a reply error', () => {
     ),
   }));
   const property = fc.property(fc.oneof(tree, fc.string()), (text) => run(text) !== undefined);
-  fc.assert(property, { seed: 4, numRuns: 3000 });
+  fc.assert(property, { numRuns: 3000 });
 });
