@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { nodeOf } from './nodes.ts';
 
-const ownPath = fileURLToPath(new URL('../../src/bin/starling-benchmark.js', import.meta.url));
+const ownPath = await shippedProgram('starling-benchmark');
 const waitMs = 60_000;
 // The tests of Redis 7.0: XADD is newer.
 const tests =

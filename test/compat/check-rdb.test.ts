@@ -8,8 +8,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { RdbCheck } from '../../src/tools/check-rdb/check.ts';
 import { Input } from '../../src/tools/file-input.ts';
@@ -20,7 +20,7 @@ import { dataSet } from './rdb-data.ts';
 
 const peerProgram = process.env.COMPAT_CHECK_RDB ?? 'redis-check-rdb';
 const peerServer = process.env.COMPAT_REDIS?.split(':')[0] ?? 'redis-server';
-const ownProgram = fileURLToPath(new URL('../../src/bin/starling-check-rdb.js', import.meta.url));
+const ownProgram = await shippedProgram('starling-check-rdb');
 const runs = Number(process.env.COMPAT_CHECKS ?? 40);
 
 interface Ran {

@@ -7,14 +7,14 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Cluster } from 'ioredis';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { freePort, scratchDirectory } from '../system/program.ts';
 import { until } from './nodes.ts';
 import { Peer } from './peer.ts';
 
-const ownPath = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+const ownPath = await shippedProgram('starling-cli');
 const kind = process.env.COMPAT_CLUSTER_NODES ?? 'redis-server';
 const kills = Number(process.env.COMPAT_CLUSTER_KILLS ?? 5);
 

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { latin1Bytes } from '../../src/base/bytes.ts';
 import { encodeRequest } from '../../src/resp/request-writer.ts';
 import { startServer } from '../system/program.ts';
@@ -15,7 +15,7 @@ interface Outcome {
   readonly output: string;
 }
 
-const ownPath = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+const ownPath = await shippedProgram('starling-cli');
 
 const programs = {
   'redis-cli': ['redis-cli'],

@@ -7,13 +7,13 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { Peer, starling } from './peer.ts';
 
 const serverName = process.env.REDIS_SERVER ?? 'redis-server';
 const cliName = process.env.REDIS_CLI ?? 'redis-cli';
-const ownPath = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+const ownPath = await shippedProgram('starling-cli');
 
 const programs: readonly (readonly string[])[] = [[cliName], [process.execPath, ownPath]];
 

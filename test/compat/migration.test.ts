@@ -5,16 +5,16 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort } from '../system/program.ts';
 import { linked, type Node, nodeOf, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { skipWithoutValkey as skip, valkey } from './valkey.ts';
 
 const run = promisify(execFile);
-const tool = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+const tool = await shippedProgram('starling-cli');
 
 interface Member extends Node {
   readonly id: string;

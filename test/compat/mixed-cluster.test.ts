@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort, scratchDirectory } from '../system/program.ts';
 import { until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 
-const cliPath = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+const cliPath = await shippedProgram('starling-cli');
 const redis = process.env.STARLING_REDIS_LATEST ?? '';
 const valkey = process.env.STARLING_VALKEY ?? '';
 const password = 'secret';

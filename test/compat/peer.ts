@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { Wire, type Words } from './differential/wire.ts';
 
-const serverPath = fileURLToPath(new URL('../../src/bin/starling-server.js', import.meta.url));
+const serverPath = await shippedProgram('starling-server');
 /** A program name that selects this build's server. */
 export const starling = 'starling';
 

@@ -6,14 +6,14 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { nodeOf, until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
 
 const waitMs = 20_000;
-const ownPath = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+const ownPath = await shippedProgram('starling-cli');
 
 const programs: readonly (readonly [name: string, command: string, ...first: string[]])[] = [
   ['redis-cli', 'redis-cli'],

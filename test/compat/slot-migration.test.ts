@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Cluster } from 'ioredis';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { freePort } from '../system/program.ts';
 import { type Node, nodeOf, replicateFrom, until } from './nodes.ts';
 import { starling } from './peer.ts';
@@ -217,7 +217,7 @@ test('a node imports slots as in Redis 8.4, and both sides use the same job ID',
 test('starling-cli migrates slots atomically if both sides support it', async (t) => {
   const [first, second] = await pairOf(t, [starling, starling]);
   await first.peer.text('SET', '{b}', 'v');
-  const tool = fileURLToPath(new URL('../../src/bin/starling-cli.js', import.meta.url));
+  const tool = await shippedProgram('starling-cli');
   const order = ['--cluster-from', first.id, '--cluster-to', second.id, '--cluster-slots', '4000'];
   const child = spawn(
     process.execPath,

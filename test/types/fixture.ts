@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { type RunningServer, type StartServerOptions, startServer } from '../../src/api/index.ts';
+import type { RunningServer, StartServerOptions } from '../../src/api/index.ts';
 import type { TypeDescriptor } from '../../src/types/descriptor.ts';
+import { api } from './build.ts';
 
 type Word = string | number | Buffer;
 export type Words = readonly [name: string, ...words: Word[]];
@@ -88,7 +89,7 @@ export class Fixture {
   }
 
   async empty(t: TestContext, directives: StartServerOptions['directives'] = {}): Promise<Started> {
-    const server = await startServer({ directives: { ...debugging, ...directives } });
+    const server = await api.startServer({ directives: { ...debugging, ...directives } });
     t.after(() => server.close());
     return { server, client: new Client(t, server) };
   }

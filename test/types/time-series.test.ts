@@ -1,18 +1,19 @@
 /** Time series on whole servers: replicas, the AOF, the test kit, ACL and clusters. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { type StartServerOptions, startServer } from '../../src/api/index.ts';
+import type { StartServerOptions } from '../../src/api/index.ts';
 import type { Reply } from '../../src/resp/reply.ts';
 import type { ClusterMember } from '../../src/sim/cluster/member.ts';
 import { RequestClient, textOf } from '../../src/sim/cluster/request-client.ts';
 import { TestCluster } from '../../src/sim/cluster/testing.ts';
+import { api } from './build.ts';
 import { Client, debugging, type Started } from './fixture.ts';
 
 async function start(
   t: TestContext,
   directives: StartServerOptions['directives'] = {},
 ): Promise<Started> {
-  const server = await startServer({ directives: { ...debugging, ...directives } });
+  const server = await api.startServer({ directives: { ...debugging, ...directives } });
   t.after(() => server.close());
   return { server, client: new Client(t, server) };
 }

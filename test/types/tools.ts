@@ -3,17 +3,15 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { containers } from '../../src/console/model/containers.ts';
 import { scratchDirectory } from '../system/program.ts';
+import { programArgs } from './build.ts';
 import { type Fixture, keys, until } from './fixture.ts';
 
-/** Runs a compiled program with the modules that this process has preloaded. */
 async function run(name: string, ...args: readonly string[]): Promise<string> {
-  const program = fileURLToPath(new URL(`../../src/bin/starling-${name}.js`, import.meta.url));
-  const preloads = process.execArgv.filter((flag) => flag.startsWith('--import='));
-  return (await promisify(execFile)(process.execPath, [...preloads, program, ...args])).stdout;
+  const program = await programArgs(name);
+  return (await promisify(execFile)(process.execPath, [...program, ...args])).stdout;
 }
 
 export function toolTests(fixture: Fixture): void {

@@ -1,7 +1,7 @@
 /** Type conformance: replication, MIGRATE and atomic slot migration. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startCluster } from '../../src/api/index.ts';
+import { api } from './build.ts';
 import { Client, debugging, type Fixture, keys, until } from './fixture.ts';
 
 export function topologyTests(fixture: Fixture): void {
@@ -37,7 +37,7 @@ export function topologyTests(fixture: Fixture): void {
   });
 
   test('atomic slot migration', async (t) => {
-    const cluster = await startCluster({ primaries: 3, replicas: 0, directives: debugging });
+    const cluster = await api.startCluster({ primaries: 3, replicas: 0, directives: debugging });
     t.after(() => cluster.close());
     const owner = cluster.primaryOf(keys[0]);
     const source = new Client(t, owner);

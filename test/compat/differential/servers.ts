@@ -3,11 +3,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../../scripts/bundle.ts';
 import type { Reply } from '../../../src/resp/reply.ts';
 import { Wire } from './wire.ts';
 
-const ownPath = fileURLToPath(new URL('../../../src/bin/starling-server.js', import.meta.url));
+const ownPath = await shippedProgram('starling-server');
 /** The maximum number of start-up polls. A count, unlike a timeout, survives a machine stall. */
 const checksMax = 10_000;
 const checkIntervalMs = 20;
@@ -65,7 +65,7 @@ export class RunningServer {
     }
   }
 
-  /** Starts the compiled Starling server, with the extra directives in `more`. */
+  /** Starts the bundled Starling server, with the extra directives in `more`. */
   static own(more: readonly string[] = []): Promise<RunningServer> {
     return RunningServer.#started('starling', [process.execPath, ownPath], more);
   }

@@ -4,18 +4,19 @@ import { execFile } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { type StartServerOptions, startServer } from '../../../src/api/index.ts';
+import { shippedProgram } from '../../../scripts/bundle.ts';
+import type { StartServerOptions } from '../../../src/api/index.ts';
 import { schemaDump } from '../../../src/types/search/storage/testing.ts';
 import { scratchDirectory } from '../../system/program.ts';
+import { api } from '../build.ts';
 import { Client, debugging, until, type Words } from '../fixture.ts';
 
 const wordsOf = (line: string): Words => line.split(' ') as unknown as Words;
 const vectorOf = (i: number): Buffer => Buffer.from(Float32Array.of(i, i % 7).buffer);
 
 async function start(t: TestContext, directives: StartServerOptions['directives'] = {}) {
-  const server = await startServer({ directives: { ...debugging, ...directives } });
+  const server = await api.startServer({ directives: { ...debugging, ...directives } });
   t.after(() => server.close());
   return { server, client: new Client(t, server) };
 }
@@ -72,7 +73,7 @@ test('a background save, a restart and DEBUG RELOAD', async (t) => {
   await check(client);
   await client.run('BGSAVE');
   await client.waitFor('rdb_bgsave_in_progress', '0');
-  const program = fileURLToPath(new URL('../../../src/bin/starling-check-rdb.js', import.meta.url));
+  const program = await shippedProgram('starling-check-rdb');
   await promisify(execFile)(process.execPath, [program, join(dir, 'dump.rdb')]);
   await client.run('DEBUG', 'RELOAD', 'NOSAVE');
   await check(client);
@@ -259,7 +260,7 @@ test('backup and restore, from a snapshot and the change log', async (t) => {
   await client.run(...wordsOf('FT.ALIASADD later idx'));
   await client.waitFor('backup_changes_unsent_bytes', '0');
   const dir = join(scratchDirectory(t), 'restored');
-  const program = fileURLToPath(new URL('../../../src/bin/starling-backup.js', import.meta.url));
+  const program = await shippedProgram('starling-backup');
   await promisify(execFile)(process.execPath, [program, 'restore', backups, dir]);
   const restored = (await start(t, { dir, appendonly: 'yes' })).client;
   await check(restored);

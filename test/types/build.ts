@@ -1,0 +1,21 @@
+/**
+ * The build that the type tests run. Normally it is the bundle, whose programs and worker threads
+ * start many times faster. A type that is registered by a preloaded module exists only in the
+ * compiled sources.
+ */
+import { fileURLToPath } from 'node:url';
+import { bundleIfOld, shippedProgram } from '../../scripts/bundle.ts';
+import type * as Api from '../../src/api/index.ts';
+
+const preloads = process.execArgv.filter((flag) => flag.startsWith('--import='));
+const isBundled = preloads.length === 0;
+
+if (isBundled) await bundleIfOld();
+export const api: typeof Api = await import(isBundled ? 'starling' : '../../src/api/index.js');
+
+/** Returns the arguments with which Node runs `starling-NAME`. */
+export async function programArgs(name: string): Promise<string[]> {
+  if (isBundled) return [await shippedProgram(`starling-${name}`)];
+  const compiled = new URL(`../../src/bin/starling-${name}.js`, import.meta.url);
+  return [...preloads, fileURLToPath(compiled)];
+}
