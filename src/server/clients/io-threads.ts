@@ -23,7 +23,11 @@ export function ioThreadsMax(config: Config, host: Host): number {
 /** Selects the network backend, which the threads then use too, and starts them. */
 export function startNetwork(runtime: Runtime, done: () => void): void {
   const { network } = runtime.platform;
-  const next = (): void => startIoThreads(runtime, done);
+  const next = (): void => {
+    const { backend = 'libuv' } = network;
+    if (backend !== 'libuv') runtime.log.write('notice', `Network backend: ${backend}`);
+    startIoThreads(runtime, done);
+  };
   if (network.useBackend === undefined) next();
   else network.useBackend(runtime.config.enumeration('network-backend'), next);
 }
