@@ -5,6 +5,7 @@
  * (1) Nothing sleeps. A test waits for a log line, a reply or an exit, each with a timeout.
  * (2) Processes that are still running are killed when the test ends.
  * (3) If STARLING_IO_THREADS is set, every server uses it as `io-threads`.
+ * (4) If STARLING_DIRECT_SOCKETS is set, a server that has fallen back to libuv fails the test.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -21,6 +22,7 @@ const serverPath = await shippedProgram('starling-server');
 const waitMs = 20_000;
 const ioThreads = process.env.STARLING_IO_THREADS ?? '';
 const threadArgs = ioThreads === '' ? [] : ['--io-threads', ioThreads];
+export const expectsDirectSockets = process.env.STARLING_DIRECT_SOCKETS !== undefined;
 
 /** Creates a directory that is removed after the test. */
 export function scratchDirectory(t: TestContext): string {
@@ -77,6 +79,7 @@ export interface End {
 export class Program {
   readonly pid: number;
   readonly #child: ChildProcess;
+  readonly #isPeer: boolean;
   #end: End | undefined;
   #output = '';
   #complaints = '';
@@ -86,6 +89,7 @@ export class Program {
     const directory = options.directory ?? scratchDirectory(t);
     const env = { ...process.env, ...options.environment };
     const { filesMax, peer } = options;
+    this.#isPeer = peer !== undefined;
     const limit = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`];
     const command = [
       ...(filesMax === undefined ? [] : limit),
@@ -130,9 +134,13 @@ export class Program {
   }
 
   /** Waits until `text` has occurred `times` times in the output. */
-  line(text: string, times = 1): Promise<void> {
+  async line(text: string, times = 1): Promise<void> {
     const isThere = (): boolean => this.count(text) >= times;
-    return this.#within(`the line "${text}"`, isThere);
+    await this.#within(`the line "${text}"`, isThere);
+    const hasStarted = /Ready to accept connections|Sentinel ID is/.test(this.#output);
+    if (expectsDirectSockets && hasStarted && !this.#isPeer) {
+      assert.match(this.#output, /Network backend: (?:io_uring|aio)$/m);
+    }
   }
 
   signal(name: NodeJS.Signals): void {
