@@ -1,6 +1,6 @@
 /**
- * Runs each README command in its own directory, changing only the port. `install.test.ts` covers
- * installation from a git URL.
+ * Runs each README command, changing only the port. Those for a clone share one, and each of the
+ * others gets an empty project. `install.test.ts` covers installation from a git URL.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -33,16 +33,14 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   writeFileSync(join(scratch, 'redis-cli'), text, { mode: 0o755 });
   const env = { ...process.env, PATH: `${scratch}:${process.env.PATH}` };
 
+  const clone = join(scratch, 'clone');
+  await run('git', ['clone', '--quiet', root, clone]);
   /** Made by the first command. */
   let packed = '';
   const placeFor = async (note: string, name: string): Promise<string> => {
-    const clone = join(scratch, name, 'starling');
-    if (note.startsWith('in a clone')) {
-      await run('git', ['clone', '--quiet', root, clone]);
-      return clone;
-    }
+    if (note.startsWith('in a clone')) return clone;
     const project = join(scratch, name, 'project');
-    for (const directory of [clone, project]) {
+    for (const directory of [join(scratch, name, 'starling'), project]) {
       mkdirSync(directory, { recursive: true });
       copyFileSync(packed, join(directory, basename(packed)));
     }
