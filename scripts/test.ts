@@ -5,7 +5,9 @@
  *   npm test                 unit tests
  *   npm run system-test      whole servers, real or simulated, and the fuzz tests
  *   npm run install-test     test/package: installs the package into empty projects; examples/
+ *   npm run webpack-test     test/webpack: the package in an application that webpack has minified
  *   npm run client-test      test/clients: client libraries and the libraries built on them
+ *   npm run direct-test      the tests that start a server process, on Node 26 with direct sockets
  *   npm run runtime-test     test/runtimes: a smoke test on each supported runtime
  *   npm run windows-test     test/windows: the smoke test and the platform tests under Wine
  *   npm run console-test     test/console: the web console, in Chromium
@@ -16,16 +18,18 @@
  * Node version. A compiled test whose source has been deleted is ignored.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { installRuntimes } from '../test/runtimes/installed.ts';
 import { bundleIfOld } from './bundle.ts';
+import { batched } from './test-batches.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A unit test that takes longer than this is assumed to hang. */
-const usualTimeoutMs = 120_000;
+/** A file or batch of unit tests that takes longer than this is assumed to hang. */
+const usualTimeoutMs = 300_000;
 /** For the other groups, and for files selected by name, which may be running many seeds. */
 const longTimeoutMs = 900_000;
 
@@ -47,6 +51,7 @@ const tests = join(root, 'dist', 'test') + sep;
 const groups: { readonly [option: string]: readonly string[] } = {
   '--unit': ['system', 'fuzz', 'types'],
   '--install': ['package'],
+  '--webpack': ['webpack'],
   '--clients': ['clients'],
   '--runtimes': ['runtimes'],
   '--windows': ['windows'],
@@ -72,6 +77,20 @@ function groupOf(file: string): string {
   return group ?? '--compat';
 }
 
+/** The ways in which system, fuzz and client tests start a server process. */
+const serverStart =
+  /new Program\(|startServer\(t\b|Server\.start\(|shippedProgram\(.starling-(?:server|sentinel)|two-networks/;
+
+function usesDirectSockets(file: string): boolean {
+  if (file.endsWith('roaming-connection.test.js')) return true;
+  const isCandidate = file.startsWith(tests) && ['--system', '--clients'].includes(groupOf(file));
+  return isCandidate && serverStart.test(readFileSync(file, 'utf8'));
+}
+
+async function nodeWithDirectSockets(): Promise<string> {
+  return (await installRuntimes()).find(({ name }) => name === 'Node 26')!.words[0];
+}
+
 /**
  * By default Node leaves one core free, so it runs files serially on a two-core machine. Unit and
  * system tests often wait, so two can run at once. The option was added in Node 20.10.
@@ -93,9 +112,10 @@ const sources = join(root, 'dist', 'src') + sep;
 const searched = group === '--unit' && words.length > 0 ? [group, '--system'] : [group];
 const files = ['src', 'scripts', 'bench', 'test']
   .flatMap(testsBelow)
-  .filter((file) =>
-    group === '--src' ? file.startsWith(sources) : searched.includes(groupOf(file)),
-  )
+  .filter((file) => {
+    if (group === '--direct') return usesDirectSockets(file);
+    return group === '--src' ? file.startsWith(sources) : searched.includes(groupOf(file));
+  })
   .filter(
     (file) => words.length === 0 || words.some((word) => relative(root, file).includes(word)),
   );
@@ -114,5 +134,9 @@ const timeout = `--test-timeout=${timeoutMs}`;
  */
 const avoidExitDeadlock = '--no-concurrent-recompilation';
 const options = [avoidExitDeadlock, '--test', timeout, ...concurrencyOptions(group)];
-const run = spawnSync(process.execPath, [...options, ...files], { stdio: 'inherit' });
+const isDirect = group === '--direct';
+const node = isDirect ? await nodeWithDirectSockets() : process.execPath;
+const env = isDirect ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;
+const entries = words.length === 0 ? batched(join(root, 'dist'), files) : files;
+const run = spawnSync(node, [...options, ...entries], { env, stdio: 'inherit' });
 process.exit(run.status ?? 1);

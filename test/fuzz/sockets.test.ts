@@ -156,8 +156,14 @@ async function runConnection(port: number, seed: number, control: Client): Promi
   };
   try {
     await Promise.all([once(socket, 'close'), send()]);
-    const bytesMin = Math.min(expected.length, halfCloses ? afterHalfCloseBytesMin : Number.POSITIVE_INFINITY);
-    assert.ok(ending === 'reset' || receivedBytes >= bytesMin, `only ${receivedBytes} bytes arrived`);
+    const bytesMin = Math.min(
+      expected.length,
+      halfCloses ? afterHalfCloseBytesMin : Number.POSITIVE_INFINITY,
+    );
+    assert.ok(
+      ending === 'reset' || receivedBytes >= bytesMin,
+      `only ${receivedBytes} bytes arrived`,
+    );
   } catch (cause) {
     socket.destroy();
     throw new Error(`seed ${seed} (${ending}): ${cause}`, { cause });
