@@ -212,11 +212,11 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
     stdin: {
       contents: `
         const { cachedExports } = require('./code-cache.js');
-        const folder = typeof __dirname === 'string' ? __dirname : '';
+        const directory = typeof __dirname === 'string' ? __dirname : '';
         const parts = { ${rows} };
-        const make = cachedExports(folder, '${script}', require) ?? require('./${script}');
+        const make = cachedExports(directory, '${script}', require) ?? require('./${script}');
         const files = () => require('./${pageScript}');
-        module.exports = make((name) => parts[name](), folder, files);`,
+        module.exports = make((name) => parts[name](), directory, files);`,
       resolveDir: join(compiled, 'programs'),
     },
     external: [`./${script}`, `./${pageScript}`],

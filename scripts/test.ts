@@ -34,12 +34,12 @@ const usualTimeoutMs = 300_000;
 const longTimeoutMs = 900_000;
 
 /** The compiled tests in a directory of the project. */
-function testsBelow(folder: string): string[] {
-  const compiled = join(root, 'dist', folder);
+function testsBelow(directory: string): string[] {
+  const compiled = join(root, 'dist', directory);
   if (!existsSync(compiled)) return [];
   return readdirSync(compiled, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.js'))
-    .filter((name) => existsSync(join(root, folder, name.replace(/\.js$/, '.ts'))))
+    .filter((name) => existsSync(join(root, directory, name.replace(/\.js$/, '.ts'))))
     .map((name) => join(compiled, name))
     .sort();
 }
@@ -72,8 +72,8 @@ const slowDirectories = [
 function groupOf(file: string): string {
   if (slowDirectories.some((directory) => file.startsWith(directory))) return '--system';
   if (!file.startsWith(tests)) return '--unit';
-  const [folder] = file.slice(tests.length).split(sep);
-  const group = Object.keys(groups).find((option) => groups[option].includes(folder));
+  const [directory] = file.slice(tests.length).split(sep);
+  const group = Object.keys(groups).find((option) => groups[option].includes(directory));
   return group ?? '--compat';
 }
 

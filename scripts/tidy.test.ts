@@ -288,7 +288,7 @@ test('a setting listed as ignored is found if it is read', () => {
   const found = problemsOf('src/server/idle-settings.ts', list, other, quiet);
   assertOne(
     found,
-    /idle-settings\.ts: src\/server\/x\.ts reads 'io-threads' now: take its row out/,
+    /idle-settings\.ts: src\/server\/x\.ts reads 'io-threads' now: remove its row/,
   );
 });
 

@@ -84,7 +84,7 @@ class ReplicaPair {
     const before = await this.#partialSyncs();
     wire.cut();
     await sleep(outageMs);
-    await wire.mend();
+    await wire.heal();
     const startMs = performance.now();
     await until(() => this.#isLinked(), 1);
     if ((await this.#partialSyncs()) === before) throw new Error('it was given everything again');
@@ -296,7 +296,7 @@ async function linkBack({ pairs }: BenchOptions): Promise<Figure[]> {
   const times = await inPairs(pairs, async (name) => {
     const pair = await ReplicaPair.start(name, {});
     const wire = new Wire(pair.primary.port);
-    await wire.mend();
+    await wire.heal();
     await pair.join(wire.port);
     const ms: number[] = [];
     for (let i = 0; i < outages; i++) ms.push(await pair.outlast(wire, outageMs(i)));

@@ -15,7 +15,7 @@ export class Wire {
   }
 
   /** Starts or resumes forwarding, on the same port as before. */
-  async mend(): Promise<void> {
+  async heal(): Promise<void> {
     const server = createServer({ noDelay: true }, (from) => {
       const to = connect({ host, port: this.#to, noDelay: true });
       for (const [end, other] of [

@@ -83,11 +83,11 @@ export class OpenSlots {
     for (const former of new Set([...migratingTo.values(), ...importingFrom.values()])) {
       const mayBe = former !== claimer && former.slots.size > 0 && former.configEpoch < epoch;
       if (!mayBe || former.shardId !== claimer.shardId) continue;
-      const isHeir = former.slots.ranges().every(([first, last]) => {
+      const isSuccessor = former.slots.ranges().every(([first, last]) => {
         for (let slot = first; slot <= last; slot++) if (!hasSlot(claimedBits, slot)) return false;
         return true;
       });
-      if (isHeir) this.replace(former, claimer);
+      if (isSuccessor) this.replace(former, claimer);
     }
   }
 

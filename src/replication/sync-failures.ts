@@ -5,7 +5,7 @@
  *   a command cannot be run    stop replicating until an operator intervenes
  *
  * (1) The backoff leaves the primary time for its clients, however often full syncs fail.
- * (2) A replica with a setback has incomplete data and must not be promoted.
+ * (2) After such a failure a replica has incomplete data and must not be promoted.
  */
 const firstPauseMs = 1000;
 const pauseMsMax = 300_000;

@@ -54,9 +54,9 @@ export class Shutdown {
 
   /** The maximum remaining time to wait for replicas, or undefined if not waiting. */
   get waitsMs(): number | undefined {
-    const patience = this.#waitForReplicas ?? this.#failover;
+    const waiting = this.#waitForReplicas ?? this.#failover;
     const { nowMs } = this.#server.engine.keyspace;
-    return patience === undefined ? undefined : Math.max(0, patience.untilMs - nowMs);
+    return waiting === undefined ? undefined : Math.max(0, waiting.untilMs - nowMs);
   }
 
   listenToSignals(): void {
@@ -158,14 +158,14 @@ export class Shutdown {
 
   #checkReplicas(): void {
     const { engine, replication } = this.#server;
-    const patience = this.#waitForReplicas;
-    if (patience === undefined) return;
-    if (!replication.replicas.areInSync && engine.keyspace.nowMs < patience.untilMs) return;
+    const waiting = this.#waitForReplicas;
+    if (waiting === undefined) return;
+    if (!replication.replicas.areInSync && engine.keyspace.nowMs < waiting.untilMs) return;
     this.#waitForReplicas = undefined;
     // Freeze first, or the paused writes would run now and never reach a replica.
     engine.freeze();
     engine.unpause('shutdown');
-    this.#end(patience.options);
+    this.#end(waiting.options);
   }
 
   #end(options: ShutdownOptions): void {

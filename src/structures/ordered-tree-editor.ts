@@ -392,7 +392,7 @@ export class OrderedTrees {
     const right = childIn(arena, parent, rightAt);
     this.#nodes.moveToStart(left);
     this.#nodes.even(left, right, leafColumns);
-    this.#told(parent, rightAt, right, entriesOf(arena, left), entriesOf(arena, right));
+    this.#updateParent(parent, rightAt, right, entriesOf(arena, left), entriesOf(arena, right));
   }
 
   /** Rebalances the path's node at `level` after it lost a child. */
@@ -425,7 +425,7 @@ export class OrderedTrees {
       this.#lostChild(root, level);
     } else {
       this.#nodes.even(left, right, innerColumns);
-      this.#told(parent, rightAt, right, this.#nodes.sum(left), this.#nodes.sum(right));
+      this.#updateParent(parent, rightAt, right, this.#nodes.sum(left), this.#nodes.sum(right));
     }
   }
 
@@ -451,7 +451,7 @@ export class OrderedTrees {
   }
 
   /** Updates the parent's counts and separator after two children were rebalanced. */
-  #told(
+  #updateParent(
     parent: number,
     rightAt: number,
     right: number,

@@ -45,13 +45,13 @@ export class NetworkHost {
 
   pause(): void {
     this.isPaused = true;
-    this.#holdAnew();
+    this.#updateHold();
   }
 
   resume(): void {
     if (!this.isPaused) return;
     this.isPaused = false;
-    this.#holdAnew();
+    this.#updateHold();
     // Schedule each separately, so that an exception does not prevent the others from running.
     for (const run of this.#stalled.splice(0)) setImmediate(run);
   }
@@ -77,8 +77,8 @@ export class NetworkHost {
     return false;
   }
 
-  #holdAnew(): void {
-    for (const wire of this.wires) wire.holdAnew();
+  #updateHold(): void {
+    for (const wire of this.wires) wire.updateHold();
   }
 }
 
@@ -191,7 +191,7 @@ export class Wires {
 
   /** Must be called after a partition is created or healed. */
   cutsChanged(): void {
-    for (const wire of this.all) wire.holdAnew();
+    for (const wire of this.all) wire.updateHold();
     for (const waiting of [...this.#waiting]) {
       if (waiting.from.cutFrom.has(waiting.to)) continue;
       this.#waiting.delete(waiting);
@@ -257,7 +257,7 @@ export class Wire implements Connection, ConnectionHandler {
     const ends = isOutgoing ? [local, remote] : [remote, local];
     this.#key = ends.map((end) => (end.kind === 'tcp' ? end.port : '')).join('>');
     this.#findPartner();
-    this.holdAnew();
+    this.updateHold();
   }
 
   #findPartner(): void {
@@ -271,7 +271,7 @@ export class Wire implements Connection, ConnectionHandler {
     alone.delete(this.#key);
     this.partner = partner;
     partner.partner = this;
-    partner.holdAnew();
+    partner.updateHold();
   }
 
   /** True if data or a close from the partner wire is still in flight. */
@@ -302,16 +302,16 @@ export class Wire implements Connection, ConnectionHandler {
 
   pause(): void {
     this.#isPaused = true;
-    this.holdAnew();
+    this.updateHold();
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.holdAnew();
+    this.updateHold();
   }
 
   /** Holds or releases the wire according to the current faults; see (1). */
-  holdAnew(): void {
+  updateHold(): void {
     const { cutFrom, isPaused } = this.place;
     const isHeld = this.#isPaused || isPaused || cutFrom.has(this.partner?.place ?? 'clients');
     if (isHeld === this.isHeld || this.#isClosed) return;

@@ -26,7 +26,7 @@ export const debugging = { 'enable-debug-command': 'yes' } as const;
 /** Polling without a pause would starve the saving thread, which has a low priority. */
 const pollMs = 10;
 
-/** Waits for a condition. The test's timeout ends a wait that is in vain. */
+/** Waits for a condition. The test's timeout ends the wait if it never holds. */
 export async function until(t: TestContext, condition: () => Promise<boolean>): Promise<void> {
   while (!(await condition())) {
     t.signal.throwIfAborted();

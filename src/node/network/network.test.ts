@@ -71,7 +71,7 @@ test(
 
 test(
   'a Unix socket in a missing directory is refused with that reason',
-  { skip: onWindows && 'a pipe is in no folder' },
+  { skip: onWindows && 'a pipe has no directory' },
   on(
     () => nodeTrial({}),
     async (trial) => {

@@ -308,11 +308,11 @@ function groupWithLostWrite() {
   group.advance(100);
   old.machine.pause();
   group.until(() => successor.isPrimary);
-  return { group, heir: successor, old };
+  return { group, successor, old };
 }
 
 test('lost writes are reported once, and later planned failovers lose none', () => {
-  const { group, heir: successor, old } = groupWithLostWrite();
+  const { group, successor, old } = groupWithLostWrite();
   group.world.wire.heal(old.machine, successor.machine);
   old.machine.resume();
   group.until(() => group.isAgreed());
@@ -340,7 +340,7 @@ test('a Sentinel with a full disk does not flood its log', () => {
 });
 
 test('Sentinels report lost writes that a full disk cannot store, and their resolution', () => {
-  const { group, heir: successor, old } = groupWithLostWrite();
+  const { group, successor, old } = groupWithLostWrite();
   old.isDiskFull = true;
   group.world.wire.heal(old.machine, successor.machine);
   old.machine.resume();
