@@ -286,10 +286,7 @@ test('a setting listed as ignored is found if it is read', () => {
   const other: [string, string] = ['src/server/x.ts', `${note}const a = 'io-threads' + 'port';\n`];
   const quiet: [string, string] = ['src/engine/config/y.ts', `${note}const a = 'hz';\n`];
   const found = problemsOf('src/server/idle-settings.ts', list, other, quiet);
-  assertOne(
-    found,
-    /idle-settings\.ts: src\/server\/x\.ts reads 'io-threads' now: remove its row/,
-  );
+  assertOne(found, /idle-settings\.ts: src\/server\/x\.ts reads 'io-threads' now: remove its row/);
 });
 
 test('a setting that is never read is found, unless it is listed as ignored', () => {

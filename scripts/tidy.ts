@@ -18,7 +18,7 @@ import { checkLinks } from './tidy/links.ts';
 import { checkIdleSettings } from './tidy/settings.ts';
 import { checkDirectorySizes, checkShape } from './tidy/shape.ts';
 import { isCode, readSource } from './tidy/source.ts';
-import { checkWording } from './tidy/wording.ts';
+import { checkSourceWording, checkWording } from './tidy/wording.ts';
 
 /** Returns all problems in a tree of files, given as path → text. */
 export function tidy(files: ReadonlyMap<string, string>): string[] {
@@ -32,7 +32,7 @@ export function tidy(files: ReadonlyMap<string, string>): string[] {
       ...checkImports(source),
       ...checkBans(source),
       ...checkShape(source, exists),
-      ...(source.path.startsWith('src/') ? checkWording(source.path, source.comments) : []),
+      ...checkSourceWording(source),
     ]),
     ...deadFiles(sources),
     ...checkDirectorySizes(sources),

@@ -1,8 +1,8 @@
 /**
- * Rejects phrases that stand in for an established technical term, in the docs and in the comments
- * of `src/`. Only phrases without a legitimate use in this project are listed.
+ * Rejects words that stand in for an established technical term: phrases in the docs, comments and
+ * test titles, and words in names. Only those without a legitimate use in this project are listed.
  */
-import { lineAt } from './source.ts';
+import { lineAt, type Source } from './source.ts';
 
 const replacements: readonly (readonly [phrase: string, instead: string])[] = [
   ['whoever', 'the client, the caller, any node'],
@@ -22,13 +22,54 @@ const replacements: readonly (readonly [phrase: string, instead: string])[] = [
   ['program of one file', 'standalone executable'],
   ['road of a (?:command|request)', 'hot path'],
   ['up to so many', 'up to, with the name of the value'],
+  ['in vain', 'without success, timed out'],
 ];
+
+/** Words of an identifier, in lower case. */
+const nameReplacements: ReadonlyMap<string, string> = new Map([
+  ['folder', 'directory'],
+  ['heir', 'successor'],
+  ['anew', 'again'],
+  ['mend', 'repair'],
+  ['setback', 'failure'],
+  ['hindrance', 'reason'],
+  ['patience', 'timeout'],
+  ['ordeal', 'crash recovery'],
+]);
+
+const nameWords = [...nameReplacements.keys()];
+const capitalized = nameWords.map((word) => word[0].toUpperCase() + word.slice(1));
+const namePattern = new RegExp(
+  `((?<![a-zA-Z])(?:${nameWords.join('|')})|${capitalized.join('|')})s?(?![a-z])`,
+  'g',
+);
+
+const titlePattern = /(?<![\w.])(?:test|it|describe)\(\s*(['"`]).*?\1/g;
 
 /** A phrase may continue on the next line of a comment. */
 const patterns = replacements.map(
   ([phrase, instead]) =>
     [new RegExp(`\\b${phrase.replaceAll(' ', '[\\s*/]+')}\\b`, 'gi'), instead] as const,
 );
+
+export function checkSourceWording({ code, comments, path, strings }: Source): string[] {
+  const names = [...code.matchAll(namePattern)].map(({ 1: word, index }) => {
+    const instead = nameReplacements.get(word.toLowerCase());
+    return `${path}:${lineAt(code, index)}: "${word}" in a name: write "${instead}"`;
+  });
+  return [...checkWording(path, comments), ...checkWording(path, titlesOf(strings)), ...names];
+}
+
+/** Returns only the test titles and the line breaks of a file. */
+function titlesOf(code: string): string {
+  let titles = '';
+  let end = 0;
+  for (const { 0: title, index } of code.matchAll(titlePattern)) {
+    titles += code.slice(end, index).replace(/[^\n]+/g, '') + title;
+    end = index + title.length;
+  }
+  return titles;
+}
 
 /** `prose` has the line breaks of the file at `path`. */
 export function checkWording(path: string, prose: string): string[] {
