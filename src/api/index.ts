@@ -156,9 +156,9 @@ export interface TestClock {
 
 export interface RestartOptions {
   /**
-   * Whether the node keeps its files. Default: true. The files hold all of the server's data,
-   * unless its directives configure persistence. With `false`, the node starts with an empty disk
-   * and keeps only its group configuration.
+   * Whether the node keeps its files. Default: true. A server then restarts with all its data or,
+   * if its directives configure persistence, with only what those settings wrote to disk. With
+   * `false`, the node starts with an empty disk and keeps only its group configuration.
    */
   readonly disk?: boolean;
 }
@@ -168,8 +168,8 @@ export interface RunningServer extends RunningNode {
   readonly rest: RestOptions;
   /**
    * The last 10,000 commands that clients sent, as `[['SET', 'key', 'value'], ...]`. Handshake and
-   * discovery commands of client libraries are left out. A server that keeps the process alive
-   * records nothing, because it may run for a long time.
+   * discovery commands of client libraries are left out. Nothing is recorded if `keepsProcess` is
+   * true, as it is by default with a fixed `port`, because such a server may run for a long time.
    */
   readonly commands: string[][];
   /** Clears `commands`. */
@@ -370,7 +370,7 @@ export interface StartReplicasOptions {
 export type Side = RunningNode | 'clients' | readonly (RunningNode | 'clients')[];
 
 export interface WaitOptions {
-  /** The limit on the nodes' clock, in milliseconds or as `'5 minutes'`. Default: 1 minute. */
+  /** Time to wait on the nodes' clock, in milliseconds or as `'5 minutes'`. Default: 1 minute. */
   readonly timeout?: number | string;
 }
 

@@ -33,7 +33,7 @@ const exchangeTurnsMax = 50;
 const busyTurnsMax = 100;
 /** How often a condition is checked while there is no traffic. */
 const checkIntervalUs = 50_000;
-/** Limits the wait for a job. After that, time advances while the job continues. */
+/** The longest real-time wait for a background job. After that, time advances while it runs. */
 const settleMsMax = 10_000;
 /** A replica normally reconnects within a second. */
 const reconnectUsMax = 2_000_000;

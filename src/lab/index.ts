@@ -112,8 +112,8 @@ export const lab = {
 
   /**
    * Runs the test once for each seed, then prints and returns a summary. Rejects at the first seed
-   * that fails, with its event log and a name for `replay`. If `STARLING_SEED` is set, only that
-   * seed runs.
+   * that fails. The error contains the event log and the string to pass to `replay`. If
+   * `STARLING_SEED` is set, only that seed runs.
    */
   explore: (test: LabTest, options: ExploreOptions = {}): Promise<ExploreResult> =>
     alone(() => new Explorer(test, options).explore()) as Promise<ExploreResult>,

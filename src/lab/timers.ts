@@ -1,7 +1,8 @@
 /**
  * Simulated timers. The replacements for Node's timer functions are installed permanently when this
- * module loads, so saved references such as `promisify(setTimeout)` use them too. Inside a program
- * they follow its machine's clock; elsewhere they call Node's functions.
+ * module loads, so saved references such as `promisify(setTimeout)` use them too. When simulated
+ * application code calls them (`program.ts`), they follow the clock of its simulated machine.
+ * For all other callers they call Node's functions.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';

@@ -210,7 +210,10 @@ class FunctionWriter extends ExpressionWriter {
     return `${name}=${value};`;
   }
 
-  /** Evaluates all values and adjusts them to `wanted` results, which `names` refers to. */
+  /**
+   * Generates `code` that evaluates all values. `names` has a JavaScript expression for each
+   * result, and is padded with nil up to `wanted` results.
+   */
   #spread(
     values: readonly Expression[],
     wanted: number,

@@ -55,7 +55,7 @@ export type Expression =
   | BinaryExpression
   | UnaryExpression
   | TableExpression
-  /** A value that the writer has put into a temporary variable. */
+  /** A value that the code generator (`function-writer.ts`) has put into a temporary variable. */
   | { readonly is: 'held'; readonly code: string; readonly origin: Expression };
 
 export interface IndexExpression {

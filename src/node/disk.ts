@@ -75,7 +75,7 @@ function openFile(path: Buffer, how: OpenHow, done: Done<File>): void {
     done(error ? failureOf(error) : new NodeFile(number));
   if (how !== 'write' || !emptiesFirst) fs.open(path, flagsOf[how], fileMode, opened);
   else {
-    // Deno's `writeFile` throws for a path that is a Buffer.
+    // Truncate with `open`, because Deno's `writeFile` throws if the path is a Buffer.
     fs.open(path, O_WRONLY | O_CREAT | O_TRUNC, fileMode, (error, emptied) => {
       if (error) done(failureOf(error));
       else fs.close(emptied, () => fs.open(path, flagsOf.append, fileMode, opened));

@@ -32,7 +32,8 @@ export function moveElement(ctx: Context, isFromHead: boolean, isToHead: boolean
   if (isFromHead) lists.readHead(source, element);
   else lists.readTail(source, element);
   const length = element.length;
-  // Redis pops an integer from a quicklist as a number, so its digits do not count as growth.
+  // Redis pops an integer from a quicklist as a number, not as text. Its length then counts as 0
+  // when deciding whether the target list has outgrown its listpack.
   const isNumber = element.isInteger && encodingOf(arena, source) === encodings.quicklist;
   const carried = carry(length);
   if (isFromHead) lists.popHead(source);

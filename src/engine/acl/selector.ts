@@ -38,7 +38,10 @@ const signs = new Map([
   [access.all, '~'],
 ]);
 
-/** Formats a pattern. Avoids `~*`, after which no other pattern could be added. */
+/**
+ * Formats a pattern as a rule. `*` with full access is written as `%RW~*`, because `~*` would be
+ * read back as `allkeys`, which makes any later pattern an error.
+ */
 function ruleOf({ access: allowed, text }: KeyPattern): string {
   return allowed === access.all && text === '*' ? '%RW~*' : `${signs.get(allowed)}${text}`;
 }

@@ -2,8 +2,9 @@
  * Restores the CRLF line endings of an AOF after git, an editor or a text-mode transfer converted
  * them to LF. The lengths in the file determine where each line ends, so nothing is guessed.
  *
- * (1) The original is replaced only if the whole file could be converted. A value that contained
- *     CRLF itself is shorter than its declared length, and the file is then left unchanged.
+ * (1) The original is replaced only if the whole file could be converted. If a value contained
+ *     CRLF, the conversion to LF made it shorter than its declared length. Such a file cannot be
+ *     restored and is left unchanged.
  */
 import {
   closeSync,

@@ -1,6 +1,10 @@
 /**
- * The RDB encoding of a t-digest: compression, minimum and maximum; capacity, merged and unmerged
- * centroids, merge passes; merged and unmerged weight; then all means and all weights.
+ * The RDB encoding of a t-digest. It has these items, in order:
+ *
+ *   3 doubles     the compression, the minimum and the maximum
+ *   4 integers    the capacity, and the numbers of merged centroids, unmerged centroids and passes
+ *   2 doubles     the total merged weight and the total unmerged weight
+ *   doubles       the means of all merged centroids, and then their weights
  */
 import type { View } from '../../memory/view.ts';
 import type { ModuleOutput } from '../../persistence/rdb/module-codec.ts';

@@ -135,7 +135,8 @@ function complete(ctx: Context, index: IndexSnapshot, skipsScan: boolean): void 
     run(ctx, database, ['FT.SYNUPDATE', name, group, 'SKIPINITIALSCAN', term]);
   }
   for (const alias of without(index.aliases, local.aliases)) {
-    // FT.ALIASADD would refuse an alias whose name was given to an index later.
+    // Add the alias directly. An index with the same name may have been created after the alias,
+    // and FT.ALIASADD would then refuse it.
     entry.aliases.add(alias);
     ctx.engine.propagateAs(database, ['FT._ALIASADDIFNX', alias, name]);
   }

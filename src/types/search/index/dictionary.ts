@@ -17,7 +17,7 @@ import { isMatch, matcherOf } from './term-patterns.ts';
 
 export const noPayload: Payload = { bytes: new Uint8Array(0), start: 0, end: 0 };
 
-/** The number of a term's bytes that its key in the ordered list holds. */
+/** A term's key in the ordered list is made of this many of its first bytes. */
 const keyBytes = 6;
 
 export class Dictionary implements Terms {
@@ -50,7 +50,7 @@ export class Dictionary implements Terms {
     return this.#table.bytes + this.#order.bytes + 4 * listWords * this.termCount;
   }
 
-  /** `isListed` enters the term into the ordered list even if it is not new. */
+  /** `isListed` says whether to add the term to the ordered list. Default: if it is new. */
   add(term: string, id: number, payload: Payload, isListed?: boolean): void {
     const count = this.termCount;
     const number = this.#table.intern(term);
@@ -80,7 +80,8 @@ export class Dictionary implements Terms {
       const start = this.#pool.base(address);
       const outcome = matcher.test(this.#pool.bytes(address), start, start + table.length(number));
       if (outcome === isMatch) terms.push(table.text(number));
-      // A search pays only if it is likely to skip many terms.
+      // A positive outcome rules out all terms with the same first `outcome` bytes. Seeking past
+      // them is faster than testing each only if there are many, as with a short prefix.
       const skips =
         outcome > 0 && outcome <= 3 && this.#pool.bytes(address)[start + outcome - 1] < 128;
       position = skips ? this.#seekPast(this.#pool.text(address, outcome)) : order.after(position);
