@@ -29,7 +29,10 @@ const wildcards = new Map([
   ['::', '::1'],
 ]);
 
-/** The files of a restarted node: all, only its configuration, or those of its first start. */
+/**
+ * Which files a restarted node has: all of them, only its configuration, or those of its first
+ * start.
+ */
 export type Disk = 'whole' | 'new' | 'original';
 
 /** The reason why a node stops. */

@@ -28,7 +28,10 @@ export interface GuestOptions {
   readonly world: World;
   /** Default: a new host without faults. */
   readonly place?: NetworkHost;
-  /** Whether its time of day advances steadily, ignoring changes to that of the other nodes. */
+  /**
+   * If true, its time of day advances steadily, even when a test changes the time of day of the
+   * other nodes.
+   */
   readonly hasEvenDay?: boolean;
   /** Its existing files. Default: a new, empty directory. */
   readonly scratch?: ScratchDirectory | undefined;

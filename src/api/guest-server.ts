@@ -50,7 +50,10 @@ export interface Plan {
   readonly options: StartServerOptions;
   readonly args: readonly string[];
   readonly keepsFiles: boolean;
-  /** The directives control persistence. Otherwise a restart keeps all acknowledged writes. */
+  /**
+   * True if the directives configure persistence. If false, a restart keeps all acknowledged
+   * writes.
+   */
   readonly hasOwnPersistence: boolean;
   readonly keepsProcess: boolean;
   readonly log: (line: string) => void;

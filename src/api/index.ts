@@ -376,7 +376,7 @@ export interface WaitOptions {
 
 /**
  * Common to all groups of nodes. The `waitFor` functions speed up the nodes' timeouts without
- * moving the time of day, so they take milliseconds. They reject with the state of all nodes.
+ * moving the time of day, so they finish in milliseconds. Their errors show each node's state.
  */
 export interface RunningGroup {
   readonly clock: TestClock;

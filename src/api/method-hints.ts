@@ -49,7 +49,10 @@ const ofClocks: Guesses = {
 
 const tables = { ofNodes, ofGroups, ofClocks };
 
-/** Guessed properties. If they were undefined, a client would connect to its default address. */
+/**
+ * Property names that users may guess. If these returned undefined, a client would connect to its
+ * default address.
+ */
 const properties: Guesses = { uri: 'url', connectionString: 'url' };
 
 /** Installs the guessed names. Call once for each class whose instances users receive. */

@@ -88,7 +88,8 @@ export class World {
    * Advances time until the condition holds. Returns false if it does not within `msMax`. See (3).
    *
    * The delay before a full sync and the backoff after a failed one are measured by the time of
-   * day. While a replica waits for these, the time of day has to run; it is set back afterwards.
+   * day. While a replica waits for either, the time of day must advance too. It is set back
+   * afterwards.
    */
   passUntil(isTrue: () => boolean, msMax: number, isSyncPending: () => boolean): Promise<boolean> {
     return this.#alone(async () => {

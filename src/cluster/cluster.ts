@@ -189,7 +189,10 @@ export class Cluster {
     this.changed();
   }
 
-  /** Recomputes the cluster state without saving. For PFAIL, which a restart detects again. */
+  /**
+   * Recomputes the cluster state without saving it. Used for PFAIL, which need not be saved because
+   * a restarted node detects it again.
+   */
   recomputeState(): void {
     this.#isUnsettled = true;
   }

@@ -68,7 +68,8 @@ export function clusterFamily(service: () => ClusterService | undefined): Comman
       session.readsReplicas = is;
       reply.ok();
     };
-    // Outside cluster mode, this applies to clients that a replica redirects to its primary.
+    // Without cluster mode, the command is accepted only from clients that a replica would redirect
+    // to its primary.
     return (ctx) => (ctx.session.takesRedirects ? set(ctx) : inCluster(set)(ctx));
   };
   return family(clusterRows, {
@@ -123,7 +124,8 @@ export function clusterFamily(service: () => ClusterService | undefined): Comman
       ...migrationHandlers(inCluster),
       ...viewHandlers(inCluster),
       syncslots: (ctx) => {
-        // A replica without cluster mode ignores what its primary propagates about migrations.
+        // A replica without cluster mode ignores the slot migration commands that its primary
+        // propagates.
         if (service() !== undefined || !ctx.session.repeats) inCluster(syncSlots)(ctx);
       },
     },
@@ -303,7 +305,10 @@ function countReports({ args, reply }: Context, { cluster }: ClusterService): vo
   reply.integer(cluster.failures.reportsOf(node));
 }
 
-/** Ignores a shutting-down primary's failover request on a replica without cluster mode. */
+/**
+ * On a replica without cluster mode, ignores the failover request that its primary sends when it
+ * shuts down.
+ */
 function unlessStandaloneReplica(
   service: () => ClusterService | undefined,
   handler: Handler,

@@ -1,17 +1,18 @@
 /**
- * The candidate's side of a failover election. The voter's side is in voter.ts.
+ * The candidate's side of a failover election. The voter's side is in voter.ts. A sibling is
+ * another replica of the same primary.
  *
  *   primary fails ──▶ delay: 500 ms + up to 500 ms at random + 1 s per sibling that is ahead
  *                 ──▶ request votes in a new epoch ──▶ majority: promoted
  *                                                  └─▶ timeout: schedule another election
  *
- * (1) A replica does not stand if its data is too old or it has never synchronized with the
- *     primary.
- * (2) A replica that was refused because it had a stale config epoch for its primary retries
+ * (1) A replica does not stand for election if its data is too old or it has never synchronized
+ *     with the primary.
+ * (2) Voters refuse a replica that has a stale config epoch for its primary. That replica retries
  *     without the initial delay, and lower-ranked siblings leave it time to do so. Otherwise they
  *     could request votes simultaneously and split the vote.
- * (3) A stalled replica does not stand while a sibling that is ahead of it may still win. That
- *     sibling gets the time for two elections.
+ * (3) A stalled replica does not stand while a sibling that is ahead of it may still win. It waits
+ *     long enough for that sibling to hold two elections.
  */
 import { marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -21,7 +22,7 @@ import { electionMs, votePauseMs } from './voter.ts';
 const delayMs = 500;
 const delayJitterMs = 500;
 const rankMs = 1000;
-/** Covers the delays before a sibling's first and second election, and the votes. */
+/** Time for the delays before a sibling's first and second elections, and for the voting. */
 const secondElectionMs = 5000;
 /** Time within which any node that grants a vote is expected to reply. */
 const answerMs = 500;
@@ -211,7 +212,10 @@ export class Election {
     if (isManual) cluster.wantsFailover();
   }
 
-  /** See (2). The failure and the offsets have already had time to propagate. */
+  /**
+   * See (2). The retry needs no initial delay, because the primary's failure and the siblings'
+   * offsets have already had time to propagate.
+   */
   #wasJustRefused(): boolean {
     const attempt = this.#attempt;
     if (attempt === undefined || attempt.isManual) return false;

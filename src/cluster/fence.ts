@@ -3,10 +3,11 @@
  * That primary may be alive, partitioned only from the other shards, and still accepting writes. A
  * write that we acknowledge while a sibling wins the election would be missing on the winner.
  *
- * (1) The fence is raised before we announce our offset to the siblings. Any sibling at or past
- *     that offset therefore has every write that we acknowledged.
- * (2) The fence ends when we replicate from the winner. Otherwise it briefly outlasts the FAIL
- *     flag, because a sibling may keep that flag longer than we do.
+ * (1) This state is called the fence. It is raised before we announce our offset to the siblings.
+ *     Any sibling at or past that offset therefore has every write that we acknowledged.
+ * (2) The fence ends when we replicate from the winner. Otherwise it ends shortly after we clear
+ *     the primary's FAIL flag. The delay is needed because a sibling may keep that flag longer than
+ *     we do.
  */
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';

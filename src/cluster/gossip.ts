@@ -13,7 +13,7 @@ import { type ClusterNode, type Link, type NodeAddress, nodeFlags } from './node
 
 const entriesMin = 3;
 const drawsPerEntry = 3;
-/** Tolerated amount by which another node's clock is ahead of ours. */
+/** How far another node's clock may be ahead of ours. */
 const aheadMsMax = 500;
 
 const notGossiped = nodeFlags.handshake | nodeFlags.noAddress;

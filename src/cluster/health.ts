@@ -17,7 +17,10 @@ const startMs = 2000;
 
 export class Health {
   isOk = false;
-  /** No other node can own our slots, so the delay in (2) is skipped. */
+  /**
+   * True if this node has never been a member of a cluster. No other node can own its slots, so the
+   * delay in (2) is skipped.
+   */
   isNew = false;
   /** Number of primaries with slots. */
   voters = 0;

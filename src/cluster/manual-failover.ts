@@ -9,8 +9,9 @@
  *
  * (1) Both sides time out after `manualFailoverMs`, and writes resume.
  * (2) 0 is a valid offset.
- * (3) The first marked packet may be left over from an earlier pause, after which the primary
- *     accepted more writes. The highest offset therefore counts, even after votes were requested.
+ * (3) The first packet that is marked as paused may be left over from an earlier pause, after which
+ *     the primary accepted more writes. The replica therefore waits for the highest offset that it
+ *     has received, even if it has already requested votes.
  */
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode, Link } from './node.ts';

@@ -11,7 +11,7 @@ import type { Cluster } from './cluster.ts';
 import { ClusterNode, type Link, type NodeAddress, nodeFlags } from './node.ts';
 
 const banMs = 60_000;
-/** Allows for each node that forwards a ban rounding its TTL up to a whole second. */
+/** A margin for rounding: each node that forwards a ban rounds its TTL up to a whole second. */
 const banRoundingMs = 2000;
 const handshakeMsMin = 1000;
 
@@ -94,7 +94,7 @@ export class Membership {
   /** Applies a ban received from another node. `forMs` is its remaining TTL. */
   forgetAlso(node: ClusterNode, forMs: number): void {
     const sinceMs = this.#cluster.nowMs - banMs + forMs - banRoundingMs;
-    // A CLUSTER MEET since the ban began takes precedence.
+    // A node that joined through CLUSTER MEET after the ban began is not forgotten.
     if (node.metMs === 0 || node.metMs < sinceMs) this.forget(node, forMs);
   }
 

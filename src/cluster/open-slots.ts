@@ -76,7 +76,10 @@ export class OpenSlots {
     }
   }
 
-  /** Retargets open slots if `claimer` claims all slots of another node in its shard. */
+  /**
+   * If `claimer` claims all slots of another node in its shard, it replaces that node as the other
+   * end of our open slots.
+   */
   claimed(claimer: ClusterNode, epoch: number, claimedBits: Uint8Array): void {
     const { importingFrom, migratingTo } = this.#cluster.slots;
     if (migratingTo.size + importingFrom.size === 0) return;

@@ -129,7 +129,10 @@ export class Operator {
     return undefined;
   }
 
-  /** After loading data, claims or reopens every slot that has keys here but is not ours. */
+  /**
+   * Called after loading data, for slots that have keys here but are not ours. Claims those that
+   * have no owner, and sets the others to IMPORTING (see `reopen`).
+   */
   verify(): void {
     const cluster = this.#cluster;
     const { dataState, myself, slotMigrations, slots } = cluster;
@@ -219,10 +222,10 @@ export class Operator {
   }
 
   /**
-   * Handles our primary's request, sent as it shuts down, that the replica `id` take over. A Valkey
-   * primary exits at once, so the failover is forced. A Starling primary waits, so the failover is
-   * coordinated and loses no writes, even if the shutdown has since been aborted. A refusal is only
-   * logged, because an error reply would stop replication.
+   * Handles the request that our primary sends when it shuts down. The request names the replica
+   * `id` as its successor. A Valkey primary exits at once, so the failover is forced. A Starling
+   * primary waits, so the failover is coordinated and loses no writes, even if the shutdown has
+   * since been aborted. A refusal is only logged, because an error reply would stop replication.
    */
   succeed(id: string): void {
     const cluster = this.#cluster;

@@ -148,7 +148,8 @@ export class Reception {
     if (sender === undefined) return;
     sender.set(nodeFlags.noFailover, (header.flags & nodeFlags.noFailover) !== 0);
     if (body.is === 'ping' && !sender.isInHandshake) this.#hasMoved(sender, link, header);
-    // Drop a stale packet's gossip too, or a replica's failure reports would count as a voter's.
+    // Drop a stale packet's gossip too. The sender was a replica when it sent these failure
+    // reports, and they would now count as those of a voter.
     if (this.#isStalePacket(sender, header)) return;
     this.#learnRole(sender, header);
     this.#learnSlots(sender, header);
@@ -322,7 +323,10 @@ export class Reception {
     cluster.changed();
   }
 
-  /** Replies to a node's first views with ours: it may have ignored them before it knew us. */
+  /**
+   * Stores a node's address views. When they first arrive, we send ours in return, because the node
+   * may have ignored ours before it knew us.
+   */
   #learnViews(sender: ClusterNode, views: readonly AddressView[]): void {
     const isFirst = sender.views.length === 0 && views.length > 0;
     sender.views = views;

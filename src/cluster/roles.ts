@@ -185,7 +185,8 @@ export class Roles {
         'notice',
         `Configuration change detected. Reconfiguring myself as a replica of ${claimer.shown}`,
       );
-      // A claimer in our own shard has the data, and reports where our histories diverged.
+      // If the claimer is in our shard, nothing needs saving here: it has the shard's data, and
+      // reports where our histories diverged.
       if (claimer.shardId !== myself.shardId) this.#save(taken);
       this.replicateFrom(claimer);
     } else if (!this.leaveReplica() && lost.length > 0) {
@@ -212,7 +213,10 @@ export class Roles {
     return nowMs - taken.atMs < settings.nodeTimeoutMs && !slots.migratingTo.has(slot);
   }
 
-  /** If our primary is itself a replica, replicates from its primary unless that is this node. */
+  /**
+   * If our primary is itself a replica, switches to that node's primary, unless we are that
+   * primary.
+   */
   leaveReplica(): boolean {
     const cluster = this.#cluster;
     const { myself } = cluster;

@@ -3,8 +3,7 @@
  *
  * (1) `owners[slot]` is the only node whose `slots` contain the slot.
  * (2) A slot that its owner no longer claims stays assigned to it until another node claims it, so
- *     clients get an extra redirect instead of an error. That ownership is left out of UPDATE
- *     packets.
+ *     clients get an extra redirect instead of an error. UPDATE packets omit such slots.
  */
 import { slotCount } from '../base/crc16.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';

@@ -26,7 +26,8 @@ export function chooseSuccessor(
   { myself }: Cluster,
   replicas: readonly ConnectedReplica[],
 ): { readonly id: string } | { readonly refusal: string } {
-  // All replicas receive the stream, and an error in it may stop one.
+  // Every replica receives the request in the stream. One that does not understand it gets an
+  // error, which may stop its replication.
   if (replicas.some(({ isCapable }) => !isCapable)) {
     return {
       refusal: 'Unable to perform auto failover on shutdown since there are legacy replicas.',

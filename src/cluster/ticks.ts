@@ -27,7 +27,7 @@ export class Ticks {
   readonly #cluster: Cluster;
   #count = 0;
   #latestMs: number;
-  /** When this tick was due. Its pings are timed from then. */
+  /** The time at which this tick was due. The timeouts of its pings count from that time. */
   #dueMs: number;
   #hadData = false;
   /** Since when our primary has been known to be a replica itself. */

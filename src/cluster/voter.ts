@@ -1,7 +1,7 @@
 /**
  * The voter's side of a failover election. The candidate's side is in election.ts.
  *
- * (1) A primary grants one vote per epoch, and fsyncs that before it sends the vote.
+ * (1) A primary grants one vote per epoch, and fsyncs its state before it sends the vote.
  * (2) After voting, it grants no vote concerning the same primary for two node timeouts. A request
  *     that arrives during this pause is answered when the pause ends. Otherwise, if two siblings
  *     stood in turn, each would be refused by the nodes that had just voted for the other, and
@@ -56,7 +56,10 @@ export class Voter {
     this.#grant(candidate, request);
   }
 
-  /** Defers an early request. A manual failover would time out first, so it is not deferred. */
+  /**
+   * Defers a request that arrives during the pause. A request for a manual failover is not
+   * deferred, because it would time out before the pause ends.
+   */
   #keepIfEarly(candidate: ClusterNode, request: Header): void {
     const { currentEpoch, nowMs } = this.#cluster;
     const { primary } = candidate;

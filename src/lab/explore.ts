@@ -18,7 +18,7 @@ import { counted, summaryText, Tally } from './summary.ts';
 
 const seedsDefault = 100;
 const limitMsDefault = 120_000;
-/** A failure shows the last requests and replies. */
+/** The number of most recent requests and replies that a failure report shows. */
 const exchangesMax = 40;
 const variable = 'STARLING_SEED';
 const noWorkload: Workload = { commands: 0, writes: 0, durationMs: 0 };
@@ -107,7 +107,10 @@ export class Explorer {
     return faults;
   }
 
-  /** Always uses seed 1, so that a seed means the same whatever `firstSeed` is. */
+  /**
+   * Measures the size of the test. Always uses seed 1, so that each seed gives the same run
+   * whatever `firstSeed` is.
+   */
   async #measure(mustPass: boolean): Promise<Workload> {
     if (this.#kinds.length === 0) return noWorkload;
     const seed = { seed: 1, only: [], workload: noWorkload };

@@ -3,8 +3,9 @@
  *
  * (1) Each fault has its own generator, so leaving one out does not change the others.
  * (2) Every fault ends, and a run has only a few, so a correct application finishes.
- * (3) Most faults are triggered by one of the application's commands and the rest by time. Both are
- *     drawn from the measured size of the test, so a short test gets as many faults as a long one.
+ * (3) Most faults are triggered by one of the application's commands and the rest by time. The
+ *     command and the time are chosen within the measured size of the test, so a short test gets as
+ *     many faults as a long one.
  * (4) Writes are preferred as triggers. Otherwise a polling loop would attract nearly all faults.
  */
 import type { Prng } from '../base/prng.ts';
@@ -102,7 +103,7 @@ export class Faults {
     this.#random = run.world.forkRandom();
   }
 
-  /** What the test has done so far, or until it stopped the faults. */
+  /** The size of the test so far. Counting ends when the test stops the faults. */
   get workload(): Workload {
     const { nowMs } = this.#run;
     const durationMs = Math.ceil(nowMs - (this.#beganMs ?? nowMs));

@@ -47,7 +47,10 @@ export class GroupClock implements TestClock {
     if (other.#isFrozen) this.freeze();
   }
 
-  /** Wraps one server's clock. With `isSet`, its time of day follows `set` and jumps. */
+  /**
+   * Wraps one server's clock. With `isSet`, its time of day is changed by `set` and by the jumps of
+   * `advance`.
+   */
   clockOf(real: Clock, isSet: boolean): Clock {
     const monotonicUs = (): number => real.monotonicUs() - this.#behindUs;
     return {

@@ -1,4 +1,7 @@
-/** What an exploration has exercised, so that a test that passes without faults is noticed. */
+/**
+ * Summarizes what an exploration has exercised, so that the user notices if a test passed without
+ * being exposed to faults.
+ */
 import { type Faults, faultKinds } from './faults.ts';
 import type { ExploreSummary, FaultKind } from './index.ts';
 

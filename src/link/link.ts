@@ -212,7 +212,10 @@ export class Link {
     this.#connection?.write(bytes, 0, bytes.length);
   }
 
-  /** Sends SUBSCRIBE or a related, possibly renamed command. It does not survive a reconnect. */
+  /**
+   * Sends SUBSCRIBE or a related command, which may have been renamed. The subscription does not
+   * survive a reconnect.
+   */
   subscribe(words: Words, replied: Replied = ignored): void {
     this.#isSubscriber = true;
     this.send(words, replied);

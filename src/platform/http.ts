@@ -26,7 +26,7 @@ export interface HttpAddress {
 export interface HttpSite {
   /** The largest body that this request may have; 0 if it may have none. */
   bodyBytesMax(head: HttpHead): number;
-  /** The response to a body above that limit, if it is not the default one in plain text. */
+  /** The response to a body above that limit. The default is a plain-text response. */
   bodyRefusal?(head: HttpHead): HttpResponse | undefined;
   handle(request: HttpRequest, reply: HttpReply): void;
 }

@@ -30,7 +30,7 @@ export const shortReadBytesMax = 4096;
 /** Receives bytes[start, end) from the connection with this token. Invariant (1) applies. */
 export type TakeShortRead = (token: number, bytes: Uint8Array, start: number, end: number) => void;
 
-/** How sockets are served, from the fastest way to the most portable. */
+/** The ways to serve sockets, in order from the fastest to the most portable. */
 export type NetworkBackend = 'io_uring' | 'aio' | 'libuv';
 
 export interface Network {
@@ -187,9 +187,9 @@ export interface Connection {
   write(bytes: Uint8Array, start: number, end: number): boolean;
 
   /**
-   * From the second read on, passes short reads to `take` instead of the handler. Between two
-   * system calls, buffering the data is cheaper than touching another connection's objects. Absent
-   * on platforms where this gains nothing.
+   * From the second read on, passes short reads to `take` instead of the handler. `take` only
+   * buffers the data. In a series of read system calls, that is cheaper than accessing the objects
+   * of each connection in turn. Absent on platforms where this gains nothing.
    */
   giveShortReads?(take: TakeShortRead, token: number): void;
 
@@ -204,8 +204,9 @@ export interface Connection {
   resume(): void;
 
   /**
-   * Enables TCP keepalive probes after `seconds` of inactivity. 0 disables them. Until it is
-   * called, an accepted connection may have the setting of an earlier one from the same listener.
+   * Enables TCP keepalive probes after `seconds` of inactivity. 0 disables them. Until this method
+   * is called, an accepted connection may have the setting of an earlier connection from the same
+   * listener.
    */
   setKeepAlive(seconds: number): void;
 

@@ -44,7 +44,10 @@ export interface JobKind<Data extends ThreadData> {
   readonly module: string;
   /** The name under which the module exports it. */
   readonly name: string;
-  /** The owner is processing the job's reports, so the job does not yield to a busy owner. */
+  /**
+   * The owner is processing the job's reports, so the job does not give up the CPU when the owner
+   * is busy.
+   */
   readonly isAwaited?: boolean;
   /** Others are waiting for the job, so it runs at the same CPU priority as commands. */
   readonly isUrgent?: boolean;

@@ -10,8 +10,9 @@
  * (2) Written bytes never change while their block is in the backlog, so they are sent in place.
  * (3) Only whole blocks are dropped, from the front, and never one that `keptFrom` still needs. The
  *     last dropped block is reused, because at full speed hundreds are filled per second.
- * (4) Blocks that pile up for a slow replica are cut from large regions, which the system gets back
- *     when they are collected (`resp/reply-regions.ts` explains why small blocks are not).
+ * (4) Blocks that pile up for a slow replica are cut from large regions, whose memory returns to
+ *     the operating system when they are garbage collected. `resp/reply-regions.ts` explains why
+ *     the memory of small blocks does not.
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';

@@ -145,7 +145,8 @@ function readFailover(args: Args, isForSentinel: boolean): FailoverPlan {
 function replicaOf({ args, reply, session }: Context, machine: ReplicationMachine): void {
   if (machine.isCluster) fail('ERR REPLICAOF not allowed in cluster mode.');
   if (machine.isFailingOver) {
-    // A Sentinel's REPLICAOF aborts the failover: a primary is chosen, and our target may hang.
+    // A Sentinel's REPLICAOF aborts our failover, because the Sentinels have already chosen a
+    // primary and the target of our failover may be hung.
     const isForSentinel = session.name.startsWith(sentinelPrefix);
     if (!isForSentinel) fail('ERR REPLICAOF not allowed while failing over.');
     machine.abortFailover();
@@ -171,7 +172,7 @@ function psync({ args, session }: Context, machine: ReplicationMachine): void {
   // Keep one character more than an ID, so that an overlong one still fails to match.
   const id = args.text(1).slice(0, idLength + 1);
   const offset = parseInt64(args.bytes, args.start(2), args.end(2));
-  // A partial resync may follow unsent replies, but a full sync may not.
+  // A partial resync is allowed while earlier replies are still unsent, but a full sync is not.
   const goesOn = offset !== undefined && machine.canPartialResync(id, Number(offset));
   refuseSync(machine, session, !goesOn && hasOutput(session));
   if (offset === undefined) {

@@ -35,7 +35,7 @@ export class DivergenceState {
   readonly #made = new Map<string, ReplayedValue>();
   readonly #observers: KeyObservers;
 
-  /** Observes keys from the first promotion on. */
+  /** `observers` is used to track changed keys, starting at the first promotion. */
   constructor(observers: KeyObservers) {
     this.#observers = observers;
   }

@@ -47,7 +47,7 @@ export type HandshakeOutcome =
   | { readonly is: 'continue'; readonly id: string }
   /** `offset` is -1 if unknown, which rules out a later partial resync. */
   | { readonly is: 'full'; readonly id: string; readonly offset: number }
-  /** The peer refused to take over. `isPrimary` is true if it is already a primary. */
+  /** The peer refused to take over. `leads` is true if it is already a primary. */
   | { readonly is: 'refused'; readonly leads: boolean }
   | { readonly is: 'failed' };
 
@@ -63,8 +63,9 @@ type ReplconfStep = 'port' | 'address' | 'capabilities' | 'version' | 'ownId' | 
 type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'psync';
 
 /**
- * The newest Valkey whose RDB files and stream we can read. Valkey sends the format of the version
- * that a replica announces. By default it sends Redis 7.2's, which cannot hold field expiry.
+ * The newest Valkey version whose RDB files and stream we can read. A Valkey primary uses the
+ * format of the version that its replica announces. By default it uses the format of Redis 7.2,
+ * which cannot store the expiry times of hash fields.
  */
 export const valkeyVersionRead = '9.1.0';
 /** Each REPLCONF option, as named in the log. */

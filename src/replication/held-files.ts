@@ -1,6 +1,6 @@
 /**
- * Ledger files that are held in memory because the directory is not writable, in which case the
- * data itself was only in memory too. They are written to disk as soon as that is possible.
+ * Ledger files that are held in memory because the directory is not writable. In that case the data
+ * set itself was only in memory too. The files are written to disk as soon as that is possible.
  */
 import type { Disk } from '../platform/disk.ts';
 import type { Failure } from '../platform/failure.ts';

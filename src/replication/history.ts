@@ -57,7 +57,7 @@ export class History {
     this.backlog ??= new Backlog(this.#offset, backlogBytes);
   }
 
-  /** Drops the backlog and replaces the ID, which is no longer valid without it. */
+  /** Drops the backlog and replaces the ID, because the old ID is not valid without a backlog. */
   end(id: string): void {
     this.closeBacklog();
     this.id = id;

@@ -96,7 +96,10 @@ export class IncompatibleReplicas {
     this.#before88.add(name);
   }
 
-  /** Returns true once per failure, so that an upgraded replica is offered the 8.8 format again. */
+  /**
+   * Returns true if `addBefore88` has recorded the replica, and removes the record. The next full
+   * sync therefore tries the 8.8 format again, in case the replica has been upgraded.
+   */
   takeBefore88(name: string): boolean {
     return this.#before88.delete(name);
   }

@@ -30,8 +30,8 @@ export interface LostUnit {
   /** The unit's end position in its original stream, or undefined if unknown. */
   readonly position: StreamPosition | undefined;
   /**
-   * If this unit is a replay that was itself lost: the writes it repeats, as `ReplayedWrites`
-   * lines.
+   * Set if this unit replayed lost writes and was then lost itself. Lists those writes in the line
+   * format of `ReplayedWrites`.
    */
   readonly repeats: readonly string[];
 }

@@ -69,7 +69,10 @@ export interface LostWrites {
   readonly positions: readonly StreamPosition[];
   /** The number of write commands. */
   readonly commands: number;
-  /** The offset of the divergence. `firstOffset` is the first one that could be examined. */
+  /**
+   * The offset at which the histories diverged. `firstOffset` is the first offset that could be
+   * examined for lost writes.
+   */
   readonly divergedAt: number;
   readonly divergedId: string;
   readonly firstOffset: number;
@@ -82,7 +85,10 @@ export interface StreamPosition {
   readonly offset: number;
 }
 
-/** Prefix of the PING that names the writes a transaction replays; see `ledger-file.ts`. */
+/**
+ * Prefix of the PING argument that lists the writes replayed by a transaction; see
+ * `ledger-file.ts`.
+ */
 export const replayMark = 'starling:replayed ';
 
 /** Returns true if a command counts as a lost write. `end` is its end offset in the stream. */

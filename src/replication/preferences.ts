@@ -38,7 +38,7 @@ export class Preferences {
   /** Understands its primary's notices about slot imports (Valkey 9). */
   knowsMigrations = false;
 
-  /** Makes backups, so its primary need not. */
+  /** The replica makes backups, so its primary does not have to. */
   makesBackups = false;
 
   canLoad(capability: string): Support {
@@ -104,7 +104,8 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
       if (args.is(at, 'eof')) preferences.takesMarkedEnd = true;
       else if (args.is(at, 'psync2')) preferences.takesNewId = true;
       else if (args.is(at, backupCapability)) preferences.makesBackups = true;
-      // Redis 8 announces this. Whether the replica loads the 8.8 format is known only by trying.
+      // Redis 8 announces this. The only way to learn whether the replica can load the 8.8 format
+      // is to send it.
       else if (args.is(at, 'rdb-channel-repl')) preferences.rdbVersion = rdbVersions.redis88;
       else if (args.is(at, rdb11Capability)) isKnown(preferences);
       else if (rdbCapabilities().includes(args.word(at)))
@@ -134,7 +135,10 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
   }
 }
 
-/** For a replica that identifies itself: it loads RDB 11 and announces any further capabilities. */
+/**
+ * Called for a replica that has identified itself. Such a replica loads RDB version 11, and
+ * announces every other capability that it has.
+ */
 function isKnown(preferences: Preferences): void {
   preferences.rdbVersion = rdbVersions.redis72;
   preferences.listsCapabilities = true;

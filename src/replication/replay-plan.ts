@@ -7,7 +7,8 @@
  * either all of them are replayed or none.
  *
  * (1) A group is safe if none of its keys has changed since the divergence, except through replays
- *     of the same stream. If the records do not go back that far, none of its keys may exist.
+ *     of the same stream. If the records of changed keys do not go back that far, the group is safe
+ *     only if none of its keys exists.
  * (2) A write is never replayed twice, even if it appears in several ledgers.
  */
 import { latin1 } from '../base/bytes.ts';

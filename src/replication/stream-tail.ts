@@ -16,7 +16,10 @@ import type { Landmarks, StreamPosition } from './lost-writes.ts';
 
 export interface StreamTail {
   readonly end: StreamPosition;
-  /** The offset from which this server wrote the stream, or undefined if a primary wrote it. */
+  /**
+   * The offset from which this server wrote the stream itself, or undefined if it received the
+   * stream from a primary.
+   */
   readonly ownSince: number | undefined;
   /** Negative if the first command is a SELECT. */
   readonly database: number;

@@ -64,7 +64,7 @@ export class PrimaryStream {
   #tail = new Uint8Array(0);
   #start = 0;
   #end = 0;
-  /** The length of the open transaction's commands after the last complete unit. */
+  /** The number of bytes after the last complete unit that belong to the open transaction. */
   #unitBytes = 0;
   /** During `#run`: the start of the current unit, and of the bytes not yet passed to `applied`. */
   #unitAt = 0;
@@ -201,7 +201,8 @@ export class PrimaryStream {
       this.#refuse({ text: replyErrors.arenaFull, command, isTorn: false });
       return;
     }
-    // Settle everything before this command first, so that its reply reports the right offset.
+    // Pass all earlier bytes to the owner first, so that this command's reply reports the right
+    // offset.
     if ((command.flags & commandFlags.admin) !== 0) this.#settle(bytes);
     const errorsBefore = engine.stats.errorReplies;
     call(engine, session, command, false);

@@ -1,8 +1,8 @@
 /**
- * Selects the replica to promote. It must be reachable, have a recent INFO reply, and not have lost
- * its link long before the primary went down. Among those, the lowest priority wins, then the
- * highest offset, then the smallest run ID. During a fence (fence.ts), the offset comes before the
- * priority.
+ * Selects the replica to promote. It must be reachable and have a recent INFO reply. Its link must
+ * not have gone down long before the primary did. Among the eligible replicas, the lowest priority
+ * wins, then the highest offset, then the smallest run ID. During a fence (fence.ts), the offset
+ * comes before the priority.
  *
  * (1) A replica that lacks some of its primary's data reports priority 0. It is chosen only if
  *     there is no other, and only in the cases that `tiers` lists.
@@ -15,7 +15,10 @@ import { groupHasKeys, isDisconnected } from './watched.ts';
 
 const pingPeriods = 5;
 const infoPeriods = 3;
-/** A replica's link may have gone down this many `down-after` periods before the primary did. */
+/**
+ * A replica is still eligible if its link went down at most this many `down-after` periods before
+ * the primary did.
+ */
 const linkDownPeriods = 10;
 
 /** A replica is chosen only if no earlier tier has an eligible one. */

@@ -196,7 +196,8 @@ function primaryLines(state: State, primary: Primary): Line[] {
   lines.push(['config-epoch', name, primary.configEpoch]);
   lines.push(['leader-epoch', name, primary.leaderEpoch]);
   for (const replica of primary.replicas.values()) {
-    // The promoted replica has swapped roles with the old primary.
+    // During a failover the promoted replica is written as the primary, so the old primary is
+    // listed as a replica instead.
     const isPrimary = isSameAddress(replica.address, address);
     lines.push(['known-replica', name, ...place(isPrimary ? primary.address : replica.address)]);
   }

@@ -119,7 +119,8 @@ export function takeDownAnswer(state: State, peer: Peer, answer: DownAnswer): vo
   peer.answeredMs = state.nowMs;
   peer.reportsDown = answer.isDown;
   if (answer.leader === '*') {
-    // A peer that does not report "down" may have voted and already switched to the new primary.
+    // A peer abstains only if it reports the primary as down. Otherwise it may have voted and
+    // already switched to the new primary.
     if (answer.isVoteWanted && answer.isDown) peer.abstainedEpoch = peer.primary.failoverEpoch;
     return;
   }

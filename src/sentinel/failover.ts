@@ -11,8 +11,9 @@
  * (2) No server is made a replica of itself. The other replicas are reconfigured once, and not
  *     while the promoted one is down: another leader may be replacing it, and we would undo its
  *     work.
- * (3) A primary that is down because it reports the replica role is queried again before it is
- *     replaced. Another leader may have promoted it since, which would not change its address here.
+ * (3) A primary that is marked as down because it reports the replica role is queried again before
+ *     it is replaced. Another leader may have promoted it since then, and we would not notice,
+ *     because the primary's address would stay the same.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
@@ -99,9 +100,9 @@ function shouldSkipElection(state: State, primary: Primary): boolean {
 }
 
 /**
- * Returns true if we have no replica to promote. Sentinels that voted for us would delay their own
- * attempts, although they may know of a replica. A demoted primary is exempt, because it can be
- * promoted again.
+ * Returns true if we have no replica to promote. If we stood for election anyway, the Sentinels
+ * that voted for us would delay their own attempts, although they may know of a replica. Returns
+ * false if the primary has been demoted, because it can itself be promoted again.
  */
 function wouldWasteVotes(state: State, primary: Primary): boolean {
   const { peers, role } = primary;
@@ -126,8 +127,9 @@ export function startFailover(state: State, primary: Primary, isForced: boolean)
 }
 
 /**
- * Requests votes for the candidacies whose own vote has been saved. A Sentinel that cannot save its
- * vote cannot win and would only delay its voters' attempts, so it aborts.
+ * Requests votes for the candidacies whose own vote has been saved. If this Sentinel cannot save
+ * its vote, it aborts the failover: it cannot win, and would only delay the attempts of the
+ * Sentinels that vote for it.
  */
 export function seekVotes(state: State): void {
   const candidacies = [...state.candidacies];
@@ -165,7 +167,8 @@ export function advanceFailover(state: State, primary: Primary): void {
 
 /**
  * Aborts a failover that a later one has superseded. While this Sentinel was suspended, later
- * failovers may have restored the same primary, so no address change would end our failover.
+ * failovers may have ended with the original primary again. Its address is then unchanged, so
+ * nothing else would end our failover.
  */
 function abortIfSuperseded(state: State, primary: Primary): boolean {
   const { configEpoch, failover, failoverEpoch } = primary;
@@ -234,7 +237,8 @@ function selectReplica(state: State, primary: Primary): void {
   }
   if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
-  // During a fence the offsets decide, unless the old primary has just reported its new primary.
+  // While the replicas are fenced, we choose by offset. The exception is an old primary that has
+  // reported, during this attempt, which server it now replicates from.
   const isTrusted = primary.fence === undefined || primary.infoMs >= primary.attemptSinceMs;
   const replica =
     (isTrusted ? swappedPrimary(state, primary) : undefined) ??
@@ -397,7 +401,8 @@ export function dropClients(state: State, server: Primary | Replica): void {
 function reconfigure(state: State, primary: Primary): void {
   const { promoted } = primary;
   if (promoted === undefined) return;
-  // A replica that stayed with the old primary would acknowledge its writes.
+  // With semi-synchronous writes, reconfigure all replicas at once. A replica that stayed with the
+  // old primary would acknowledge that primary's writes.
   const parallelSyncs = isSemiSync(primary) ? primary.replicas.size : primary.parallelSyncs;
   const replicas = [...primary.replicas.values()].filter((replica) => replica !== promoted);
   const isInProgress = ({ reconfiguration }: Replica): boolean =>
@@ -431,7 +436,8 @@ function endIfDone(
   promoted: Replica,
   replicas: readonly Replica[],
 ): void {
-  // If the promoted replica is down, finish now, so that it can be failed over as the primary.
+  // If the promoted replica is down, finish now. It then counts as the primary, and another
+  // failover can replace it.
   const isLate =
     promoted.isDown || state.nowMs - primary.failoverStateMs > primary.failoverTimeoutMs;
   const isDone = replicas.every(({ isDown, reconfiguration }) => {
@@ -484,7 +490,10 @@ function crash(state: State): void {
   state.act({ do: 'exit', code: crashCode });
 }
 
-/** Makes `server` a replica of `address`. Returns false if that is itself or it is disconnected. */
+/**
+ * Makes `server` a replica of `address`. Returns false if `address` is the server's own address or
+ * the server is disconnected.
+ */
 export function sendReplicaOf(state: State, server: Primary | Replica, address: Address): boolean {
   if (isSameAddress(server.address, address) || isDisconnected(server)) return false;
   sendTransaction(state, server, [state.shown(address), address.port], 'none');

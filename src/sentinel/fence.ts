@@ -1,14 +1,14 @@
 /**
  * Fencing for a failover without a handover, when writes are semi-synchronous
- * (`repl-sync-replicas`). If k of n replicas acknowledge each write, any n - k + 1 of them include
- * one with every acknowledged write:
+ * (`repl-sync-replicas`). If k of the n replicas acknowledge each write, then any set of n - k + 1
+ * replicas includes one that has every acknowledged write:
  *
  *   REPLICATION FENCE ──▶ replicas stop acknowledging ──▶ report offsets ──▶ promote the highest
  *
- * (1) An old primary that resumes, or was only partitioned from the Sentinels, cannot get a write
- *     acknowledged that its successor lacks.
+ * (1) The old primary may resume, or may only be partitioned from the Sentinels. Even then, it gets
+ *     no acknowledgement for a write that its successor lacks.
  * (2) A fence expires automatically, so a dead Sentinel blocks nothing. The leader renews it. If
- *     the leader was suspended instead, the reported offsets are no longer valid.
+ *     the fence expires while the leader is suspended, the reported offsets are no longer valid.
  * (3) If too few replicas answer, the failover continues with those that do: availability comes
  *     first.
  */

@@ -6,8 +6,8 @@
  *     ▲          │           │
  *     └─ refused ┘           └── the primary hangs ──▶ an ordinary failover
  *
- * (1) While the primary answers, no replica is promoted until the primary has agreed, or has
- *     refused for as long as it would take this Sentinel to mark it as down.
+ * (1) While the primary answers, no replica is promoted until the primary has agreed, or has kept
+ *     refusing for as long as this Sentinel would take to mark it as down.
  * (2) A hung primary delays the failover by at most `silenceMsMax`. It refuses a request that it
  *     reads later than that, because the request carries a deadline on the primary's own clock.
  * (3) If another failover is in progress on the primary, this one joins it.
@@ -54,7 +54,7 @@ function timeoutMs(state: State, primary: Primary): number {
 
 /** At the start of a failover, decides whether to attempt a handover. */
 export function beginHandover(state: State, primary: Primary): void {
-  // We have no INFO yet from a newly promoted primary.
+  // A newly promoted primary has sent no INFO yet, so assume that it may be Starling.
   const mayBeAble = primary.isStarling || primary.infoMs === 0;
   const isAble = primary.isForced && mayBeAble && !primary.isDown;
   primary.handover = isAble ? 'wanted' : 'none';
@@ -147,7 +147,8 @@ export function handoverRequest(
   primary: Primary,
   { address }: Replica,
 ): (string | number)[] {
-  // Use the address from the primary's INFO, since it knows the replica by no other.
+  // Use the address from the primary's INFO, because the primary knows the replica only by that
+  // address.
   const listed = readInfo(primary.info ?? '').replicas.find(({ host, port }) =>
     state.isAt(address, host, port),
   );

@@ -30,7 +30,8 @@ export function reconnect(state: State, about: AnyWatched): void {
     if (about.kind === 'replica' && removeIfDuplicate(state, about)) return;
   }
   if (!isDisconnected(about) || port === 0) return;
-  // Servers close their connections after a failover. Reconnect before they appear to be down.
+  // Servers close their connections after a failover. Reconnect before `down-after` has passed, so
+  // that those servers are not marked as down.
   const retryMs = Math.min(periods.pingMs, about.downAfterMs / triesWithinDownAfter);
   if (contact.triedMs !== 0 && nowMs - contact.triedMs < retryMs) return;
   contact.triedMs = nowMs;

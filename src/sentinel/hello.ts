@@ -7,11 +7,12 @@
  * Sentinel.
  *
  * (1) Of two addresses for a primary, the one with the higher config epoch wins. On a tie, the
- *     server that reports the primary role wins. If both do, the smaller address gets a new epoch.
+ *     server that reports the primary role wins. If both report that role, the smaller address wins
+ *     and gets a new epoch.
  * (2) A message is ignored unless all of its fields are valid.
- * (3) A Sentinel that has lost its configuration file receives hellos for all primaries that its
- *     predecessor monitored. If a configured primary is dead, that Sentinel knows none of its
- *     replicas and could not otherwise find the new primary.
+ * (3) A Sentinel that has lost its configuration file receives hellos for all primaries that it
+ *     monitored before the loss. Without them it could not find the successor of a dead primary,
+ *     because it knows none of that primary's replicas.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { parseSafeInteger } from '../base/number.ts';
@@ -24,7 +25,10 @@ import type { AnyWatched, Peer, Primary } from './watched.ts';
 export const helloChannel = '__sentinel__:hello';
 const fieldCount = 8;
 const idBytesMax = 128;
-/** Never reached in normal operation. Keeps epochs far from where incrementing loses precision. */
+/**
+ * Never reached in normal operation. Keeps epochs well below 2^53, where incrementing a number
+ * loses precision.
+ */
 const epochMax = 2 ** 52;
 
 interface Hello {

@@ -23,7 +23,10 @@ export interface Report {
   readonly primaryPort: number | undefined;
   readonly isLinkUp: boolean | undefined;
   readonly priority: number | undefined;
-  /** The configured priority, if it reports 0 only because it lacks its primary's data; else 0. */
+  /**
+   * The server's configured priority, if it reports priority 0 only because it lacks its primary's
+   * data. Otherwise 0.
+   */
   readonly withheldPriority: number;
   /** It stopped at a command that it could not apply. */
   readonly isStalled: boolean;

@@ -46,7 +46,10 @@ export interface SimulatedFailures {
 
 /** The same limit as for a log line in Redis. */
 const eventTextMax = 1024;
-/** Published but not journaled in planned failovers, which have no election. */
+/**
+ * In a planned failover, which has no election, these events are published but not written to the
+ * journal.
+ */
 const electionEvents: ReadonlySet<string> = new Set(['+try-failover', '+elected-leader']);
 
 export class State {

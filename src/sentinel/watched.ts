@@ -145,7 +145,10 @@ export class Primary extends DataServer {
   failoverEpoch = 0;
   /** Start of the last attempt, by this Sentinel or by the one that it voted for. */
   failoverStartMs = 0;
-  /** Number of candidates when the last attempt was aborted because none was eligible. */
+  /**
+   * If the last attempt was aborted because no replica was eligible, the number of candidate
+   * replicas at that time.
+   */
   unfitReplicas: number | undefined;
   failoverStateMs = 0;
   delayLoggedMs = 0;

@@ -115,7 +115,8 @@ export class SimDisk {
       if (this.#names.has(to)) return failure(found === 'directory' ? 'ENOTDIR' : 'EISDIR');
     }
     if (found === 'directory' && this.#below(to).length > 0) return failure('ENOTEMPTY');
-    // Syncing the new directory makes the entry durable, even if it was not durable in the old one.
+    // Syncing the destination directory makes the entry durable, even if it was not durable in the
+    // source directory.
     const moved = [from, ...this.#below(from)].map((path) => ({
       path,
       entry: this.#names.get(path),

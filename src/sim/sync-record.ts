@@ -1,6 +1,6 @@
 /**
- * What a server's log says about its replication, for checks that must not ask the server whether
- * it considers itself fit for promotion.
+ * Reads a server's replication state from its log. Checks use this when they must not rely on the
+ * server's own opinion of whether it may be promoted.
  */
 import type { Machine } from './machine.ts';
 

@@ -64,7 +64,10 @@ export class ScratchDirectory implements WorkingDirectory {
     }
   }
 
-  /** Removes a file, and the directory if it is then empty: a test runner may kill its worker. */
+  /**
+   * Removes a file, and also the directory if it is then empty. The directory is removed early
+   * because a test runner may kill its worker before the cleanup at exit.
+   */
   removeFile(name: string): void {
     if (this.#state !== 'made') return;
     const directory = unicodeText(this.#own);

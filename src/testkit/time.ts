@@ -20,7 +20,10 @@ interface Entry {
 
 /** Fewer cancelled timers than this do not justify rebuilding the heap. */
 const cancelledMax = 256;
-/** A longer gap counts as a pause; running nodes are active more often than this. */
+/**
+ * A longer gap in activity counts as a pause of the process. Running nodes are active more often
+ * than this.
+ */
 const pauseUsMin = 250_000;
 
 export class Time {
@@ -42,7 +45,7 @@ export class Time {
   #cancelled = 0;
   #alarm: Timer | undefined;
   #alarmUs = Number.POSITIVE_INFINITY;
-  /** How much time has passed for the timers while the time of day was held. */
+  /** How far the monotonic clock has been moved while the time of day stood still. */
   skippedMs = 0;
   /** The number of timers that have run. */
   ran = 0;

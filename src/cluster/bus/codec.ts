@@ -79,7 +79,8 @@ export function decodePacket(bytes: Uint8Array): Packet | Unread {
   if (type === undefined) return 'foreign';
   const header = readHeader(bytes);
   if (header === undefined) return 'broken';
-  // A sender may support extensions but include none. That must not clear the values we know.
+  // A sender may support extensions but include none in this packet. Such a packet must not clear
+  // the extension values that we already know.
   const isExtended = (header.marks & marks.extended) !== 0;
   const announced = numberIn(bytes, frameFields.extensions);
   const extensions = isExtended && announced === 0 ? -1 : announced;
@@ -339,7 +340,10 @@ function rowsOf(extensions: Extensions): ExtensionRow[] {
   return rows;
 }
 
-/** Allocates zeroed bytes. Short packets share a buffer, which is cheaper than one each. */
+/**
+ * Allocates zeroed bytes. Short packets share a buffer, which is cheaper than allocating a buffer
+ * for each.
+ */
 function packetBytes(length: number): Uint8Array {
   if (length > slabBytes / 8) return new Uint8Array(length);
   if (slabEnd + length > slabBytes) {

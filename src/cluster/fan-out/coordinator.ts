@@ -36,7 +36,7 @@ export interface CoordinatorOptions<Part> {
 }
 
 const backoff: BackOff = { firstMs: 5, maxMs: 250 };
-/** About five seconds in all. */
+/** With the backoff above, these attempts take about 5 seconds in total. */
 const attemptsMax = 26;
 const waitMs = 100;
 

@@ -46,7 +46,7 @@ export class FanOut {
     if (args.count > 3 || !args.is(1, String(protocolVersion))) {
       fail('ERR unsupported version of SHARDSCOPE');
     }
-    // A result that leaves out what this connection may not read would be silently incomplete.
+    // If this connection could not read some keys, its results would silently omit them.
     if (session.user?.selectors.some((one) => one.hasFullAccess(access.read)) === false) {
       fail('NOPERM SHARDSCOPE requires read access to all keys');
     }

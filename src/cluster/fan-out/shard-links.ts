@@ -30,13 +30,13 @@ type Answered = (reply: Reply) => void;
 interface Message {
   readonly request: ShardRequest;
   readonly words: Words;
-  /** It is sent again if an open link turns out to be broken. */
+  /** If true, the command is sent again when an open link turns out to be broken. */
   readonly isIdempotent: boolean;
 }
 
 interface ShardLink {
   readonly link: Link;
-  /** The commands that wait for (2), or undefined once the link is accepted. */
+  /** The commands that wait for the node to accept SHARDSCOPE (2), or undefined once it has. */
   waiting: ((refusal: Reply | undefined) => void)[] | undefined;
 }
 
@@ -56,7 +56,7 @@ export class ShardLinks {
     const shard = this.#links.get(address) ?? this.#open(address, this.#endpointOf(node));
     const wasOpen = shard.waiting === undefined;
     const { config, platform } = this.#host;
-    // A link that fails later than this has probably timed out, and would again.
+    // A link that fails later than this has probably timed out, and a retry would time out too.
     const lateUs =
       platform.clock.monotonicUs() + (1000 * config.integer('cluster-node-timeout')) / 2;
     const replied = (reply: Reply | undefined): void => {

@@ -34,7 +34,10 @@ export class ClusterShards implements Shards {
     return myself.isVoter ? myself.slots.ranges()[0][0] : undefined;
   }
 
-  /** This node is reached through a link too, so that a write passes the same gates everywhere. */
+  /**
+   * Even this node is reached through a link, so that a write passes the same checks (gates) on
+   * every node.
+   */
   primaries(): Primary[] {
     const { cluster, links } = this.#options;
     return cluster.members.all

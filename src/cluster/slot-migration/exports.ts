@@ -9,12 +9,12 @@
  *
  * (1) Before the grant, any failure aborts the migration and leaves this node unchanged.
  * (2) After the grant, the target may own the slots without our knowing. We resume serving them
- *     once the target answers a ping sent after the grant expired, or once it has been silent for
- *     so long that the majority would ignore it too. Time during which this node was suspended does
- *     not count, because the target's packets may still be unread.
+ *     once the target answers a ping sent after the grant expired, or once the target has been
+ *     silent for so long that the majority would ignore it too. Time during which this node was
+ *     suspended does not count, because the target's packets may still be unread.
  * (3) The target rejects a grant that arrives more than `grantMsMax` after its request.
- * (4) Granted slots are never claimed under a later epoch than that of the grant. Otherwise each
- *     node would yield to the other's claim, and the slots would have no owner.
+ * (4) We never claim granted slots with a higher epoch than the one that we had at the grant.
+ *     Otherwise each node would yield to the other's claim, and the slots would have no owner.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';

@@ -29,7 +29,7 @@ export interface JobPlan {
   readonly name: string;
   readonly operation: 'import' | 'export';
   readonly ranges: SlotRanges;
-  /** Empty if this node knows only that the slots' keys are incomplete. */
+  /** Empty if this node does not know the source, but only that the slots' keys are incomplete. */
   readonly sourceId: string;
   readonly targetId: string;
   readonly state: JobState;

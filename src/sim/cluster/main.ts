@@ -12,7 +12,10 @@ import {
 } from './scenario.ts';
 import { type ClusterOutcome, ClusterStage, type ClusterTrace } from './stage.ts';
 
-/** The `addresses` profile is chosen separately, so that other seeds keep their scenarios. */
+/**
+ * Every seed that is a multiple of this uses the `addresses` profile. That profile is not drawn at
+ * random, so that the other seeds keep their scenarios.
+ */
 const addressSeedPeriod = 7;
 
 /** Generates the scenario for a seed. Without `profile`, the seed also chooses the profile. */

@@ -46,7 +46,10 @@ const tickMs = 100;
 const lateMs = 200;
 /** A node may have been replaced if its pause exceeded both this time and the node timeout. */
 const sleepMsMin = 500;
-/** Extra validity for failure reports, because a paused node timestamps them on reading. */
+/**
+ * Extra time for which a failure report stays valid. A paused node timestamps a report when it
+ * reads it, which may be long after it was sent.
+ */
 const heldMsMax = 15_000;
 const noSlots = new SlotSet();
 const failing = nodeFlags.suspected | nodeFlags.failed;
@@ -76,7 +79,7 @@ export class ClusterObserver {
   readonly #linked = new Set<ClusterMember>();
   /** Members of `#synced` that have neither restarted nor changed their primary since the sync. */
   readonly #loyal = new Set<ClusterMember>();
-  /** For each node, the fewest voters that it has known since it last sent packets. */
+  /** For each node, the lowest number of voters that it has known since it last sent packets. */
   readonly #voters: (number | undefined)[] = [];
   /** The machine that has sent a packet since the last check. */
   #speaker: Machine | undefined;

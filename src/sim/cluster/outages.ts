@@ -93,7 +93,8 @@ export class SlotOutages {
     const splits = this.#observer.splitEpochs.size;
     const outage = this.#open.get(slot) ?? {
       sinceMs: nowMs,
-      // Any failed owner makes all slots unavailable, so votes about it count too. See (3).
+      // If the owner of any slot has failed, all slots are unavailable (3). Votes about that owner
+      // therefore count too.
       hasVoted: this.#slots.some((each) => {
         const hasFailed = ownersOf(group, each).some((owner) => owner?.hasFailed === true);
         return (each === slot || hasFailed) && this.#hasVoted(group, each);

@@ -26,7 +26,10 @@ const electionMsMin = 4000;
 const voteUs = 1_000_000;
 const gossipUs = 300_000;
 const outageUs = 200_000;
-/** With fewer voters, no majority remains to replace one (docs/operations/cluster.md). */
+/**
+ * With fewer voters, the others are not a majority when one fails, so it cannot be replaced
+ * (docs/operations/cluster.md).
+ */
 const votersMin = 3;
 
 export interface RecoveryContext {
@@ -183,7 +186,7 @@ export class RecoveryChecks {
       this.#replicasOf(other)[0].order(({ operator }) => operator.replicate(id));
     }
     tell(victim.name, 'is permanently removed');
-    // Partitions stay in place, because the bytes held in them died with the victim.
+    // Do not heal the partitions: the bytes that they hold back are lost with the victim.
     victim.machine.crash();
     const left = members.filter((member) => member !== victim);
     const { handover, nodeTimeoutMs, replicasEach } = scenario;

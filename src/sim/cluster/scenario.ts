@@ -46,7 +46,8 @@ export type ClusterFault =
   | { readonly is: 'snip'; readonly node: number; readonly to: number; readonly bytes: number }
   | { readonly is: 'pause' | 'kill' | 'crash'; readonly node: number; readonly forMs: number }
   /**
-   * Restarts these nodes at other addresses; with `reusesAddresses`, at ones released by others.
+   * Restarts these nodes at new addresses. With `reusesAddresses`, they get addresses that other
+   * nodes have released.
    */
   | {
       readonly is: 'readdress';

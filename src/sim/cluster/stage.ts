@@ -22,7 +22,10 @@ const usPerMs = 1000;
 const foundUsMax = 60_000_000;
 type Strike = Extract<ClusterStep, { readonly is: 'strike' }>;
 
-/** Allows for detection, clearing a stale FAIL, three elections, rejoining and a full sync. */
+/**
+ * Long enough to detect a failure, clear a stale FAIL, hold three elections, rejoin and complete a
+ * full sync.
+ */
 const convergenceUsMax = 90_000_000;
 const fixPeriodUs = 500_000;
 const checkIntervalUs = 100_000;

@@ -9,7 +9,7 @@ import { type DiskCall, type Fault, FaultyDisk } from '../faulty-disk.ts';
 
 const callsMax = 150;
 const fullUsMax = 8_000_000;
-/** Shorter than any command. */
+/** The limit on a partial write, chosen to be shorter than any command. */
 const doneBytesMax = 9;
 /** Calls that need free space. */
 const growing: ReadonlySet<DiskCall> = new Set(['write', 'mkdir', 'replace']);

@@ -19,7 +19,7 @@ import { requestSourceOf, type Words } from './requests.ts';
 import type { CallerPlan } from './scenario.ts';
 import type { Stream, StreamPosition } from './streams.ts';
 
-/** A write that WAIT reported on `replicas` replicas, and its position in the stream. */
+/** A write that WAIT confirmed on `replicas` replicas, and its position in the stream. */
 export interface AcknowledgedWrite {
   readonly value: string;
   readonly position: StreamPosition;
@@ -50,7 +50,10 @@ export interface SharedState {
 const usPerMs = 1000;
 /** Longer than any request may block. */
 const timeoutUs = 5_000_000;
-/** Allows for lag being measured in whole seconds, once a second, and for network latency. */
+/**
+ * A margin for network latency, and because lag is measured in whole seconds and only once a
+ * second.
+ */
 const lagToleranceMs = 2300;
 
 export class Caller implements ClientPlan {

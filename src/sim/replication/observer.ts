@@ -41,7 +41,10 @@ class LastSeen {
   readonly peaks = new Map<Stream, number>();
 }
 
-/** Data sets are compared at one in `compareEvery` offsets. All servers use the same offsets. */
+/**
+ * Data sets are compared at one offset out of every `compareEvery`. All servers use the same
+ * offsets.
+ */
 const compareEvery = 32;
 const star = 42;
 const ack = 'REPLCONF\r\n$3\r\nACK\r\n';

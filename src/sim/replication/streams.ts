@@ -120,7 +120,10 @@ export function leadsTo(early: StreamPosition, late: StreamPosition): boolean {
   return early.offset <= late.offset && isSamePosition(early, { ...late, offset: early.offset });
 }
 
-/** Returns the streams from the root to this position, each with the offset at which it is left. */
+/**
+ * Returns the streams from the root to this position, each with the last offset that the path uses
+ * in it.
+ */
 export function pathTo({ offset, stream }: StreamPosition): StreamPosition[] {
   const path: StreamPosition[] = [{ stream, offset }];
   for (let { parent } = stream; parent !== undefined; parent = parent.stream.parent) {

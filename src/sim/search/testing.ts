@@ -4,7 +4,7 @@
  *
  * It reaches the servers only through `Ask`, and no command names keys of different slots, so it
  * can drive a single server, a replica or a cluster. Keys expire at whole seconds of the model's
- * time; the caller keeps the servers' time between them.
+ * time; the caller keeps the servers' clocks between two whole seconds.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';
@@ -19,7 +19,10 @@ export const createIndex = [
   ...'n NUMERIC INDEXMISSING v VECTOR FLAT 6 TYPE INT8 DIM 2 DISTANCE_METRIC L2'.split(' '),
 ];
 
-/** A user who may read only some of the documents, and the test for their keys. */
+/**
+ * Creates a user who may read only some of the documents. `isForReader` returns true for the keys
+ * of those documents.
+ */
 export const createReader = 'ACL SETUSER reader on nopass +@all ~doc:*a'.split(' ');
 export const isForReader = (key: string): boolean => key.endsWith('a');
 
@@ -132,7 +135,8 @@ export class SearchModel {
     );
     const [offset, count] = [random.below(4), 1 + random.below(5)];
     const page = search(query.text, ...ranked, 'LIMIT', offset, count);
-    // Scores change when the entries of deleted documents are reclaimed, which may have happened.
+    // Scores change when the entries of deleted documents are reclaimed. That may have happened
+    // since the first query, so check the page only if the scores are unchanged.
     const again = column(search(query.text, ...ranked, 'LIMIT', 0, 1000), 1).map(Number);
     if (again.every((score, i) => score === scores[i])) {
       expect('page', column(page, 1).map(Number), scores.slice(offset, offset + count));
@@ -180,7 +184,7 @@ function send(ask: Ask, ...request: RequestWord[]): Answer {
   return reply;
 }
 
-/** One of the two parts of each row in a reply of FT.SEARCH. */
+/** Each row of an FT.SEARCH reply has two elements. Returns element `part` of every row. */
 function column(reply: readonly Answer[], part: number): Answer[] {
   return reply.slice(1).filter((_, i) => i % 2 === part);
 }

@@ -63,7 +63,7 @@ export class DataMember {
   readonly machine: Machine;
   readonly #lines: readonly string[];
   server: Server | undefined;
-  /** Covers its current run. */
+  /** What its log has said about replication since it last started. */
   syncRecord: SyncRecord;
   /** Makes every attempt to replace a file fail. */
   isDiskFull = false;

@@ -239,8 +239,8 @@ export class Observer {
       const { commands, messages } = contact.openedMs;
       const isThere = !isDown && commands !== 0 && messages !== 0 && isFresh(contact.availableMs);
       const { isLinkUp, primary, primaryHost, primaryPort, role } = other;
-      // A handover needs a replica that is in sync. One that is already a primary has just taken
-      // over.
+      // A handover needs a replica that is in sync. A replica that is already a primary has just
+      // taken over.
       const isOwn =
         primary.handover === 'none' ||
         (role === 'slave' && isLinkUp && state.isAt(primary.address, primaryHost, primaryPort));

@@ -22,7 +22,7 @@ const pingMs = 1000;
 const askMs = 1000;
 /** Time for the votes, the replicas' INFO replies, the promotion and its propagation. */
 const electionMs = 2000;
-/** The INFO period, which bounds how late a role change is seen, and the hello period. */
+/** The INFO period, which limits how late a role change is seen. `helloMs` is the hello period. */
 const infoMs = 10_000;
 const helloMs = 2000;
 
@@ -64,7 +64,10 @@ export class Outages {
     }
   }
 
-  /** Returns the Sentinels that must fail over, or none if they are too few or no server is fit. */
+  /**
+   * Returns the Sentinels that must perform a failover. Returns none if there are too few of them
+   * or no server is eligible.
+   */
   #able(shard: Shard): readonly SentinelMember[] {
     const { sentinels, world } = this.#group;
     const reaches = (one: Machine, other: Machine): boolean =>

@@ -26,7 +26,10 @@ export type Fault =
       readonly how: 'kill' | 'crash' | 'pause';
       readonly forMs: number;
     }
-  /** Partitions a primary from the Sentinels and, with `isAlone`, its replicas, but not clients. */
+  /**
+   * Partitions a primary from the Sentinels, and with `isAlone` also from its replicas. Clients can
+   * still reach it.
+   */
   | {
       readonly is: 'hide';
       readonly shard: number;
@@ -200,7 +203,8 @@ function rushesOf(random: Prng, seed: number): Scenario {
 
 /**
  * Semi-synchronous writes under partitions. If all replicas must acknowledge, any partition is
- * allowed. Otherwise one server at a time is partitioned, from all members or only the Sentinels.
+ * allowed. Otherwise one server at a time is partitioned, either from all members or only from the
+ * Sentinels.
  */
 function confirmedOf(random: Prng, seed: number): Scenario {
   const group = rushesOf(random, seed);

@@ -3,9 +3,10 @@
  *
  *   I53  every acknowledged write exists, or is in a ledger of lost writes
  *
- * (1) The write itself must exist if no member ever hung, or if all replicas had to acknowledge it
- *     (`repl-sync-replicas`). If k replicas had to, it must exist unless more than k servers were
- *     unavailable at once. A server with priority 0 always counts as unavailable.
+ * (1) A ledger entry is not enough if no member ever hung, or if all replicas had to acknowledge
+ *     the write (`repl-sync-replicas`). If k replicas had to acknowledge it, the write must exist
+ *     unless more than k servers were unavailable at once. A server with priority 0 always counts
+ *     as unavailable.
  */
 import { RequestClient } from '../cluster/request-client.ts';
 import type { DataMember, Group, SentinelMember, Shard } from './group.ts';
