@@ -73,7 +73,10 @@ function makeParts() {
   }
 }
 
-/** The offset at which the latest run stopped; for pairs, also that in the second listpack. */
+/**
+ * The listpack offset at which the latest call stopped. When pairs are written, `secondEnd` is the
+ * offset in the second listpack.
+ */
 export const run = { end: 0, secondEnd: 0 };
 
 /**

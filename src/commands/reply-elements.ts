@@ -33,7 +33,7 @@ const oneDigit = dollar | (zero << 8) | (carriageReturn << 16) | (newline << 24)
 const twoDigits = zero | (zero << 8) | (carriageReturn << 16) | (newline << 24);
 const lineEnd = carriageReturn | (newline << 8);
 
-/** The first byte of strings of 64 to 255 bytes, whose length is in the second one. */
+/** The first byte of a listpack string of 64 to 255 bytes. The second byte holds the length. */
 const mediumHead = 0xe0;
 const shortKeyMax = 255;
 /** The largest such bulk string: type byte, three digits, CRLF, data, CRLF. */

@@ -562,7 +562,10 @@ export class Engine implements KeyspaceListener {
     if (this.feed !== undefined && this.running === undefined) this.#unitEnds(this.feed);
   }
 
-  /** Ends the propagation unit. If a command touches arbitrary keys, its changes need no MULTI. */
+  /**
+   * Ends the propagation unit. Changes by a command that touches arbitrary keys, such as SCAN
+   * deleting expired keys, are not wrapped in MULTI.
+   */
   #unitEnds(feed: Feed): void {
     const { command, session } = this.context;
     const hasFed = feed.unitEnds((command.flags & commandFlags.touchesArbitraryKeys) === 0);

@@ -44,8 +44,9 @@ export class EventTime {
   }
 
   /**
-   * Freezes TIME for a script until the monotonic time `untilUs`, when the server becomes busy.
-   * After that it advances again, so that a script that waits for a certain time can finish.
+   * Freezes the result of TIME for a script until the monotonic time `untilUs`, at which the script
+   * counts as busy. TIME then advances again, so that a script that waits for a certain time can
+   * finish.
    */
   holdForScript(wallUs: number, untilUs: number): void {
     this.#scriptUs = wallUs;

@@ -1,6 +1,7 @@
 /**
- * Executes rows: consecutive requests in a batch that have the same small command. The bookkeeping
- * that execute.ts does per command is done once per row.
+ * Executes consecutive requests of a batch that have the same small command. Such a sequence is
+ * called a *row* here; it is unrelated to the rows that declare commands. The bookkeeping that
+ * execute.ts does for each command is done once for the whole row.
  *
  * (1) This path is not used if a feature such as MONITOR must observe each command.
  * (2) The client gets the same replies as if the requests had run one by one.

@@ -17,7 +17,10 @@ export interface KeyScope {
    * Undefined if all keys do.
    */
   readonly includes: ((key: Uint8Array, start: number, end: number) => boolean) | undefined;
-  /** The part covers keys that a node is importing, and that node may have another part. */
+  /**
+   * Set if the part covers keys that this node is importing. The node may also supply another part,
+   * for its own slots.
+   */
   readonly isSupplement?: true;
 }
 

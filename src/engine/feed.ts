@@ -42,8 +42,9 @@ export interface Feed {
   holdUnit(): void;
   resumeUnit(): void;
   /**
-   * Returns a feed restricted to one target: the AOF, the replicas, or (`redis8`) the replicas
-   * provided that Redis 8 has been one of them. Returns undefined if no stream matches.
+   * Returns a feed restricted to one target: the AOF or the replicas. The target `redis8` also
+   * means the replicas, but only if a Redis 8 server has ever been one of them. Returns undefined
+   * if no stream matches.
    */
   part(goesTo: FeedTarget): Feed | undefined;
 }
@@ -66,7 +67,7 @@ const stampBytesMax = 60;
 /** Approximate interval between `#REPL:` lines that include the database and replication ID. */
 const fullAnnotationIntervalBytes = 1024 * 1024;
 
-/** Prefix of a PING argument that dates the writes after it, in Unix milliseconds. */
+/** Prefix of a PING argument that gives the time of the following writes, in Unix milliseconds. */
 export const timeMark = 'starling:at ';
 
 /** The position of the replication stream after all units so far. */
@@ -153,7 +154,10 @@ export interface StreamClock {
   readonly nowMs: number;
 }
 
-/** The commands of an unfinished unit. They are copied back once, when the unit ends. */
+/**
+ * The commands of a unit that `holdUnit` has suspended. They are copied back into the stream only
+ * once, when the unit ends.
+ */
 interface HeldUnit {
   /** What each slice of the script wrote. */
   readonly pieces: Uint8Array[];

@@ -21,7 +21,10 @@ export interface InnerRequest {
   readonly count: number;
 }
 
-/** Runs `work`, which calls `callInside` for `inner`. That may be the outer session or another. */
+/**
+ * Runs `work`, which calls `callInside` for the session `inner`. `inner` may be the session of the
+ * outer command or a different one.
+ */
 export function frame(engine: Engine, inner: Session, work: () => void): void {
   const { context } = engine;
   const { args, command, db, reply, session } = context;

@@ -2,7 +2,10 @@
 import type { KeyspaceSettings } from '../keyspace/settings.ts';
 import type { Config } from './config/config.ts';
 
-/** Minimum rate of slow expiry cycles under a backlog. Each may use a share of its period. */
+/**
+ * The minimum number of slow expiry cycles per second while many expired keys await deletion. Each
+ * cycle may use a share of the interval between two cycles.
+ */
 export const expiryHzMin = 100;
 
 export function bindKeyspaceSettings(settings: KeyspaceSettings, config: Config): void {

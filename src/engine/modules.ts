@@ -15,7 +15,10 @@ export interface ListedModule {
 
 const rowsByModule = new Map<ListedModule, CommandRows[]>();
 
-/** Several types may belong to one module. A worker's bundle has no rows, so they are not read. */
+/**
+ * Adds a type's command rows to its module. Several types may belong to one module. The rows are
+ * only stored here and not read, because a worker's bundle does not contain them.
+ */
 export function addModule(module: ListedModule, rows: CommandRows): void {
   rowsByModule.set(module, [...(rowsByModule.get(module) ?? []), rows]);
 }

@@ -172,7 +172,7 @@ export class PubSub {
     for (const deliver of this.#late.splice(0)) deliver();
   }
 
-  /** A name can be too long to subscribe to and still be published to. */
+  /** Looks up a topic. A client may publish to a name that is too long to subscribe to. */
   #topic(kind: SubscriptionKind, name: Uint8Array, start: number, end: number): Topic | undefined {
     return end - start > textBytesMax
       ? undefined

@@ -28,7 +28,10 @@ export class RequestBatch {
   bytes: Uint8Array = new Uint8Array(0);
   /** Number of requests in the batch. */
   count = 0;
-  /** Why the batch ended: more requests may follow, bytes are missing, or a protocol error. */
+  /**
+   * Why the batch ended. `full`: more requests may follow. `incomplete`: the next request has not
+   * fully arrived. `broken`: there was a protocol error.
+   */
   end: 'full' | 'incomplete' | 'broken' = 'full';
   /** Number of requests with `repeats` set. */
   alike = 0;
@@ -47,7 +50,7 @@ export class RequestBatch {
   readonly sought = new Uint8Array(requestsMax);
   /** The hash of that argument. */
   readonly memberHashes = new Int32Array(requestsMax);
-  /** First the roots of the tables to search, then the candidate entries found in them. */
+  /** Holds the roots of the tables to search, and later the candidate entries found in them. */
   readonly #memberRefs = new Int32Array(requestsMax);
   /** For each request, the index of its first key in `#keyHashes`. */
   readonly #firstKeys = new Int32Array(requestsMax);
@@ -127,7 +130,9 @@ export class RequestBatch {
     return this.count === requestsMax;
   }
 
-  /** True if all requests form one run for a batch handler, which does its own lookup. */
+  /**
+   * True if all requests are similar and go to one batch handler, which looks up the key itself.
+   */
   get isRow(): boolean {
     return this.alike === this.count - 1 && this.commands[0]?.runSimilar !== undefined;
   }

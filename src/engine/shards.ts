@@ -6,7 +6,7 @@ import type { Session } from './session.ts';
 export interface ShardCommand {
   readonly database: number;
   readonly words: readonly string[];
-  /** It may be sent twice. */
+  /** True if it is safe to send the command twice. */
   readonly isIdempotent: boolean;
 }
 
@@ -21,8 +21,8 @@ export interface Primary {
 
 export interface Shards {
   /**
-   * A node is `alone` if it has all keys. Otherwise it is the `coordinator` of a client's command,
-   * and a `shard` for the commands of another coordinator.
+   * Returns this node's role in the session's command: `alone` if the node has all keys, otherwise
+   * `coordinator` if a client sent the command, and `shard` if another coordinator sent it.
    */
   roleOf(session: Session): 'alone' | 'coordinator' | 'shard';
   /** The lowest slot that this node owns, if it owns any. */
@@ -30,8 +30,8 @@ export interface Shards {
   /** All primaries, including this node, except those that have failed and own no slots. */
   primaries(): readonly Primary[];
   /**
-   * Blocks the running command. Returns the function that ends it, in a later event, with an error,
-   * an integer or OK.
+   * Blocks the running command and returns a function that unblocks it. Call that function in a
+   * later event with the reply: an error, an integer or OK.
    */
   hold(ctx: Context): (outcome: Reply) => void;
   /** Runs `work` in a later event. */

@@ -46,7 +46,7 @@ export interface SessionTracking extends TrackingOptions {
 
 /** The changes to one key name during an event. */
 interface Change {
-  /** The client that made the last one. */
+  /** The client that made the last change. */
   author: Session | undefined;
   readonly databases: number[];
 }

@@ -19,7 +19,10 @@ export interface AuxiliaryState {
   readonly heapBytes: number;
   /** The items to save; none if there is no state. */
   save(): readonly ModuleItem[];
-  /** Items that follow those of `save`, and take too long to encode when a snapshot starts. */
+  /**
+   * Further items, saved after those of `save`. They are separate because encoding them at the
+   * start of a snapshot would take too long.
+   */
   bulk?(): Iterable<Uint8Array>;
   /** Keeps the current bulk items readable for a snapshot's thread, which encodes them. */
   freeze?(): FrozenBulk;
@@ -31,13 +34,13 @@ export interface AuxiliaryState {
 }
 
 export interface FrozenBulk {
-  /** The argument of the kind's `encodeFrozen`. */
+  /** The data to pass to `AuxiliaryKind.encodeFrozen`. */
   readonly data: ThreadData;
-  /** The snapshot has ended. */
+  /** Called when the snapshot has ended. */
   end(): void;
 }
 
-/** The name of a kind with its frozen data, and with one of its bulk items. */
+/** Both types pair the name of a kind with a value: its frozen data, or one of its bulk items. */
 export type FrozenAuxiliary = readonly [name: string, data: ThreadData];
 export type BulkItem = readonly [name: string, item: Uint8Array];
 
@@ -49,8 +52,8 @@ export interface AuxiliaryKind<State extends AuxiliaryState = AuxiliaryState> {
   /** The newest version that is read, if it is not `version`. */
   readonly versionMax?: number;
   /**
-   * Redis has no such module, and would refuse its data. Each item, which must be a string, is
-   * saved as an aux field instead and is loaded by its own call of `load`.
+   * Set if Redis has no such module and would refuse its data. Each item is then saved as an aux
+   * field instead, and loaded by a separate call of `load`. The items must be strings.
    */
   readonly isPrivate?: true;
   /** If set, only a replica with this capability can load the state. */
@@ -122,7 +125,9 @@ export class AuxiliaryStates {
     }
   }
 
-  /** Returns the argument of `frozenBulk`, which stays valid until `thaw`. */
+  /**
+   * Freezes the states for a snapshot. Pass the result to `frozenBulk`; it is valid until `thaw`.
+   */
   freeze(): FrozenAuxiliary[] {
     return this.#states.flatMap(({ kind, state }): FrozenAuxiliary[] => {
       const frozen = state.freeze?.();

@@ -59,12 +59,12 @@ export class Defragmenter {
     return this.#cycle !== undefined;
   }
 
-  /** Starts a cycle for the chunks whose holes are at least `holeShareMin` of their data. */
+  /** Starts a cycle for the chunks whose ratio of holes to data is at least `holeShareMin`. */
   start(holeShareMin: number): void {
     this.#cycle ??= this.#run(holeShareMin);
   }
 
-  /** Continues the cycle for at most `work` blocks; false once it has ended. */
+  /** Continues the cycle for at most `work` blocks. Returns false once the cycle has ended. */
   step(work: number): boolean {
     this.mover.workLeft = Math.min(work, stepWorkMax);
     if (this.#cycle?.next().done === true) this.#cycle = undefined;

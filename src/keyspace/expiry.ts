@@ -152,7 +152,8 @@ export class ActiveExpiry {
     const { fieldExpiry, nowMs } = this.#host;
     for (let steps = 1; ; steps++) {
       const ref = db.nextTimedHash(nowMs);
-      // A hidden hash blocks the others until it is visible again or deleted.
+      // If the next hash is in a hidden slot, field expiry in this database waits until that hash
+      // is visible again or deleted.
       if (ref === 0 || this.#host.isHidden(ref)) return false;
       const before = fieldExpiry.expired;
       fieldExpiry.deleteOldest(db, ref, fieldsPerStep);

@@ -69,7 +69,10 @@ function launch(
   );
 }
 
-/** Connects with a client's TLS options. A server's own TLS settings require a certificate. */
+/**
+ * Returns a function that connects with a client's TLS options. The server's own TLS settings are
+ * not used, because they require a certificate.
+ */
 function tlsConnector(options: TlsOptions): Network['connect'] {
   const inbox = new Inbox();
   return (to, handler, done) => {

@@ -68,8 +68,8 @@ async function runInteractive(name: TopologyName, words: readonly string[]): Pro
   const signalled = new Promise<void>((end) => {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => end());
   });
-  // With `keepsProcess`, servers do not record commands, which the control port needs. The display
-  // keeps the process alive in either case.
+  // The control port needs the servers to record commands, and they do not if `keepsProcess` is
+  // set. The display keeps the process alive in either case.
   const keepsProcess = !words.includes('--control-port');
   const lab = await startLab(name, words, { port: defaultPort, keepsProcess });
   let control: ControlPort | undefined;

@@ -30,7 +30,8 @@ export async function runCommand(words: readonly string[]): Promise<number> {
     else child.kill(signal);
   };
   for (const signal of forwardedSignals) process.on(signal, forward);
-  // The child process keeps this one alive. With `keepsProcess`, servers would not record commands.
+  // The child process keeps this process alive, so `keepsProcess` is not needed. It would also stop
+  // the servers from recording commands.
   const defaults = {
     keepsProcess: false,
     ...(name === 'replicas' ? { replicas: 0 } : {}),

@@ -34,15 +34,15 @@ export const replyBufferBytes = 16 * 1024;
 /** Size of subsequent output buffers. It is large so that a long reply needs few writes. */
 export const replyLargeBufferBytes = 64 * 1024;
 
-/** A larger element gets an output buffer of about its own size. */
+/** An element larger than this gets a *fitted* output buffer, of about the element's size. */
 export const replyPooledBytesMax = 32 * 1024;
 
-/** Such buffers are reused up to this size, and this many are kept. */
+/** The largest fitted buffer that is reused, and the number of fitted buffers that are kept. */
 export const replyFittedBytesMax = 1024 * 1024 + 32 * 1024;
 export const replyFittedKept = 4;
 
 /**
- * Extra room in such a buffer for the next header, so that consecutive large elements need no
+ * Extra room in a fitted buffer for the next header, so that consecutive large elements need no
  * additional buffer between them.
  */
 export const replyExactSlackBytes = 64;

@@ -32,8 +32,9 @@ const viewedBytesMax = 1536;
 /** Fitted buffers grow in these steps, so that values of similar lengths can share one. */
 const fittedStepBytes = 16 * 1024;
 /**
- * Long values and fresh allocations both start just after a page boundary. AMD processors copy 20
- * times as slowly if the target lies a few bytes further into its page than the source.
+ * A fitted buffer starts this far into its allocation, because long values and fresh allocations
+ * both start just after a page boundary. On AMD processors a copy takes 20 times as long if the
+ * target's offset within its page is a few bytes greater than the source's.
  */
 const fittedOffset = 2048;
 
@@ -90,7 +91,7 @@ export class ReplyBuffers {
   /** Returned buffers that the network may still be reading; see (1). */
   readonly #resting: ReplyBuffer[] = [];
   #isIdle = false;
-  /** The minimum number of idle small buffers since the last decay, which is the surplus. */
+  /** The lowest number of idle small buffers since the last `decay`. That many were not needed. */
   #spare = 0;
   /** Caches the last source, which saves 10 ns. */
   #source: Uint8Array | undefined;

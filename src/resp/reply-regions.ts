@@ -54,7 +54,7 @@ export class ReplyRegions {
   withRoom(): ReplyRegion {
     let region = this.#regions.find(({ hasRoom }) => hasRoom);
     if (region !== undefined) return region;
-    // No region has room, so one with no block in use contains only abandoned blocks.
+    // All regions are full. A full region with no block in use has only abandoned blocks: drop it.
     this.#dropUnless(({ lentCount }) => lentCount > 0);
     region = new ReplyRegion();
     this.#regions.push(region);

@@ -23,7 +23,7 @@ export class ActiveDefrag {
   #remainingBytes = 0;
   /** Keys were deleted during the last cycle, leaving holes that need another cycle. */
   #isUnfinished = false;
-  /** Idle time that is still owed, because timers count whole milliseconds. */
+  /** Idle time to add to later pauses between slices, because timers count whole milliseconds. */
   #owedUs = 0;
 
   constructor(server: Server) {

@@ -14,9 +14,9 @@ export function installHooks(server: Server): void {
   engine.flushing = {
     begins: () => {
       saving.cancel();
-      // The replicas reconnect and sync the remaining data.
+      // Cancel a running full sync. The replicas reconnect and sync the data that is left.
       if (snapshots.running === 'replicas') snapshots.cancel();
-      // The rewrite's snapshot would copy every freed page, only to save deleted data.
+      // Restart a running rewrite. Its snapshot would copy every freed page to save deleted data.
       server.aof.rewrite.beginAgain();
     },
     ended: () => {

@@ -2,9 +2,9 @@
  * Settings that are accepted and stored but have no effect in this version. A warning is logged
  * once for each that is used.
  *
- * Each row maps a directive to the other directives of the same feature. `npm run tidy` reports the
- * row as obsolete once other code reads the first directive. Code may read the related directives
- * without making the row obsolete.
+ * Each row has a directive as its key, and lists the other directives of the same feature. `npm run
+ * tidy` reports a row as obsolete once other code reads the directive that is its key. Code may
+ * read the listed directives without making the row obsolete.
  */
 import { Config } from '../engine/config/config.ts';
 import type { DirectiveName } from '../engine/config/directives/table.ts';

@@ -26,7 +26,10 @@ const shareMin = 20;
 const quietPeriodUs = 5_500_000;
 const quietCommandsMax = 600;
 const quietCollections = 2;
-/** No idle collections above this size: they take too long, and the heap may be an embedder's. */
+/**
+ * Idle collections are skipped if the heap is larger than this. They would take too long, and the
+ * heap may belong to an application that embeds the server.
+ */
 const quietHeapBytesMax = 64 * 1024 * 1024;
 
 export class MemoryReturn {

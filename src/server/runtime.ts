@@ -221,7 +221,10 @@ export abstract class Runtime {
     this.metrics.eventEnds(this.engine.monotonicUs(), this.engine.stats.commandsRun);
   }
 
-  /** Keys also disappear without a command: through expiry, eviction or a full resync. */
+  /**
+   * Serves blocked clients. This is also needed outside commands, because keys can disappear
+   * through expiry, eviction or a full resync.
+   */
   #serveWaiting(): void {
     const { blocking, gates, isLoading } = this.engine;
     if (blocking.hasReady && gates.busy === undefined && !isLoading) blocking.serve();

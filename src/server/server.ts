@@ -39,7 +39,10 @@ import { TypeWork } from './type-work.ts';
  * clients by a few milliseconds instead of a quarter of a tick.
  */
 const slowExpiryPeriodMs = 1000 / expiryHzMin;
-/** The minimum time from any cycle to a fast one. It leaves half of the time for requests. */
+/**
+ * The minimum time between any expiry cycle and the next fast cycle. It leaves half of the time for
+ * requests.
+ */
 const fastExpiryPeriodMs = 4;
 
 export class Server extends Runtime {

@@ -69,7 +69,7 @@ export class Shutdown {
   }
 
   tick(): void {
-    // In this order, one tick passes between the end of a failover and the exit.
+    // The order of these checks lets one tick pass between the end of a failover and the exit.
     this.#checkReplicas();
     this.#checkFailover();
     if (this.#asked === undefined || this.#isInProgress) return;

@@ -35,7 +35,8 @@ export function readConfiguration(
   registry: Registry,
 ): StartConfiguration {
   const { disk, host, log } = platform;
-  // The container image sets this. Unlike an argument, a default yields to any configuration.
+  // The container image sets this variable. It changes only the default, so any configuration can
+  // override it, which would not be true of a command-line argument.
   if (host.environment('STARLING_PROTECTED_MODE_DEFAULT') === 'no') {
     config.changeDefault('protected-mode', false);
   }

@@ -16,7 +16,7 @@ export class TypeWork {
 
   run(): void {
     const { engine } = this.#server;
-    // The tick must not add a second slice to the turn.
+    // If a slice is already scheduled, the tick must not run a second one in the same turn.
     if (this.#isScheduled) return;
     if (engine.isLoading || engine.gates.busy !== undefined || engine.switches.pausesCron) return;
     for (const type of registeredTypes) {

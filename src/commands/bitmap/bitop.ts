@@ -29,7 +29,10 @@ const result = new Uint8Array(windowBytes);
 const resultWords = new Int32Array(result.buffer);
 const operand = new Uint8Array(windowBytes);
 const operandWords = new Int32Array(operand.buffer);
-/** The OR of all sources after the first or, for ONE, the bits set in several sources. */
+/**
+ * Holds the OR of all sources after the first. For ONE, it holds the bits that are set in more than
+ * one source.
+ */
 const gatheredWords = new Int32Array(windowBytes / 4);
 
 /** BITOP AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE target key [key …] */

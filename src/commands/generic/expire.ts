@@ -107,7 +107,7 @@ function deleteExpired(ctx: Context, ref: number): void {
 
 function propagateDeadline(ctx: Context, atMs: number | bigint): void {
   const { args } = ctx;
-  // Skip the copies if there is no consumer. PEXPIREAT is propagated unchanged.
+  // Skip copying the arguments if there is no replica or AOF. PEXPIREAT is propagated unchanged.
   if (!ctx.isFed || ctx.command.name === 'pexpireat') return;
   const parts: (string | Uint8Array)[] = ['PEXPIREAT', args.copy(1), atMs.toString()];
   for (let i = 3; i < args.count; i++) parts.push(args.copy(i));

@@ -34,7 +34,7 @@ function spublish(ctx: Context): void {
 function subscribing(kind: SubscriptionKind, name: string): (ctx: Context) => void {
   return (ctx) => {
     const { args, engine, session } = ctx;
-    // SUBSCRIBE inside MULTI is allowed for old clients, but SSUBSCRIBE never was.
+    // SUBSCRIBE is allowed inside MULTI for the sake of old clients. SSUBSCRIBE never was.
     if (session.deniesBlocking && kind === 'shardChannels') {
       fail(`ERR ${name} isn't allowed for a DENY BLOCKING client`);
     }

@@ -1,4 +1,4 @@
-/** MONITOR. */
+/** The MONITOR command. */
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';

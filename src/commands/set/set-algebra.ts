@@ -55,8 +55,8 @@ export function sdiffstore(ctx: Context): void {
 }
 
 /**
- * Returns true if the set may contain duplicates. A listpack from RESTORE can, unless
- * `sanitize-dump-payload` checked it. Results must still contain each member only once.
+ * Returns true if the set may contain duplicates. A listpack loaded by RESTORE may contain them,
+ * unless `sanitize-dump-payload` checked it. Results must still contain each member only once.
  */
 function mayRepeat({ keyspace }: Context, ref: number): boolean {
   return encodingOf(keyspace.arena, ref) === encodings.listpack;
@@ -123,8 +123,9 @@ function differenceOf(ctx: Context, first: number, others: readonly number[]): n
 }
 
 /**
- * Returns true if looking up each member of the first set in the others is cheaper than removing
- * all their members from a copy of it.
+ * Chooses between the two algorithms for a difference. One looks up each member of the first set in
+ * the other sets. The other copies the first set and removes the members of the other sets from the
+ * copy. Returns true if the lookups are cheaper.
  */
 function isWorthAsking({ keyspace }: Context, first: number, others: readonly number[]): boolean {
   const { sets } = keyspace.values;

@@ -305,7 +305,8 @@ function intersect(values: Values, { aggregate, counts, sources }: Request): voi
       const isSame = other.ref === first.ref;
       isEverywhere = isSame || has(values, other, walk.member);
       if (!isEverywhere) break;
-      // Do not use `weighted`: a NaN product must make a sum 0, but be ignored by MIN and MAX.
+      // Do not use `weighted` here. If the product is NaN, SUM must give 0, while MIN and MAX must
+      // ignore the product.
       score = aggregate(score, (isSame || counts ? own : foundScore(values, other)) * other.weight);
     }
     if (isEverywhere) gather(values, score, walk.member);

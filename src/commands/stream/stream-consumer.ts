@@ -64,8 +64,8 @@ export function createConsumer(ctx: Context, group: number, index: number, key: 
   const { groups } = keyspace.values.streams;
   const start = args.start(index);
   const end = args.end(index);
-  // The keeper is the hidden consumer that owns entries released by XNACK. Once it has a seen time,
-  // it also serves as the consumer with an empty name.
+  // The keeper is the hidden consumer that owns entries released by XNACK. It also serves as the
+  // consumer with an empty name, which counts as existing once the keeper's `seen` time is set.
   const isKept = start === end;
   const consumer = isKept
     ? groups.keeper(group)

@@ -21,7 +21,10 @@ export interface StateChange {
   readonly cleanup?: Request | undefined;
 }
 
-/** Starling also reports version 8.8, but has already applied the portable form. */
+/**
+ * A script that runs the native command on Redis 8.8 or later. It excludes Starling, which also
+ * reports version 8.8 but has already applied the portable form.
+ */
 const onRedis88 =
   'if (redis.REDIS_VERSION_NUM or 0) >= 0x80800 and not redis.STARLING_VERSION then ' +
   'redis.pcall(unpack(ARGV)) end';

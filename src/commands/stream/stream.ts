@@ -66,8 +66,8 @@ function xadd(ctx: Context): void {
   const { messageAt, producerAt } = options;
   const message = producerAt === 0 ? undefined : messageOf(args, producerAt, messageAt, first);
   if (message !== undefined && options.chooses === 'id') {
-    // Redis propagates only duplicates with `*` as the ID, so skip those even if our deduplication
-    // record has expired.
+    // Redis propagates such an XADD with `*` as the ID only if it was a duplicate. Skip a
+    // replicated one even if our deduplication record has expired.
     if ((ref !== 0 && isKnown(ctx, ref, message, newId)) || ctx.session.repeats) {
       replyId(reply, newId);
       return;

@@ -2,9 +2,9 @@
 import type { Args } from '../../engine/args.ts';
 
 /**
- * Returns true if the indexes at arguments `index` and `index + 1` are both negative and reversed,
- * which gives an empty range. Otherwise indexes before the start are clamped to 0, so two such
- * indexes select the first byte.
+ * Returns true if the indexes at arguments `index` and `index + 1` are both negative and the start
+ * is after the end, which gives an empty range. In all other cases an index before the start of the
+ * string is clamped to 0, so two such indexes select the first byte.
  */
 export function isBackwards(args: Args, index: number): boolean {
   const first = args.integer(index);

@@ -94,7 +94,8 @@ export class Acl implements UserDefaults {
     about: { readonly context?: DenialContext; readonly user?: string } = {},
   ): void {
     const { reason } = denied;
-    // A database denial names a number or a command. Ignore case so that repeats share one entry.
+    // The object of a database denial is a database number or a command name. Convert it to lower
+    // case so that repeated denials share one log entry.
     const object = reason === 'database' ? asciiLower(denied.object) : denied.object;
     this.counts[reason]++;
     const context = about.context ?? (session.transaction === undefined ? 'toplevel' : 'multi');

@@ -119,8 +119,8 @@ export class User {
     const words = splitArgs(rule.slice(1, -1));
     if (words === undefined) return 'syntax';
     for (const word of words) {
-      // The ACL file stores words unquoted, so a final `)` or a quote would break the selector on
-      // load.
+      // The ACL file stores words without quoting. A word that ends in `)` or contains a quote
+      // would break the selector when the file is loaded.
       if (word.endsWith(')') || /["']/.test(word)) return 'syntax';
       const wrong = selector.set(word);
       if (wrong !== undefined) return wrong;
@@ -207,7 +207,10 @@ export class User {
   }
 }
 
-/** Returns the digest for a rule: of its password if the prefix is `clear`, else as given. */
+/**
+ * Returns the password digest of a rule. If the rule starts with the character `clear`, the rest is
+ * a cleartext password and is hashed. Otherwise the rest must already be a digest.
+ */
 function digestOf(rule: string, clear: string): string | undefined {
   const word = rule.slice(1);
   if (rule[0] === clear) return sha256Hex(latin1Bytes(word));

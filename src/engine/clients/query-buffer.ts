@@ -45,7 +45,8 @@ const bytesMin = 1024;
 const pageBytes = 4096;
 const unitBytes = 16;
 /**
- * Limit on `blockAt`. The bytes before the string are wasted; the arena accepts at most twice this.
+ * The maximum value of `blockAt`. The bytes before the string are wasted when the arena adopts the
+ * buffer, and the arena accepts at most twice this much waste.
  */
 const blockAtMax = 32 * 1024;
 /** Extra space for the following requests, which may arrive in the same read. */

@@ -17,7 +17,10 @@ import type { RewriteLines } from './slots/slot.ts';
 import { quoteIfNeeded, splitArgs } from './split-args.ts';
 
 export interface RewriteOptions {
-  /** Writers of the lines that are not table directives: users, modules, Sentinel, in order. */
+  /**
+   * Functions that write the lines that are not in the directive table. They run in order: users,
+   * modules, Sentinel.
+   */
   readonly providers: readonly ((lines: RewriteLines) => void)[];
   /** Also write default values, for DEBUG CONFIG-REWRITE-FORCE-ALL. */
   readonly isForcingAll: boolean;
@@ -150,7 +153,8 @@ function keyOf(words: readonly string[], config: Config): string | undefined {
   if (entry !== undefined) return entry.slot.name;
   const name = asciiLower(words[0]);
   if (!fileDirectives.has(name)) return undefined;
-  // Sentinel's lines keep their order per kind: `sentinel monitor`, `sentinel known-replica`.
+  // Sentinel lines are indexed by their first two words, such as `sentinel monitor` or `sentinel
+  // known-replica`, so that the lines of each kind keep their order.
   const isKind = name === 'sentinel' && config.isSentinel && words.length > 1;
   return isKind ? `sentinel ${asciiLower(words[1])}` : name;
 }

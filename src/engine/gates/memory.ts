@@ -16,7 +16,7 @@ export const memoryGate: Gate = {
   },
 };
 
-/** Queueing any command uses memory. */
+/** Applies `maxmemory` to the other commands inside MULTI, because queueing them uses memory. */
 export const memoryQueueGate: Gate = {
   concerns: ({ flags, name }) => (flags & denyOom) === 0 && !endsTransaction.has(name),
   stop(engine, session) {

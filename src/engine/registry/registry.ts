@@ -107,8 +107,8 @@ export class Registry {
 }
 
 /**
- * Compiled commands shared by all servers in the process. Not a WeakMap, because young garbage in a
- * WeakMap is not collected.
+ * Compiled commands shared by all servers in the process. This is not a WeakMap, because V8's
+ * young-generation collections do not free the entries of a WeakMap.
  */
 const shared = new Map<CommandDefinition, Command | undefined>();
 

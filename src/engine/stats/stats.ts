@@ -29,7 +29,10 @@ export class Stats {
   latestError = '';
   /** Errors in reply to a primary, a replica or the AOF, none of which read replies. */
   unexpectedErrors = 0;
-  /** Errors already attributed to a command, so that EXEC is not charged for queued ones. */
+  /**
+   * The number of error replies that are already attributed to a command. It keeps the errors of
+   * queued commands from also counting as a failure of EXEC.
+   */
   errorsAttributed = 0;
   connectionsReceived = 0;
   connectionsRejected = 0;
@@ -50,7 +53,10 @@ export class Stats {
   /** Non-empty socket reads, and writes. */
   reads = 0;
   writes = 0;
-  /** How often client input was parsed, how often that found requests, and the requests found. */
+  /**
+   * How many times client input was parsed, how many of those passes found a request, and how many
+   * requests they found in total.
+   */
   inputPasses = 0;
   pipelines = 0;
   pipelinedRequests = 0;

@@ -45,7 +45,7 @@ const unauthenticatedOutputBytesMax = 64 * 1024;
 const outputBytesMax = 1024 * 1024 * 1024;
 /**
  * The share of the JavaScript heap that client state may use. A single request with a million names
- * can add as much again before the next check.
+ * can double that usage before the next check.
  */
 const heapShareMax = 0.25;
 /** The number of leading bytes that are logged from an oversized query buffer. */
@@ -193,8 +193,8 @@ export class Clients {
   boundHeap(): void {
     const { engine, log } = this.#server;
     if (engine.heapUse.bytes <= this.#heapBytesMax) return;
-    // A closing client frees its state at the end of the turn anyway. The primary would only send
-    // the same commands again.
+    // Skip closing clients, which free their state at the end of the turn anyway. Also skip the
+    // primary, which would reconnect and send the same commands again.
     const staying = [...engine.sessions.values()].filter(
       ({ isClosing, isPrimary }) => !isClosing && !isPrimary,
     );

@@ -1,7 +1,7 @@
 /**
  * Holds clients that connect during start-up. Most data sets load faster than a client could retry,
  * and many libraries pass `LOADING` on to the application. The first requests therefore wait up to
- * 100 ms for the data. Redis serves none until it has loaded 2 MB.
+ * 100 ms for the data. Redis similarly serves no requests until it has loaded 2 MB.
  */
 
 import type { Runtime } from '../runtime.ts';

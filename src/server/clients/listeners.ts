@@ -26,7 +26,7 @@ export interface ListenFailure {
   readonly failure: Failure;
 }
 
-/** One address of a plan at one port. */
+/** One address and port of a `ListenPlan`. */
 interface ListenAddress {
   /** The address as written in the configuration. */
   readonly written: string;

@@ -177,10 +177,10 @@ export class ClusterMode implements ClusterService {
       return false;
     }
     log.write('notice', `Node configuration loaded, I'm ${this.cluster.myself.id}`);
-    // The file holds the settings that the previous run announced.
+    // The file holds the settings that the previous run announced, so apply the current ones.
     this.run(() => this.cluster.ticks.introduce());
     const { primary } = this.cluster.myself;
-    // Set this before loading, so that the data set is loaded as a replica's.
+    // Set `replicaof` before loading, so that the server loads its data set as a replica.
     if (primary !== undefined && primary.address.host !== '') {
       const { host, port, tlsPort } = primary.address;
       const isTls = config.bool('tls-cluster') && tlsPort !== 0;

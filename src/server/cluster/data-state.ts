@@ -43,7 +43,10 @@ export class ServerDataState implements DataState {
     this.#beforeMove = undefined;
   }
 
-  /** Called before reconnecting to the same primary, which may fail before the new link is up. */
+  /**
+   * Called before reconnecting to the same primary. Saves the current state, because the primary
+   * may fail before the new link is up.
+   */
   primaryMoves(): void {
     this.#beforeMove = { isStalled: this.isStalled, isSynced: this.isSynced };
   }

@@ -14,7 +14,7 @@ export function migrationOf(server: Server): Migration {
     },
     get mayDeleteKeys() {
       if (server.replication.isReplica) return 'never';
-      // A failover compares offsets, so they must not change during a pause.
+      // A failover compares replication offsets, so no deletion may change them during a pause.
       return engine.pause.holdsCommand(engine.keyspace.nowMs, true) ? 'later' : 'yes';
     },
   });

@@ -3,7 +3,10 @@ import { chooseSuccessor } from '../../cluster/successor.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import type { Server } from '../server.ts';
 
-/** False if no replica can take over. Otherwise the caller pauses writes in the same event. */
+/**
+ * Asks a replica to take over, and returns false if none can. If it returns true, the caller must
+ * pause writes in the same event.
+ */
 export function requestFailover({ cluster, log, replication }: Server): boolean {
   if (cluster === undefined) return false;
   const { replicas } = replication;

@@ -31,7 +31,7 @@ import { rdbFormat } from './rdb-format.ts';
 
 /** The delay before retrying a failed save (CONFIG_BGSAVE_RETRY_DELAY). */
 const retrySeconds = 5;
-/** Writer units per step in a foreground save. */
+/** Units of work per step of a foreground save. A unit is one key or a part of a large value. */
 const unitsAtOnce = 1000;
 /** Saving a data set up to this size is faster than starting a thread. */
 const smallBytesMax = 4 * 1024 * 1024;

@@ -52,7 +52,10 @@ export class Ledger {
   missingBytes = 0;
   /** Commands that cannot be saved at present, which is why the server is keeping its data. */
   unsavedCommands = 0;
-  /** The offset from which this server wrote the stream, or undefined if a primary wrote it. */
+  /**
+   * The offset since which this server has produced the replication stream itself, or undefined if
+   * the stream came from a primary.
+   */
   ownSince: number | undefined;
   #hasBeenReplica = false;
   /** Former replication IDs, each valid up to an offset. */
@@ -99,7 +102,7 @@ export class Ledger {
     this.ownSince = this.#replication.history.offset;
   }
 
-  /** Called when the stream comes from a primary from the current offset on. */
+  /** Called when this server starts to receive its stream from a primary, at the current offset. */
   follows(database: number): void {
     this.#beginAt(database);
     this.ownSince = undefined;

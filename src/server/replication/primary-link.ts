@@ -275,7 +275,7 @@ export class PrimaryLink {
     const { handover } = this.#server.replication;
     if (outcome.is === 'refused') {
       handover.answered(outcome.leads ? 'leads' : 'refused');
-      // If we are still a replica of the target, reconnect with a plain PSYNC.
+      // Reconnect with a plain PSYNC, unless this server is no longer a replica of the target.
       if (this.#server.replication.link !== this) return;
       this.#abandon();
       this.connect();

@@ -31,7 +31,7 @@ const secondMs = 1000;
 const loggedErrorMax = 4096;
 
 export class Replicas {
-  /** The time since which no replica has been connected. */
+  /** When the current period without any connected replica began. */
   noneSinceMs: number;
   readonly #server: Server;
   readonly #replication: Replication;

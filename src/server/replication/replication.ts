@@ -68,11 +68,14 @@ export class Replication {
   #seconds = 1;
   /** True if the server continues the history of the file it loaded. */
   #isResumed = false;
-  /** False from dropping the old data until the primary's has been loaded. */
+  /** False after the old data has been dropped, until the primary's data has been loaded. */
   hasData = true;
-  /** Set on a replica that only makes backups: it must not count as a copy of any write. */
+  /** Set on a replica that only makes backups. Such a replica must not confirm any write. */
   withholdsAcks = false;
-  /** True once this run has synced with a primary. An earlier run's empty file may be stale. */
+  /**
+   * True once the server has synced with a primary since start-up. Until then an empty data set may
+   * be stale, because it may come from the file of an earlier run.
+   */
   #hasSynced = false;
 
   constructor(server: Server) {
@@ -147,8 +150,8 @@ export class Replication {
   }
 
   /**
-   * The offset a replica must reach to be complete. A trailing REPLCONF GETACK does not count: a
-   * replica answers it with the offset where it begins.
+   * The offset that a replica must reach to have all data. A REPLCONF GETACK at the end of the
+   * stream does not count, because a replica answers with the offset at which the GETACK begins.
    */
   get wantedOffset(): number {
     const { offset } = this;
@@ -373,7 +376,10 @@ export class Replication {
     for (const [id, offset] of this.ledger.names()) this.divergence.ancestors.add(id, offset);
   }
 
-  /** Writes `pings` to the AOF for the next start, and sets the stream position of what follows. */
+  /**
+   * Writes `pings` to the AOF, where the next start-up reads them, and records the replication ID
+   * and offset of the AOF entries that follow.
+   */
   #noteInLog(pings: readonly string[], { id, offset }: StreamPosition): void {
     const { aof, feed } = this.#server;
     const log = feed.part('log');

@@ -21,7 +21,10 @@ interface Wait extends WaitCondition {
   readonly at: number;
 }
 
-/** `ended` also identifies this wait, because the session may later block on something else. */
+/**
+ * A pending wait. The `ended` callback also serves to identify it, because the session may later
+ * block on something else.
+ */
 interface Waiting {
   readonly wait: Wait;
   readonly ended: () => void;

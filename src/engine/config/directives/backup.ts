@@ -32,7 +32,7 @@ export const backupDirectives = {
     flags: ['protected'],
   },
   'backup-schedule': { kind: 'text', default: '1h', check: checkSchedule },
-  /** `replica`: a primary takes no backups while one of its replicas does. */
+  /** With `replica`, a primary takes no backups while one of its replicas takes them. */
   'backup-by': { kind: 'enum', default: 'replica', choices: ['any', 'replica'] },
   'backup-verify-every': { kind: 'integer', default: 1 },
   'backup-keep-hourly': { kind: 'integer', default: 24 },

@@ -71,7 +71,8 @@ function parsePoints(args: readonly string[]): ExactSavePoint[] | undefined {
     const changes = parseLoose(args[i + 1], 10);
     if (seconds === undefined || changes === undefined) return undefined;
     if (seconds < 1n || changes < 0n) return undefined;
-    // Redis truncates to 32 bits, which can give a negative number that is invalid in a file.
+    // Clamp the count. Redis truncates it to 32 bits instead, which can give a negative number that
+    // is invalid in a configuration file.
     points.push({ seconds, changes: Math.min(Number(changes), int32Max) });
   }
   return points;

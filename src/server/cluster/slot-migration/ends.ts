@@ -1,6 +1,6 @@
 /**
- * This server's endpoints of slot migrations, by job. Performs the state machine's steps and
- * reports the results back to it.
+ * Holds this server's end of each slot migration, as source or as target. It performs the steps
+ * that the state machine requests and reports the results back.
  */
 
 import type { ClusterNode } from '../../../cluster/node.ts';
@@ -19,7 +19,7 @@ import { ImportRequests } from './import-requests.ts';
 import { SlotCleaner } from './slot-cleaner.ts';
 
 export class SlotEnds implements MigrationEnds {
-  /** The most unapplied input that a tick has seen. */
+  /** The peak number of bytes that were received but not yet applied, sampled at each tick. */
   #inputBytesPeak = 0;
   readonly #server: Server;
   readonly #mode: ClusterMode;

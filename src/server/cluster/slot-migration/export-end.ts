@@ -5,8 +5,8 @@
  *
  * (1) Data is sent in the order in which it was queued. Changes wait until the snapshot is sent.
  * (2) The target sends its requests over the same connection. Only AUTH and ESTABLISH get a reply.
- * (3) A Starling target echoes marks, whose round-trip time measures its lag. Writes are paused
- *     only once the lag is short.
+ * (3) The source sends probe messages, called *marks*, which a Starling target echoes. Their
+ *     round-trip time measures the target's lag. Writes are paused only once the lag is short.
  */
 import { asciiLower } from '../../../base/ascii.ts';
 import { latin1 } from '../../../base/bytes.ts';
