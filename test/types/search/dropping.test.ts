@@ -59,6 +59,30 @@ test('a TEMPORARY index expires in slices', () => {
   assert.equal(ask('FT._LIST') + ask('DBSIZE'), '*0\r\n:1\r\n');
 });
 
+test('the idle time of a TEMPORARY index starts again when a replica is promoted', () => {
+  const { ask, engine, finish, test } = start('TEMPORARY 1 ');
+  // A replica does not see the queries that keep the index alive on its primary.
+  engine.keyspace.settings.expiry = 'hide';
+  finish();
+  test.advance(2000);
+  engine.keyspace.settings.expiry = 'delete';
+  test.advance(500);
+  assert.equal(ask('DBSIZE'), `:${count + 1}\r\n`);
+  test.advance(1000);
+  assert.equal(ask('DBSIZE'), ':1\r\n');
+});
+
+test('a TEMPORARY index is not idle while a query waits for it to be built', () => {
+  const { ask, finish, test } = start();
+  const waiter = test.connect();
+  ask('FT.CREATE brief TEMPORARY 1 PREFIX 1 doc: SCHEMA t TEXT');
+  waiter.say('FT.SEARCH', 'brief', 'all', 'LIMIT', '0', '0');
+  test.advance(2000);
+  finish();
+  assert.equal(waiter.heard(), `*1\r\n:${count}\r\n`);
+  assert.equal(ask('DBSIZE'), `:${count + 1}\r\n`);
+});
+
 test('a transaction deletes all documents at once', () => {
   const { ask } = start();
   for (const line of ['MULTI', 'FT.DROPINDEX idx DD', 'DBSIZE']) ask(line);

@@ -215,9 +215,12 @@ class Indexer implements KeyObserver {
 
   /** Returns true if the slice ended before the work did. */
   #maintain(entry: IndexEntry, isOver: () => boolean): boolean {
-    if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, isOver);
     const engine = this.#engine;
     const { nowMs } = engine.keyspace;
+    // A replica does not see its primary's queries, so it measures idle time from its promotion.
+    const isReplica = engine.keyspace.settings.expiry !== 'delete';
+    if (isReplica || this.#awaited.has(entry)) entry.usedMs = nowMs;
+    if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, isOver);
     const settings = searchSettings({ engine });
     const content = this.start(entry);
     this.#catchUp(entry, isOver);
