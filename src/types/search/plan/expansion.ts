@@ -7,6 +7,7 @@ import { fail } from '../../../engine/reply-error.ts';
 import type { Deadline } from '../execute/deadline.ts';
 import type { QueryOptions } from '../execute/options.ts';
 import type { IndexReader } from '../index/reader.ts';
+import { postingListsMax } from '../query/limits.ts';
 import { parseQuery } from '../query/parser.ts';
 import type { QueryNode, TermNode } from '../query/tree.ts';
 import type { TextField } from '../schema/definition.ts';
@@ -56,6 +57,7 @@ class Expander {
   readonly #deadline: Deadline;
   /** INFIELDS, without duplicates and unknown names. */
   readonly #only: readonly string[] | undefined;
+  #synonymCount = 0;
 
   constructor(index: IndexReader, options: QueryOptions, deadline: Deadline) {
     this.#deadline = deadline;
@@ -113,7 +115,7 @@ class Expander {
     const children: TermNode[] = [node];
     const add = (derived: string, where = scope) =>
       children.push({ kind: 'term', text: derived, isVerbatim: true, isExpansion: true, ...where });
-    for (const group of analyzer.synonymGroups(text)) add(synonymMarker + group);
+    for (const group of this.#synonymGroups(text)) add(synonymMarker + group);
     const isPhonetic = fields.some((field) => field.isPhonetic);
     if (phonetic === true && !isPhonetic) fail('field does not support phonetics');
     const code = (phonetic ?? isPhonetic) ? analyzer.phoneticCode(text) : '';
@@ -127,5 +129,15 @@ class Expander {
       if (stem !== text) add(stem, where);
     }
     return children.length === 1 ? node : { kind: 'union', children, ...scope };
+  }
+
+  /** The planner has the same limit, but the tree could fill the heap before it is planned. */
+  #synonymGroups(text: string): readonly string[] {
+    const groups = this.#index.analyzer.synonymGroups(text);
+    this.#synonymCount += groups.length;
+    if (this.#synonymCount > postingListsMax) {
+      fail(`Query expands to more than ${postingListsMax} terms`);
+    }
+    return groups;
   }
 }

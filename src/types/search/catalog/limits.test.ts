@@ -1,0 +1,18 @@
+/** Definitions and documents that would otherwise exhaust the heap are refused. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorOf, openSearch } from '../aggregate/testing.ts';
+
+/** An index in which the word `x` belongs to 1,000 synonym groups. */
+function withSynonyms() {
+  const { ask } = openSearch();
+  ask('FT.CREATE idx SCHEMA t TEXT');
+  for (let i = 0; i < 1000; i++) ask(`FT.SYNUPDATE idx ${i} SKIPINITIALSCAN x`);
+  return ask;
+}
+
+test('a query is refused before its synonyms are all expanded', () => {
+  const ask = withSynonyms();
+  const reply = ask('FT.SEARCH idx', 'x '.repeat(100_000), 'TIMEOUT', '0');
+  assert.equal(errorOf(reply), 'Query expands to more than 131072 terms');
+});
