@@ -16,3 +16,11 @@ test('a query is refused before its synonyms are all expanded', () => {
   const reply = ask('FT.SEARCH idx', 'x '.repeat(100_000), 'TIMEOUT', '0');
   assert.equal(errorOf(reply), 'Query expands to more than 131072 terms');
 });
+
+test('a document fails if its terms occur too often', () => {
+  const ask = withSynonyms();
+  ask('HSET small t x');
+  ask('HSET large t', 'x '.repeat(10_000));
+  assert.deepEqual(ask('FT.SEARCH idx * NOCONTENT'), [1, 'small']);
+  assert.match(JSON.stringify(ask('FT.INFO idx FAILURES')), /large.*more than 10000000 terms/);
+});

@@ -7,7 +7,9 @@ import { tokenize } from '../text/tokenizer.ts';
 import type { Dictionary } from './dictionary.ts';
 import { writeVarint } from './varints.ts';
 
-export const termsMax = 1_000_000;
+const termsMax = 1_000_000;
+/** Synonym groups and fields with the same path multiply the positions that a value produces. */
+const occurrencesMax = 10_000_000;
 /** A stem counts less than the word itself. */
 const stemWeight = 0.2;
 const frequencyMax = 2 ** 30;
@@ -33,6 +35,7 @@ export class DocumentTerms {
   readonly #language: Language;
   readonly #terms = new Map<string, Occurrences>();
   #position = 0;
+  #occurrences = 0;
 
   constructor(analyzer: Analyzer, settings: SearchSettings, language: Language) {
     this.#analyzer = analyzer;
@@ -40,9 +43,10 @@ export class DocumentTerms {
     this.#language = language;
   }
 
-  /** True if words were dropped because there are too many different ones. */
-  get isOverfull(): boolean {
-    return this.#terms.size >= termsMax;
+  /** The limit that the document exceeds. Further words are dropped. */
+  get excess(): string | undefined {
+    if (this.#terms.size >= termsMax) return `${termsMax} different terms`;
+    return this.#occurrences > occurrencesMax ? `${occurrencesMax} terms` : undefined;
   }
 
   /** Fields must be added in the order of the schema. */
@@ -75,7 +79,7 @@ export class DocumentTerms {
   }
 
   #addWord(term: string, field: TextField): void {
-    if (this.isOverfull) return;
+    if (this.excess !== undefined) return;
     const analyzer = this.#analyzer;
     const { phoneticLengthMin, stemLengthMin } = this.#settings;
     this.#position = Math.min(this.#position + 1, frequencyMax);
@@ -99,6 +103,7 @@ export class DocumentTerms {
   }
 
   #add(term: string, { textNumber }: TextField, weight: number): Occurrences {
+    this.#occurrences++;
     let found = this.#terms.get(term);
     if (found === undefined) {
       const positions = [this.#position];

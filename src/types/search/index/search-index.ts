@@ -17,7 +17,7 @@ import { BytePool } from './byte-pool.ts';
 import { Deadlines } from './deadlines.ts';
 import { Dictionary, noPayload } from './dictionary.ts';
 import { DocumentTable } from './document-table.ts';
-import { DocumentTerms, termsMax } from './document-terms.ts';
+import { DocumentTerms } from './document-terms.ts';
 import { Failures } from './failures.ts';
 import { type FieldIndex, IndexingFailure } from './field-index.ts';
 import { FieldStore, type ParsedField } from './field-store.ts';
@@ -207,7 +207,7 @@ export class SearchIndex implements IndexReader {
     }
     if (field.type !== 'TEXT' || parsed instanceof IndexingFailure) return parsed;
     terms.addField(field, parsed?.texts ?? []);
-    if (!terms.isOverfull) return parsed;
-    return new IndexingFailure(`The document has more than ${termsMax} different terms`);
+    if (terms.excess === undefined) return parsed;
+    return new IndexingFailure(`The document has more than ${terms.excess}`);
   }
 }
