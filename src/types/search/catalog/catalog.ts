@@ -43,6 +43,10 @@ export interface IndexEntry extends StoredIndex {
 /** The estimated heap size of an index and of a field, with their empty structures. */
 const indexBytes = 8192;
 const fieldBytes = 512;
+/** The estimated heap size of a string, without its characters. */
+const stringBytes = 32;
+
+const definitionSizes = new WeakMap<IndexDefinition, number>();
 
 export function catalogOf({ auxiliary }: Keyspace): Catalog {
   return auxiliary.of(auxiliaryKind('ft_index0') as AuxiliaryKind<Catalog>);
@@ -65,7 +69,8 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     let { bytes } = this.#cursors;
     for (const { aliases, content, definition, saved, synonyms } of this.entries) {
       bytes += indexBytes + fieldBytes * (definition.fields.length + aliases.size);
-      bytes += synonyms.bytes + (content?.bytes ?? 0);
+      bytes += definitionBytes(definition) + synonyms.bytes + (content?.bytes ?? 0);
+      for (const alias of aliases) bytes += alias.length;
       for (const pieces of saved.values()) for (const piece of pieces) bytes += piece.length;
     }
     return bytes;
@@ -162,6 +167,20 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   loaded(): void {
     for (const entry of this.entries) discardContent(entry);
   }
+}
+
+/** The memory of a definition's strings. It is cached, because `maxmemory` reads it often. */
+function definitionBytes(definition: IndexDefinition): number {
+  let bytes = definitionSizes.get(definition);
+  if (bytes !== undefined) return bytes;
+  bytes = 0;
+  for (const part of [definition, ...definition.fields]) {
+    for (const value of Object.values(part).flat()) {
+      if (typeof value === 'string') bytes += stringBytes + value.length;
+    }
+  }
+  definitionSizes.set(definition, bytes);
+  return bytes;
 }
 
 /** If the index stays in the catalog, it will be built again from the keys. */

@@ -24,3 +24,23 @@ test('a document fails if its terms occur too often', () => {
   assert.deepEqual(ask('FT.SEARCH idx * NOCONTENT'), [1, 'small']);
   assert.match(JSON.stringify(ask('FT.INFO idx FAILURES')), /large.*more than 10000000 terms/);
 });
+
+test('the text of definitions and aliases counts towards maxmemory', () => {
+  const { ask, tested } = openSearch();
+  const { auxiliary } = tested.engine.keyspace;
+  const long = 'x'.repeat(100_000);
+  for (const line of [
+    `FT.CREATE ${long} SCHEMA t TAG`,
+    `FT.CREATE a PREFIX 1 ${long} SCHEMA t TAG`,
+    `FT.CREATE b STOPWORDS 1 ${long} SCHEMA t TAG`,
+    `FT.CREATE c SCORE_FIELD ${long} SCHEMA t TAG`,
+    `FT.ALTER c SCHEMA ADD ${long} AS long TAG`,
+    `FT.ALIASADD alias${long} c`,
+  ]) {
+    const before = auxiliary.heapBytes;
+    assert.equal(ask(line), 'OK');
+    assert.ok(auxiliary.heapBytes - before >= long.length, line.replace(long, '...'));
+  }
+  ask('FLUSHALL');
+  assert.equal(auxiliary.heapBytes, 0);
+});
