@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorOf, openSearch } from '../aggregate/testing.ts';
+import { Synonyms } from '../text/synonyms.ts';
 
 /** An index in which the word `x` belongs to 1,000 synonym groups. */
 function withSynonyms() {
@@ -43,4 +44,11 @@ test('the text of definitions and aliases counts towards maxmemory', () => {
   }
   ask('FLUSHALL');
   assert.equal(auxiliary.heapBytes, 0);
+});
+
+test('a word can be in as many synonym groups as a stored schema lists', () => {
+  const synonyms = new Synonyms();
+  const groups = Array.from({ length: 200_000 }, (_, i) => String(i));
+  for (const group of [...groups, '0', '199999']) synonyms.add('word', group);
+  assert.deepEqual(synonyms.groupsOf('word'), groups);
 });

@@ -4,11 +4,14 @@ import { foldCase } from './case-folding.ts';
 const noGroups: readonly string[] = [];
 /** The estimated heap size of a map entry with its array. */
 const entryBytes = 120;
+const searchedGroupsMax = 64;
 
 export class Synonyms {
   /** The group IDs of each case-folded term. */
   readonly groups = new Map<string, string[]>();
   bytes = 0;
+  /** The same IDs for terms that have many, so that loading them takes linear time. */
+  readonly #sets = new Map<string, Set<string>>();
 
   groupsOf(term: string): readonly string[] {
     return this.groups.size === 0 ? noGroups : (this.groups.get(term) ?? noGroups);
@@ -17,8 +20,11 @@ export class Synonyms {
   add(word: string, group: string): void {
     const term = foldCase(word);
     const groups = this.groups.get(term) ?? [];
-    if (groups.includes(group)) return;
+    const set = this.#sets.get(term);
+    if (set?.has(group) ?? groups.includes(group)) return;
     groups.push(group);
+    if (set !== undefined) set.add(group);
+    else if (groups.length > searchedGroupsMax) this.#sets.set(term, new Set(groups));
     this.groups.set(term, groups);
     this.bytes += entryBytes + term.length + group.length;
   }
