@@ -4,7 +4,7 @@
  * long again, which shows the pauses that the machine causes.
  *
  *   npm run bundle
- *   node dist/bench/search-pauses.js [--size 100000] [--cases hash,json,hnsw]
+ *   node dist/bench/search-pauses.js [--size 100000] [--cases text,hash,json,hnsw]
  *       [--packages DIRECTORY] [--one-core] [--idle-seconds-max N]
  *
  * The text is from WordNet, and the vectors have 100 random components. The server may use both
@@ -43,7 +43,7 @@ const collectionMs = 1500;
 const { values } = parseArgs({
   options: {
     size: { type: 'string', default: '100000' },
-    cases: { type: 'string', default: 'hash,json,hnsw' },
+    cases: { type: 'string', default: 'text,hash,json,hnsw' },
     packages: { type: 'string' },
     'one-core': { type: 'boolean' },
     'idle-seconds-max': { type: 'string', default: 'Infinity' },
@@ -61,6 +61,12 @@ const schemaOf = (prefix: string): string =>
     .join(' ');
 
 const cases: Readonly<Record<string, Case>> = {
+  text: {
+    schema: 'STOPWORDS 0 SCHEMA text TEXT NOSTEM',
+    write: (key, i) => ['HSET', key, 'text', definitions[i % definitions.length]],
+    deletedAtOnce: 100,
+    drop: 'FT.DROPINDEX index DD',
+  },
   hash: {
     schema: `SCHEMA ${schemaOf('')}`,
     write: (key, i) => ['HSET', key, ...Object.entries(documentOf(i)).flat().map(String)],

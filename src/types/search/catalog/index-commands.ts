@@ -68,7 +68,9 @@ function succeed(ctx: Context, name: string): void {
 function reindex(ctx: Context, entry: IndexEntry): void {
   const indexer = indexerOf(ctx.engine);
   indexer.rescan(entry);
-  if (!ctx.engine.isLoading) indexer.complete(entry, immediateKeysMax);
+  if (ctx.engine.isLoading) return;
+  if (ctx.db.size <= immediateKeysMax) indexer.complete(entry, immediateKeysMax);
+  else indexer.start(entry);
 }
 
 /** FT.CREATE index [option ...] SCHEMA field ... */

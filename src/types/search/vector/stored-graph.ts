@@ -21,7 +21,8 @@ export type FrozenGraph =
 
 const version = 1;
 const pieceWords = 1 << 16;
-const recordsPerStep = 1024;
+/** At first, each record that enters the hash tables causes two page faults. */
+const recordsPerStep = 64;
 export const recordWords = { id: 0, hashLow: 1, hashHigh: 2, top: 3, layers: 4 } as const;
 /** A lookup gives up after this many records, so that no file can make loading slow. */
 const chainMax = 64;

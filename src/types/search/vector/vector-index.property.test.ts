@@ -222,12 +222,12 @@ test('a frozen graph is encoded as it was, whatever happens to the fields', () =
 });
 
 test('a stored graph is read in steps, during which documents can change', () => {
-  const original = new Subject({ efConstruction: 10 }).fill(3500);
+  const original = new Subject({ efConstruction: 10 }).fill(1000);
   const subject = new Subject();
   subject.index.restore(original.index.save());
   let steps = 0;
   for (; subject.index.prepare(); steps++) subject.put(steps % 3);
-  assert.ok(steps >= 2 * Math.floor(3500 / 1024));
+  assert.ok(steps >= 2 * Math.floor(1000 / 64));
   for (const [slot, vectors] of original.documents) subject.put(slot + 3, vectors);
   subject.index.built();
   assert.ok(subject.settle() < 200);
