@@ -68,8 +68,7 @@ export function clusterFamily(service: () => ClusterService | undefined): Comman
       session.readsReplicas = is;
       reply.ok();
     };
-    // Without cluster mode, the command is accepted only from clients that a replica would redirect
-    // to its primary.
+    // Without cluster mode, only clients that a replica would redirect may use the command.
     return (ctx) => (ctx.session.takesRedirects ? set(ctx) : inCluster(set)(ctx));
   };
   return family(clusterRows, {
@@ -124,8 +123,7 @@ export function clusterFamily(service: () => ClusterService | undefined): Comman
       ...migrationHandlers(inCluster),
       ...viewHandlers(inCluster),
       syncslots: (ctx) => {
-        // A replica without cluster mode ignores the slot migration commands that its primary
-        // propagates.
+        // A replica without cluster mode ignores its primary's slot migration commands.
         if (service() !== undefined || !ctx.session.repeats) inCluster(syncSlots)(ctx);
       },
     },
