@@ -130,7 +130,7 @@ function matchAgain(words: readonly string[], slot: Slot): number {
   const { token, multipleToken } = slot.argument;
   if (token === undefined || multipleToken) return matchOnce(words, slot);
   const taken = matchBody(words, slot);
-  // The token preceded the first repetition and is not expected again.
+  // The token came before the first repetition, so it is not expected again.
   if (slot.count > 0) slot.hasToken = true;
   return taken;
 }

@@ -118,7 +118,7 @@ export function copyBlocks(
   const h = source.getFloat64(lastAt + 24, true);
   // The sum is NaN if any operand is.
   const isLastNumber = !Number.isNaN(e + f + g + h);
-  // If the last block has a NaN, the rest is copied by words, so leave at least one word.
+  // If the last block has a NaN, it is copied by words, so the loop must leave at least one word.
   const blocksEnd = isLastNumber ? lastAt : lastAt - 4;
   let from = start;
   for (; from < blocksEnd; from += blockBytes) {

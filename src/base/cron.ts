@@ -8,8 +8,8 @@
  * (1) The next time depends only on the last backup. If any number of backups were missed, exactly
  *     one is due immediately.
  * (2) When the clocks go back, a schedule with a wildcard as its minute or hour runs in both passes
- *     of the repeated hour, and one with fixed times only in the first. When they go forward, the
- *     skipped times run after the change.
+ *     of the repeated hour, and a schedule with fixed times runs only in the first pass. When the
+ *     clocks go forward, the skipped times run after the change.
  */
 import { asciiLower, trimEnds } from './ascii.ts';
 import { dateOf, dayMs, weekdayOf } from './calendar.ts';

@@ -52,7 +52,7 @@ function withPoint(whole: string, fraction: string, keepsPoint: boolean): string
   return fraction === '' && !keepsPoint ? whole : `${whole}.${fraction}`;
 }
 
-/** %e of a number that is not negative. `keepsPoint`: the flag #. */
+/** Formats a non-negative number like %e. `keepsPoint` is the flag #, which keeps the point. */
 export function formatExponent(value: number, precision: number, keepsPoint: boolean): string {
   if (value === 0) {
     return `${withPoint('0', '0'.repeat(precision), keepsPoint)}e+00`;

@@ -40,7 +40,7 @@ export class Digest {
     this.mix(Uint8Array.of(value >>> 24, value >>> 16, value >>> 8, value), 0, 4);
   }
 
-  /** 40 digits. */
+  /** The digest as 40 hexadecimal digits. */
   get hex(): string {
     const text = new Uint8Array(2 * sha1Bytes);
     this.#sum.forEach((byte, i) => {

@@ -93,8 +93,8 @@ function matchBracket(
 }
 
 /**
- * Matches one byte against the token at `at`, which is not a star. Returns as `matchBracket`
- * does.
+ * Matches one byte against the token at `at`, which is not a star. The result has the same form as
+ * that of `matchBracket`.
  */
 function matchToken(
   pattern: Uint8Array,

@@ -85,7 +85,9 @@ function productLow(a: number, b: number): number {
   return Math.imul(a, b) >>> 0;
 }
 
-/** register = the upper 64 bits of register × power, the lower 64 rounded half up. */
+/**
+ * Multiplies the register by the power. Keeps the upper 64 bits of the product, rounded half up.
+ */
 function scale(register: number, powerHigh: number, powerLow: number): void {
   const high = registers[register];
   const low = registers[register + 1];
@@ -188,7 +190,8 @@ function roundLast(digits: Uint8Array, last: number): void {
 const tens = [1, 10, 100, 1000, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
 /**
- * Writes digits of `upper` until they fall into the interval. `one` is 2^(shift of the point - 32).
+ * Writes digits of `upper` until the number that they form lies within the interval. `one` is the
+ * value of the high word that represents 1, that is, 2^(number of fraction bits - 32).
  */
 function generate(digits: Uint8Array, one: number): number {
   let whole = Math.floor(registers[upper] / one);
@@ -223,8 +226,9 @@ function generate(digits: Uint8Array, one: number): number {
 }
 
 /**
- * Writes the digits of a positive, finite double: value = digits × 10^exponent. Returns exponent *
- * 32 + count, so that count is the result & 31 and exponent the result >> 5.
+ * Writes the digits of a positive, finite double: value = digits × 10^exponent. The result packs
+ * the exponent and the number of digits as `exponent * 32 + count`. Extract them with `result >> 5`
+ * and `result & 31`.
  */
 export function shortDigits(value: number, digits: Uint8Array): number {
   assert(value > 0 && value < Number.POSITIVE_INFINITY, 'grisu: digits of a positive finite value');
@@ -233,7 +237,7 @@ export function shortDigits(value: number, digits: Uint8Array): number {
   scale(exact, power.high, power.low);
   scale(upper, power.high, power.low);
   scale(lower, power.high, power.low);
-  set(step, 0, 1); // (2)
+  set(step, 0, 1); // Narrow the interval; see (2).
   add(lower, lower, step);
   subtract(upper, upper, step);
   subtract(delta, upper, lower);

@@ -7,8 +7,8 @@
  *
  * (1) A byte costs one table lookup, or one walk through the steps if the transition is new.
  *     Matching therefore takes O(input length × steps) for any expression.
- * (2) The cost of walks is counted across all inputs and expressions that share an `Budget`. Once
- *     it is exhausted, nothing matches.
+ * (2) The cost of walks is counted across all inputs and expressions that share a `Budget`. Once
+ *     the budget is exhausted, nothing matches.
  * (3) A state holds the steps that wait for the next byte, because assertions depend on that byte.
  */
 import {

@@ -13,7 +13,10 @@ const constants = Int32Array.from([
 ]);
 
 const blockBytes = 64;
-/** The padding is a 1 bit, zeros, and the message length in bits, which takes this many bytes. */
+/**
+ * The size of the last field of the padding, which is a 1 bit, zeros, and the message length in
+ * bits.
+ */
 const lengthBytes = 8;
 
 /** 64 lower-case hexadecimal digits. */

@@ -71,9 +71,9 @@ const kernel = 2;
  */
 const slabsFirst = 8;
 /**
- * Beyond `slabsSmall` slabs, or the first few chunks, the arrays jump to a size that few servers
- * outgrow. Untouched memory costs nothing, whereas copying an array and releasing the old one can
- * stall all clients for several milliseconds.
+ * When there are more than `slabsSmall` slabs or `chunksFirst` chunks, the arrays grow in one step
+ * to a size that few servers exceed. Untouched memory costs nothing, whereas copying an array and
+ * releasing the old one can stall all clients for several milliseconds.
  */
 const slabsSmall = 4096;
 const slabsLarge = 1 << 18;
@@ -116,9 +116,8 @@ export class Allocator {
   #slabCount = 0;
   #spareSlab = none;
   /**
-   * For each class, the first slab with a free block. The second third of the array lists the slabs
-   * of chunks that are being evacuated, where `alloc` does not look, and the last those of kernel
-   * chunks.
+   * For each class, the first slab with a free block. The array has three sections: ordinary slabs,
+   * slabs in chunks under evacuation (which `alloc` ignores), and slabs in kernel chunks.
    */
   readonly #open = new Int32Array(3 * classCount).fill(none);
   readonly #isEvacuating = new Uint8Array(chunkNumbers);

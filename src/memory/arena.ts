@@ -55,7 +55,7 @@ export type Compaction = Pick<
   | 'wastedBytes'
 >;
 
-/** The arena is scarce (`isLowOnMemory`) once this fraction of its chunks is in use. */
+/** `isLowOnMemory` becomes true once this fraction of the arena's chunks is in use. */
 const lowMemoryThreshold = 15 / 16;
 const fullFrom = 31 / 32;
 /** Words per CPU cache line. */
@@ -78,7 +78,7 @@ const noView = new DataView(noBytes.buffer);
 export class Arena implements View {
   /** The memory of each chunk, for readers in other threads. Undefined for a released chunk. */
   readonly memory: (SharedArrayBuffer | undefined)[] = [];
-  /** For each chunk, the kernels bound to its memory. An entry is cleared when that changes. */
+  /** The WebAssembly kernels bound to each chunk. Cleared when the chunk's memory changes. */
   readonly kernels: (object | undefined)[] = [];
   readonly #bytes: Uint8Array[] = [];
   readonly #words: Int32Array[] = [];

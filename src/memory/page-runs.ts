@@ -84,7 +84,7 @@ export class PageRuns {
     return this.#pages - tablePages - this.freePages;
   }
 
-  /** Touched pages in excess of the peak usage since `beginPeriod`. */
+  /** The number of touched pages minus the peak number of pages in use since `beginPeriod`. */
   get idlePages(): number {
     const mostTaken = this.#pages - tablePages - this.#leastFree;
     return Math.max(0, this.touchedPages - mostTaken);

@@ -153,7 +153,7 @@ export class PageCopies implements WriteBarrier {
     const to = (index & (areaPages - 1)) << pageShift;
     this.#areas[index >>> areaPageShift].set(live.subarray(from, from + pageBytes), to);
     Atomics.store(copyOf, page, number);
-    // The load after the store prevents any CPU from reordering the next write before the store.
+    // This load keeps the CPU from moving the caller's next write ahead of the store above.
     Atomics.load(copyOf, page);
   }
 

@@ -13,7 +13,9 @@ import { chunkPages, type PageRuns, pageBytes, tablePages } from './page-runs.ts
 const chunkShift = 22;
 /** A chunk is renewed if at least this many of its pages (4 MiB) are free but still resident. */
 const idlePagesMin = 1024;
-/** The lower threshold (1 MiB) for a chunk that has at least as many idle as allocated pages. */
+/**
+ * A lower threshold (1 MiB), used if a chunk has at least as many idle pages as allocated pages.
+ */
 const idlePagesFew = 256;
 /** Maximum pages to copy in one step: 48 MiB, which takes a few milliseconds. */
 const copiedPagesMax = 12_288;

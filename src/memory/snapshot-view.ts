@@ -20,7 +20,9 @@ import type { Lead, View } from './view.ts';
 
 const chunkShift = 22;
 const chunkUnitMask = 0x3fffff;
-/** Far more slots than a walk, its cursors and a comparison of two elements need together. */
+/**
+ * Far more slots than are needed at once, even by a walk that has cursors and compares elements.
+ */
 export const slotCount = 16;
 /** Limits on the number and size of prepared blocks. Half of the entries are for linked blocks. */
 const preparedMax = 64;

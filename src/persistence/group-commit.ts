@@ -6,8 +6,9 @@
  * have. A turn therefore continues:
  *
  * (1) while each event loop iteration brings new events, for up to `roundsMax` iterations;
- * (2) without new events, while fewer clients are waiting than the previous turn replied to, for up
- *     to an eighth of that turn's fsync time. A single client never waits.
+ * (2) without new events, as long as the number of waiting clients is below the number that the
+ *     previous turn replied to. This wait is limited to 1/8 of that turn's fsync time. A single
+ *     client never waits.
  */
 
 const roundsMax = 20;
@@ -20,7 +21,10 @@ export class GroupCommit {
   #eventsBefore = 0;
   /** When the idle period began, or -1 if the last iteration brought events. */
   #quietFromUs = -1;
-  /** Reply count and idle allowance from the last turn that wrote. */
+  /**
+   * The number of clients that the last writing turn replied to, and how long the next turn may
+   * wait without new events.
+   */
   #answered = 0;
   #quietUs = 0;
 

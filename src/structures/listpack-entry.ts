@@ -19,8 +19,8 @@ export const string6Bytes = 64;
 export const string12Bytes = 4096;
 
 /**
- * Returns the size of the back-length field for an encoded part. As in Redis, the upper thresholds
- * are one less than 7-bit groups could hold.
+ * Returns the size of the back-length field for an encoded part. As in Redis, the limits for 2, 3
+ * and 4 bytes are one less than the largest value that would fit at 7 bits per byte.
  */
 export function backLengthBytes(encodedLength: number): number {
   if (encodedLength <= 127) return 1;

@@ -266,8 +266,9 @@ export class OrderedTrees {
   }
 
   /**
-   * Adds `right`, the result of a split, to the path's node at `level`, after the child that the
-   * path took. Entry 0 of `right` must hold the first score and record of its subtree.
+   * Inserts `right`, the new node from a split, into the inner node at `level` of the recorded
+   * path. It goes after the child through which the path descends. Entry 0 of `right` must hold the
+   * first score and record of its subtree.
    */
   #addSibling(
     root: number,

@@ -131,7 +131,7 @@ function moveIdLeaf(mover: Relocator, root: number, id: Id): number {
   return node;
 }
 
-/** A list has no index to find a position again, so its editor keeps a bookmark valid. */
+/** A list has no index with which to resume after a yield, so the editor maintains a bookmark. */
 export function* relocateQuicklist(mover: Relocator, list: Locator, editor: Quicklists): Walk {
   const { arena } = mover;
   const words = { previous: quicklist.previousWord, next: quicklist.nextWord };

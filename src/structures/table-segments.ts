@@ -40,7 +40,10 @@ const sWidth = 3;
 
 /** The number of adjacent segments (sharers) that are redistributed when one of them is full. */
 const sharersMax = 3;
-/** New segment boundaries are multiples of about (narrowest sharer's width / this number). */
+/**
+ * New segment boundaries are multiples of a step: about the narrowest sharer's width divided by
+ * this number.
+ */
 const cutsPerSegment = 4;
 const partsUsual = 256;
 const segmentWords = segmentBytesMax / 4;
@@ -243,8 +246,8 @@ export class TableSegments {
     let segments = wanted;
     for (let part = 0; (firstPart + part) << shift < end; part++) {
       const more = parts[part];
-      // Only a segment of a single part may be full. A full segment of several parts might cover as
-      // large a range as the one that it replaces.
+      // A new segment may be full only if it consists of a single part. Otherwise it might cover as
+      // large a range as the full segment that it replaces.
       const isFull = taken + more >= recordsMax(fullSlots);
       const isEnough = segments > 1 && taken + more / 2 > left / segments;
       if (part > 0 && (isFull || isEnough)) {

@@ -343,7 +343,10 @@ export class Tables {
 
   // Segments.
 
-  /** Returns the segment that covers this hash. A write updates the record count at its start. */
+  /**
+   * Returns the segment that covers this hash. Callers prefetch it, because a write updates the
+   * record count in the segment's header.
+   */
   segmentFor(root: number, hash: number): number {
     return segmentFor(this.#arena, root, hash);
   }

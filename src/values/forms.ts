@@ -97,7 +97,10 @@ export class Forms {
     return this.#create(place);
   }
 
-  /** Counts the slot's signature. If it was seen often enough, clears `#names` and returns true. */
+  /**
+   * Counts one more sighting of the slot's signature. If it has now been seen `seenMin` times,
+   * clears `#names` and returns true.
+   */
   #isWanted(place: number): boolean {
     if (++this.#seen[place] < seenMin) return false;
     this.#seen[place] = 0;

@@ -48,7 +48,10 @@ import { WholeHashes } from './whole-hashes.ts';
 
 /** A larger listpack is converted to a table regardless of the configured limits. */
 const listpackBytesMax = 128 * 1024 * 1024;
-/** A hash built field by field looks for a form at this many fields and at each doubling. */
+/**
+ * A hash that is built field by field looks for a form when it reaches this many fields, and again
+ * each time its field count doubles.
+ */
 const formFieldsMin = 8;
 /** After drawing this many hidden fields, `random` falls back to iteration. */
 const randomTriesMax = 100;

@@ -74,7 +74,7 @@ const growthBytesMax = 1 << 20;
 const noBytes = new Uint8Array(0);
 
 export class Records {
-  /** How many values of each registered type exist. `Values` counts copies and deletions. */
+  /** The number of values of each registered type. `Values` updates it on copy and deletion. */
   readonly tagCounts = new Int32Array(typeTagsMax);
   readonly #arena: Arena;
   /** Result of `classify` for an integer. */

@@ -35,7 +35,7 @@ export interface TypeStore {
    * `root` moves the root block and returns it. `structures/relocation.ts` has the common walks.
    */
   defragment(root: Locator, mover: Relocator): Walk;
-  /** The record entered a database by RENAME, MOVE, COPY or RESTORE. Loading does not call it. */
+  /** Called when RENAME, MOVE, COPY or RESTORE adds the record to a database, but not on load. */
   attached?(ref: number, db: KeyHolder): void;
   /** The root of the value's hash table, for DEBUG HTSTATS-KEY. */
   tableOf?(ref: number): number;
@@ -65,7 +65,9 @@ export interface TypeSupport {
   readonly singular: string;
   /** As in "some keys are vector sets". */
   readonly plural: string;
-  /** What a Starling replica that loads the type announces with REPLCONF CAPA. */
+  /**
+   * The capability that a Starling replica announces with REPLCONF CAPA if it supports the type.
+   */
   readonly capability: string;
   /** The first Redis version with the type, such as "Redis 8.0". */
   readonly since: string;

@@ -37,8 +37,9 @@ export const types = {
 export type CoreType = (typeof types)[keyof typeof types];
 
 /**
- * Identifies a registered type in a record: the whole kind byte, whose encoding half is
- * `encodings.registered`. `Store` is the class that manages the type's values (type-registry.ts).
+ * Identifies a registered type in a record. A tag is the whole byte that holds the type and the
+ * encoding, with `encodings.registered` as the encoding. `Store` is the class that manages the
+ * type's values (type-registry.ts).
  */
 export type TypeTag<Store = unknown> = number & { readonly store: Store };
 export type ValueType = CoreType | TypeTag;
@@ -116,8 +117,8 @@ export const hasRoot = 1 << 5;
 const hasRootBit = 5;
 
 /**
- * The number of header words that every key record has, and the number that a root and an expiry
- * each add.
+ * Header word counts: the words that every key record has, the additional words for a root, and the
+ * additional words for an expiry.
  */
 export const plainWords = 1;
 export const rootWords = 1;

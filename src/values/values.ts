@@ -83,7 +83,7 @@ export class Values {
     return this.records.tagCounts[tag - firstTypeTag] > 0;
   }
 
-  /** Takes over the state outside the arena, after the arena became a copy of `other`'s. */
+  /** Copies the state that `other` keeps outside its arena, after that arena has been copied. */
   become(other: Values): void {
     this.hashes.forms.become(other.hashes.forms);
     this.records.tagCounts.set(other.records.tagCounts);
@@ -121,8 +121,8 @@ export class Values {
   }
 
   /**
-   * Estimates the cost of freeing the value, in blocks. A value of up to 64 is not worth freeing
-   * incrementally (LAZYFREE_THRESHOLD, `lazyfreeGetFreeEffort`).
+   * Estimates the cost of freeing the value, in blocks. If the cost is at most 64, incremental
+   * freeing is not worthwhile (LAZYFREE_THRESHOLD, `lazyfreeGetFreeEffort`).
    */
   effort(ref: number): number {
     const { arena, tables } = this.#host;

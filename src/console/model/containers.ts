@@ -36,7 +36,7 @@ export interface Container {
   /** The word for one element, such as `field`. */
   readonly noun: string;
   readonly sizeCommand: string;
-  /** The command that a user must be allowed to run to be offered edits. */
+  /** Editing is offered only to users who may run this command. */
   readonly writeCommand: string;
   /** Where the first page begins. */
   readonly start: string;
@@ -60,7 +60,7 @@ const scanPage = (elements: readonly Element[], cursor: Reply | undefined): Page
   return { elements, next: next === '0' || next === '' ? undefined : next };
 };
 
-/** A short page is the last, unless it is short because the reply was truncated. */
+/** A page with fewer elements than requested is the last one, unless the reply was truncated. */
 const isShort = (reply: Reply, elements: readonly Element[], count: number): boolean =>
   elements.length === 0 || (elements.length < count && !isTruncated(reply));
 
@@ -180,7 +180,10 @@ const set: Container = {
   remove: (key, { parts: [member] }) => ({ commands: [['SREM', key, member]] }),
 };
 
-/** A transaction would still remove the old member after ZADD has rejected the score. */
+/**
+ * Validates the score first. If ZADD rejected it, the transaction would still remove the old
+ * member.
+ */
 function checkedScore(score: string): string {
   if (/^[+-]?inf$/i.test(score)) return score;
   const value = score.trim() === '' ? Number.NaN : Number(score);

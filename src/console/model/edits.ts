@@ -4,7 +4,10 @@
 
 export type Words = readonly string[];
 
-/** A command that reads the value being edited, and its original reply. Nil counts as empty. */
+/**
+ * What an edit is based on: a command that reads the value, and the reply that it returned before
+ * the edit. A nil reply counts as an empty string.
+ */
 export interface Basis {
   readonly command: Words;
   readonly reply: string;
@@ -20,8 +23,9 @@ export interface Change {
 export const changedText = 'The value was changed by another client. Nothing was written.';
 
 /**
- * ARGV holds the number of bases, each basis with its reply, and then the commands. Every command
- * is preceded by its number of words. The script returns the reply to the last command.
+ * ARGV holds the number of `Basis` entries, then the command and expected reply of each entry, and
+ * then the commands of the edit. Every command is preceded by its number of words. The script
+ * returns the reply to the last command.
  */
 const script = `local at = 2
 local function take()

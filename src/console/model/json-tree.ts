@@ -15,7 +15,7 @@ export interface TreeNode {
   readonly steps: readonly Step[];
   /** As reported by JSON.TYPE. */
   readonly kind: string;
-  /** The number of members, elements or bytes of a string. */
+  /** The number of members of an object, elements of an array, or bytes of a string. */
   readonly size: number;
   /** The JSON text of a scalar. Undefined for containers and long strings. */
   readonly text: string | undefined;

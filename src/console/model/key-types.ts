@@ -7,7 +7,7 @@ export const seriesType = 'TSDB-TYPE';
 
 interface ModuleType {
   readonly label: string;
-  /** The command whose reply is all that the console shows of a value. */
+  /** If set, the console shows only the reply to this command, not the value itself. */
   readonly infoCommand?: string;
 }
 

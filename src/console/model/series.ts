@@ -55,7 +55,8 @@ export function seriesInfo(reply: Reply): SeriesInfo {
 }
 
 /**
- * The last `ms` of a series, or all of it for 0. It ends at the latest sample, not at the clock.
+ * Returns the last `ms` milliseconds of a series, or the whole series if `ms` is 0. The period ends
+ * at the latest sample, not at the current time.
  */
 export function lastPeriod({ from, to }: Period, ms: number): Period {
   const start = to - BigInt(ms);

@@ -37,7 +37,7 @@ export function Events({ query }: ViewProps): VNode {
     async () => {
       const to = range.to ?? Date.now();
       const from = range.from ?? to - Number(range.minutes) * 60_000;
-      // The browser's clock may be slow, so an end of 0 makes the server use its own time.
+      // An end time of 0 makes the server use its own clock, because the browser's may be behind.
       return { from, to, ...(await readEvents(from, range.to ?? 0)) };
     },
     [range],

@@ -32,7 +32,7 @@ export interface OpenKey {
   readonly target: CommandTarget;
   readonly type: string;
   readonly size: number;
-  /** A new object each time the key is read, so that its parts are read again too. */
+  /** Replaced each time the key is read, which makes the child components reload their data. */
   readonly revision: object;
   /** Reads the key again. */
   readonly changed: () => void;

@@ -68,7 +68,7 @@ export function QueryPanel(props: IndexProps): VNode {
           Search
         </button>
       </form>
-      {/* The server would block the query, and with it all other requests of this session. */}
+      {/* During the build, the server would block the query and this session's other requests. */}
       {index.isBuilding && <Empty>Queries run once the index has been built.</Empty>}
       {!index.isBuilding && query && <ResultPage {...props} query={query} ask={ask} />}
     </>

@@ -53,7 +53,7 @@ const stringsPerCommand = 32;
 const joinedBytesMax = 1900;
 
 export interface BaseCommandsOptions {
-  /** Whether the state of XNACK and IDMP is also written as commands of Redis 8.8. */
+  /** Whether XNACK and IDMP state is also written, using the commands of Redis 8.8. */
   readonly usesRedis88?: boolean;
   /** Unix seconds for a leading timestamp annotation; 0 for none. */
   readonly stampSeconds: number;
@@ -344,7 +344,7 @@ export class BaseCommands {
     this.#stream.begin(ref);
   }
 
-  /** Writes the stream's next command. Its IDMP state follows the last one, as PINGs. */
+  /** Writes the stream's next command. After the last one, writes the IDMP state as PINGs. */
   #streamCommand(): void {
     readKey(this.#view, this.#ref, this.#key);
     if (this.#produced === undefined && this.#stream.write(this.#key)) return;

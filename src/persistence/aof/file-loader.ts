@@ -129,7 +129,7 @@ export class FileLoader {
   #makeRoom(): void {
     const kept = this.#end - this.#start;
     if (kept + pieceBytes <= this.#bytes.length) {
-      // A long value is not moved again while it is being read.
+      // Skip the move if the data is already at the front, as it is while a long value is read.
       if (this.#start > 0) this.#bytes.copyWithin(0, this.#start, this.#end);
     } else {
       const grown = new Uint8Array(2 * (kept + pieceBytes));

@@ -250,7 +250,7 @@ export class AppendOnlyLog {
     }
     const stat = disk.statNow(path);
     if (stat instanceof Failure) {
-      // A short write is undone by truncating to this length, so a guess could lose data.
+      // Do not guess the length: undoing a short write truncates to it, which could lose data.
       log('warning', lengthUnknown(name, stat));
       file.closeNow();
       return false;
@@ -293,7 +293,7 @@ export class AppendOnlyLog {
     if (this.writer.isSyncBroken) this.#probe();
   }
 
-  /** Refused writes leave nothing to sync, so only a probe can detect that the disk recovered. */
+  /** Probes the disk. While writes are refused, no fsync runs that could show its recovery. */
   #probe(): void {
     const { disk, fileMark, monotonicUs } = this.#host;
     const nowUs = monotonicUs();

@@ -140,8 +140,8 @@ export class LogRewrite {
   }
 
   /**
-   * Cancels a running rewrite that has become useless, and schedules a new one for when its job has
-   * stopped.
+   * Cancels a running rewrite that has become useless. Schedules a new one, which starts once the
+   * cancelled job has stopped.
    */
   beginAgain(): void {
     if (!this.isRunning) return;

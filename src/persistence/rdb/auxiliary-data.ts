@@ -42,7 +42,10 @@ export function encodeAuxiliary(states: readonly SavedAuxiliary[]): string {
   return encoded;
 }
 
-/** Writes an item of a private kind. It is not compressed, because it can be large. */
+/**
+ * Writes an item of a private kind of auxiliary state, that is, one for which Redis has no module.
+ * The item is stored in an aux field. It is not compressed, because it can be large.
+ */
 export function writePrivate(output: RdbOutput, name: string, item: Uint8Array): void {
   const field = latin1Bytes(privatePrefix + name);
   output.byte(opcodes.aux);
@@ -50,7 +53,7 @@ export function writePrivate(output: RdbOutput, name: string, item: Uint8Array):
   output.plainString(item, 0, item.length);
 }
 
-/** The state in an aux field, or undefined if the field is not that of a private kind. */
+/** Returns the state in an aux field, or undefined if `writePrivate` did not write the field. */
 export function privateAuxiliary(
   field: string,
   value: Pick<Element, 'bytes' | 'end' | 'start'>,

@@ -59,7 +59,7 @@ export class StreamWriter {
    * they are written as released entries. Otherwise 0.
    */
   #keeper = 0;
-  /** Released entries still to be written, the next one last. */
+  /** Released entries that are still to be written, in reverse order. */
   #released: Id[] = [];
   readonly #producers: ProducersWriter;
 

@@ -63,7 +63,10 @@ export class ValueReader {
   /** Whether a sorted set is going through the bulk loader, and whether its tree is being built. */
   #isLoading = false;
   #isOrdering = false;
-  /** Starts as NaN. With an integer, V8 would recompile all readers at the first fraction. */
+  /**
+   * Initialized to NaN. If it were an integer, the first fractional score would make V8 recompile
+   * all readers.
+   */
   #score = Number.NaN;
   #type: RdbType = valueTypes.string;
   /** True while the only node of a list is unread. No record exists yet. */

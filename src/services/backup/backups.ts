@@ -53,7 +53,10 @@ const placeNames = [
 ] as const;
 /** A listing older than this is refreshed before a backup: another server may have made one. */
 const freshUsMax = 2_000_000;
-/** The listing interval with a change log, which only one server per directory uploads. */
+/**
+ * How often the destination is listed when the change log is on. Only one of the servers that share
+ * a directory uploads the change log.
+ */
 const watchUs = 60_000_000;
 /** The listing interval after changes were found missing. */
 const watchAgainUs = 10_000_000;
@@ -156,7 +159,8 @@ export class Backups implements BackupActivity {
     if (link !== undefined && link.state !== 'connected') {
       return 'The replica has no link to its primary, so its data may be out of date';
     }
-    // Restores start from the latest snapshot. Another server's change log would not continue ours.
+    // Only the active server may take a snapshot. Restores start from the latest snapshot, and
+    // another server's change log would not continue from a snapshot taken here.
     if (this.role === 'active') return undefined;
     return 'Another server makes these backups. Use the one whose backup_role is active';
   }
@@ -215,7 +219,8 @@ export class Backups implements BackupActivity {
         if (everySeconds > 0 && !this.#isBusy && this.#isListDue(target)) this.#list(target);
         return;
       }
-      // This server was a replica or had no backup replica. It uploads until another takes over.
+      // This server began to upload when it was a replica, or before it had a replica that makes
+      // backups. It continues until another server takes over.
       target.handOver(this.#sender.id);
     }
     if (hasChanged) target.changed(engine.keyspace.nowMs);
@@ -284,7 +289,7 @@ export class Backups implements BackupActivity {
   #check(target: Target, isContinuous: boolean): void {
     const { engine, log, platform, replication, saving, snapshots } = this.#server;
     const { nowMs } = engine.keyspace;
-    // A replica that has just started may still be empty, which must not become a backup.
+    // A replica that has just started may still be empty, and must not back up that state.
     if (replication.isReplica && replication.link?.state !== 'connected') return;
     if (this.schedule === undefined || saving.isRunning || snapshots.running !== undefined) return;
     // Writes are paused, for example before a shutdown.
@@ -309,7 +314,8 @@ export class Backups implements BackupActivity {
       this.#leaveStream(target);
     }
     const needsStream = isContinuous && this.#sender === undefined;
-    // Changes use new keys at once, but restoring with only those keys needs a new snapshot.
+    // Change files use new encryption keys at once. A restore that has only the new keys also needs
+    // a snapshot that is encrypted with them.
     const hasNewKeys = this.#recipients !== this.#basedRecipients;
     const isRequested = this.#request === 'waiting';
     const times = {
@@ -332,7 +338,8 @@ export class Backups implements BackupActivity {
     const nowUs = engine.monotonicUs();
     if (nowUs - target.listedUs > (this.#continuity.wasMissing ? watchAgainUs : watchUs))
       return true;
-    // After a role change the uploader may be gone. List once a successor should be visible.
+    // After a role change, the uploading server may be gone. List the destination again when enough
+    // time has passed for a successor's files to appear.
     const everySeconds = this.#server.config.integer('backup-changes-every');
     const shownUs = this.#rolesUs + (overdueAfterMs(everySeconds) + successorMs) * 1000;
     if (nowUs > shownUs && target.listedUs <= shownUs) return true;
@@ -369,12 +376,12 @@ export class Backups implements BackupActivity {
     const staging = store.stagingDirectory(directory) ?? platform.host.currentDirectory();
     // A fixed name, so that crashes leave at most one temporary file.
     const { temporaryName: temporary } = target;
-    // Start in the same event as the snapshot, so that every change is in one or the other.
+    // Start the change log in the same event as the snapshot, so that no change is missed.
     if (isContinuous) this.#sender ??= this.#newSender(target);
     const running: RunningBackup = {
       target,
       path: pathIn(staging, temporary),
-      // Never earlier than the changes that it contains.
+      // The snapshot's timestamp must not be earlier than the changes that it contains.
       startedMs: Math.max(nowMs, this.time.nowMs),
       startedUs: engine.monotonicUs(),
       stream: this.#sender?.id ?? noStream,

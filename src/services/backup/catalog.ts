@@ -71,8 +71,8 @@ export function spansOf(files: readonly BackupFile[]): Span[] {
 }
 
 /**
- * Maps each file to the one to replay after it: the next of its stream, or one of another stream
- * that reaches further (2).
+ * Maps each file to the file that is replayed after it. That is the next file of the same stream,
+ * or a file of another stream if that stream continues to a later time (2).
  */
 function followersOf(
   changes: readonly ChangesFile[],
@@ -115,8 +115,9 @@ export function planRestore(
     return { snapshot: last.snapshot, changes: last.changes, toSecond };
   }
   const earlier = spans.filter(({ snapshot }) => secondOf(snapshot.atMs) <= toSecond);
-  // The newest snapshot leaves the fewest changes to replay. One without changes is the last
-  // choice: a former primary may have stored it after a restart, before it learned of the failover.
+  // Prefer the newest snapshot, which leaves the fewest changes to replay. A snapshot without
+  // change files is the last choice: a former primary may have stored it after a restart, before it
+  // learned of the failover.
   const covering = earlier.filter((one) => covers(one, toSecond));
   const span = covering.findLast(({ changes }) => changes.length > 0) ?? covering.at(-1);
   if (span !== undefined) {

@@ -5,7 +5,8 @@
  *   primary   SET a 1 ∙ PING "starling:cut c0ffee012345" ∙ SET b 2 ∙ …
  *   replicas       …  │                                  │  split at the same point
  *
- * (1) Parts end at marks in the replication stream, so they are identical on all servers.
+ * (1) The changes are split into parts at marks in the replication stream, so the parts are
+ *     identical on all servers.
  * (2) Parts missing from the store are uploaded from here, preceded by one part that the store
  *     already has, which shows where they belong.
  * (3) Memory is bounded by dropping the oldest parts.
@@ -122,7 +123,7 @@ export class ChangeBuffer {
 
   /**
    * Empties the buffer, which starts again at the next mark. Returns the complete parts, except
-   * those made after a restart, which may belong to no shared history.
+   * those made after a restart, which may have diverged from the history of the other servers.
    */
   end(): readonly BufferedPart[] {
     if (this.#stream !== undefined) {
@@ -210,7 +211,7 @@ export function missingRuns(
   return runs;
 }
 
-/** Returns the marks whose whole part is stored. A stream's first part may be incomplete. */
+/** Returns the marks that end a fully stored part. A stream's first part may be incomplete. */
 function joinedMarks(changes: readonly ChangesFile[]): ReadonlySet<string> {
   const joined = new Set<string>();
   const begun = new Set<string>();

@@ -80,7 +80,7 @@ export class Continuity {
 
   #mark(everySeconds: number): void {
     const { aof, engine, replication } = this.#server;
-    // A new AOF file will soon be the only one, so it needs a mark right away.
+    // A rewrite will soon delete the older AOF files, so a new file needs a mark right away.
     const logFile = lastIncrement(aof.log.manifest)?.name;
     const isNewFile = logFile !== this.#logFile;
     this.#logFile = logFile;
@@ -113,8 +113,9 @@ export class Continuity {
   }
 
   /**
-   * At shutdown, a primary uploads what its replicas have not, since they may be stopping too.
-   * Returns false if there is nothing to do; otherwise calls `done` later.
+   * At shutdown, a primary uploads the changes that its replicas have not uploaded yet, because the
+   * replicas may be stopping too. Returns false if there is nothing to do; otherwise calls `done`
+   * later.
    */
   finish(target: Target, done: () => void): boolean {
     if (this.#server.replication.isReplica) return false;

@@ -1,11 +1,11 @@
 /**
- * Finds missing files, from holes in a stream's numbers and from change files that no restore can
- * reach.
+ * Detects missing backup files. The evidence is a gap in a stream's file numbers, or change files
+ * that no restore can reach.
  *
  *   snapshot ── 1 ── 2 ──   (3 is missing)   ── 4 ── 5
  *
- * (1) A file counts only if no other chain covers its time. Servers that share a directory upload
- *     some changes twice.
+ * (1) A missing file is reported only if no other chain of files covers its time, because servers
+ *     that share a directory upload some changes twice.
  * (2) A period without any files, such as a server's downtime, is not reported here: nothing shows
  *     that anything was lost.
  */
@@ -95,7 +95,7 @@ function backfillStarts(files: readonly BackupFile[]): ReadonlyMap<string, numbe
   return new Map([...starts].filter(([stream]) => handedOver.has(stream) && !regular.has(stream)));
 }
 
-/** Names the missing file as closely as the remaining ones allow. */
+/** Describes the missing file as precisely as the remaining files allow. */
 export function describeChain({ first, unusableFiles }: BrokenChain): string {
   const { name, number, stream } = first;
   const id = stream.split('.')[0];

@@ -33,7 +33,10 @@ export interface BackupActivity {
 }
 
 export interface HealthReport {
-  /** `pending` until the first backup exists; `unknown` if it goes where this server cannot see. */
+  /**
+   * `pending` until the first backup exists. `unknown` if a replica stores the backups under a name
+   * that this server does not know.
+   */
   readonly health: 'ok' | 'err' | 'pending' | 'unknown';
   /** Empty unless `health` is `err`. */
   readonly error: string;
@@ -44,7 +47,7 @@ export interface HealthReport {
   /** The maximum age expected under the current configuration. Older data is stale. */
   readonly ageLimitMs: number | undefined;
   readonly isSnapshotOk: boolean;
-  /** `waiting`: changes are enabled, but this server has no snapshot for them to follow. */
+  /** `waiting`: the change log is enabled, but this server has not stored its base snapshot. */
   readonly changesStatus: 'off' | 'waiting' | 'ok' | 'err';
   readonly unsentMs: number;
 }

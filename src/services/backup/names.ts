@@ -9,8 +9,8 @@
  *   2026-12-21T14-07-00.125Z-5f0c9a1e-0.handover        another server should take over
  *                            stream   number
  *
- * (1) A stream's change files are numbered consecutively. A snapshot has the number of the first
- *     change file that it does not include.
+ * (1) A stream is a sequence of change files from one server, numbered consecutively. A snapshot
+ *     has the number of the first change file that it does not include.
  * (2) Sorting by name sorts by time.
  * (3) A mark is a point in the replication stream. All servers have the same data there, so the
  *     next file may come from another server's stream.

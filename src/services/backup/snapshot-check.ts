@@ -64,8 +64,9 @@ export class SnapshotCheck {
       const [, id] = snapshotIdField(this.#file);
       return head.startsWith(id, idAt + 1) ? undefined : misplacedFile(name);
     }
-    // Snapshots of earlier releases have no id. Their creation time is never later than the name's,
-    // and is much earlier only if the primary's clock was ahead.
+    // Snapshots of earlier releases have no ID, so check their creation time instead. It is never
+    // later than the time in the file name, and is much earlier only if the primary's clock was
+    // ahead.
     const at = head.indexOf(creationField) + creationField.length;
     if (at < creationField.length || at + 4 > head.length) return undefined;
     const createdSecond = new DataView(piece.buffer, piece.byteOffset).getInt32(at, true);

@@ -18,7 +18,7 @@ export interface BackupSource {
 
 type Destination = StoreAccess & { readonly destination: string };
 
-/** The code of a Failure that the user can accept, at the price of an earlier recovery point. */
+/** The code of a Failure that the user can override by accepting an earlier recovery point. */
 export const gapCode = 'EGAP';
 
 /** An idle server uploads an empty change file once a minute. This allows for one missed upload. */
@@ -42,7 +42,8 @@ export function severalBackups(destination: string, sources: readonly BackupSour
 }
 
 /**
- * Finds all backups in a destination, or the one whose directory `destination` names. At least one.
+ * Finds all backups in a destination, or the one whose directory `destination` names. A successful
+ * result has at least one backup.
  */
 export function findSources(
   platform: Platform,

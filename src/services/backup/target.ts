@@ -29,7 +29,7 @@ const lateMs = 5000;
 const lateIntervals = 3;
 /** The listing interval while waiting for a successor. */
 export const successorMs = 5000;
-/** Each restart in the group begins a stream, and only the latest ones matter. */
+/** The number of streams remembered. Every server restart adds one, and only recent ones matter. */
 const streamsMax = 1000;
 const streamStepMs = 100;
 const serverDigits = 4;
@@ -46,7 +46,7 @@ export class Target {
   lastMs: number | undefined;
   /** The time of the newest data that is known to be restorable from here. */
   safeMs: number | undefined;
-  /** False under the default name, which no other server uses. */
+  /** Whether other servers may use this directory. False if it has this server's default name. */
   readonly isShareable: boolean;
   /** The change files of the last listing, until `Continuity` has processed them. */
   news: readonly ChangesFile[] | undefined;
@@ -104,14 +104,14 @@ export class Target {
   }
 
   /**
-   * Lists the directory. Later calls list only new files and those since `wantedMs`, and keep the
-   * previous knowledge if they fail.
+   * Lists the directory. After the first call, it lists only new files and files since `wantedMs`.
+   * If such a later listing fails, the earlier results stay in effect.
    */
   list(wantedMs: number, done: Done<undefined>): void {
     const { engine } = this.#server;
     const isFirst = this.listedUs === undefined;
-    // A server that uploads changes starts with a snapshot regardless, so it can skip the full
-    // listing.
+    // With the change log on, the server always starts with a new snapshot, so it does not need the
+    // full listing.
     const isImmediate = isFirst && this.#server.config.integer('backup-changes-every') > 0;
     const knownMs = isImmediate ? engine.keyspace.nowMs : (this.lastMs ?? 0);
     const fromMs = Math.min(knownMs, wantedMs, engine.keyspace.nowMs - silentMsMax);
@@ -214,8 +214,8 @@ export class Target {
   }
 
   /**
-   * Returns true if another server is uploading changes. If this one is too, `stream` is its stream
-   * ID, and the other server must have been seen to make progress.
+   * Returns true if another server is uploading changes. If this server is uploading too, `stream`
+   * is its own stream ID, and the other server counts only once it has been seen to make progress.
    */
   isCovered(nowMs: number, stream?: string): boolean {
     const { atMs, stream: other } = this.#rival;

@@ -30,7 +30,7 @@ export interface KnownTopology {
   readonly kind: 'server' | 'cluster' | 'sentinel';
   readonly nodes: readonly KnownNode[];
   readonly moves: readonly SlotMove[];
-  /** The ID of a node to ask for further nodes: on a replica, its primary. */
+  /** The ID of a node that can report more nodes. On a replica, this is its primary. */
   readonly askAlso: string | undefined;
   /** This node's address as the `askAlso` node knows it. */
   readonly hereThere: string;

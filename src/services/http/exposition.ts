@@ -15,7 +15,7 @@ export type Labels = Readonly<Record<string, string>>;
 
 interface Lines {
   readonly kind: Family;
-  /** Values by series: the name with its labels. */
+  /** Values keyed by series, that is, by the metric name with its labels. */
   readonly samples: Map<string, number>;
 }
 

@@ -10,7 +10,7 @@ export interface HttpHost {
   readonly config: Config;
   readonly engine: Engine;
   readonly log: { write(level: 'notice' | 'warning', message: string): void };
-  /** Runs `work` as an event of the server, which I/O callbacks must do before they touch it. */
+  /** Runs `work` as a server event. I/O callbacks must use this to access the server's state. */
   event(work: () => void): void;
 }
 

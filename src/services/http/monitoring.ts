@@ -47,7 +47,7 @@ export class MonitoringRoutes implements HttpRoutes {
     }
     if (path === '/metrics') return this.#metrics(headers.get('accept') ?? '');
     if (path === '/healthz') return { status: 200, body: 'ok\n' };
-    // `OPTIONS /` is HAProxy's default check, and a load balancer needs to know about readiness.
+    // `OPTIONS /` is HAProxy's default health check, so it reports readiness like `/readyz`.
     if (path !== '/readyz' && method === 'GET') return { status: 200, body: index };
     const reason = this.#unready();
     return reason === undefined
@@ -73,8 +73,8 @@ export class MonitoringRoutes implements HttpRoutes {
 }
 
 /**
- * Prometheus accepts both formats and is given the one that redis_exporter uses, because some names
- * and labels differ in the other.
+ * Prometheus accepts both the text format and OpenMetrics. It gets the text format, as from
+ * redis_exporter, because some names and labels differ in OpenMetrics.
  */
 function isOnlyOpenMetrics(accepts: string): boolean {
   return accepts.includes('application/openmetrics-text') && !/text\/plain|\*\/\*/.test(accepts);

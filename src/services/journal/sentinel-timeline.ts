@@ -46,8 +46,8 @@ const answers: ReadonlySet<string> = new Set([
   '+promoted-slave',
 ]);
 /**
- * A repeated +sdown is reported if it comes later than this after a failover, because the server
- * may have been up in between.
+ * After a failover, a repeated +sdown is dropped for this long (2). A later one is reported,
+ * because the server may have been up in between.
  */
 const rediscoveryMs = 35_000;
 const givenUp = '-failover-abort-';

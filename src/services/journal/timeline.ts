@@ -47,9 +47,9 @@ export interface EventText {
 }
 
 const sameEventMs = 5000;
-/** Sentinels learn of lost writes when they ask a server for its INFO. */
+/** The merge window for lost writes. Sentinels learn of them only when they poll INFO. */
 const slowEventMs = 15_000;
-/** Downtime is read from these timestamps, so only close ones are merged. */
+/** The merge window for state changes. It is short, because their timestamps show the downtime. */
 const sameStateMs = 300;
 const roleEvents: ReadonlySet<string> = new Set(['promoted', 'demoted', 'follows']);
 const shownIdLength = 8;
@@ -167,7 +167,7 @@ export function mergeEvents(entries: readonly ObservedEvent[]): MergedEvent[] {
   return merge([...entries].sort((one, other) => one.atMs - other.atMs));
 }
 
-/** Returns the description of a moment. `addresses` maps node IDs to addresses. */
+/** Returns the description of a merged event. `addresses` maps node IDs to addresses. */
 export function describeEvent(
   moment: MergedEvent,
   addresses: ReadonlyMap<string, string>,

@@ -9,7 +9,7 @@ export class RestRoutes implements HttpRoutes {
   readonly #monitoring: Pick<HttpRoutes, 'matches'>;
   #loaded: deferredRest.RestApi | undefined;
 
-  /** Any path may be a command, so these routes take everything that `monitoring` does not. */
+  /** Any path may be a command, so these routes handle every request that `monitoring` does not. */
   constructor(host: RestHost, monitoring: Pick<HttpRoutes, 'matches'>) {
     this.#host = host;
     this.#monitoring = monitoring;

@@ -22,7 +22,7 @@ const hints: ReadonlyMap<string, string> = new Map(
   groups.flatMap(([names, hint]) => names.split(' ').map((name) => [name, hint] as const)),
 );
 
-/** Exceptions to the `readonly` flag for a read-only token, which may be public. */
+/** Overrides the `readonly` command flag for read-only tokens. Such a token may be public. */
 const readOnlyExceptions: ReadonlyMap<string, boolean> = new Map([
   ...['ping', 'echo', 'time', 'subscribe', 'psubscribe'].map((name) => [name, true] as const),
   ...['keys', 'scan', 'randomkey'].map((name) => [name, false] as const),

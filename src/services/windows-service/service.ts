@@ -38,7 +38,10 @@ const failureCountResetSeconds = 86_400;
 const alreadyRunning = 1056;
 /** For Administrators, SYSTEM and the service only: a host's arguments may include a password. */
 const hostRights = ['*S-1-5-32-544:(OI)(CI)F', '*S-1-5-18:(OI)(CI)F', `*${accountId}:(OI)(CI)RX`];
-/** Listed individually because the simple rights W and D include SYNCHRONIZE, which reads need. */
+/**
+ * Listed individually, because denying the simple rights W and D would also deny SYNCHRONIZE, which
+ * reads need.
+ */
 const writeRights = '(WD,AD,WEA,WA,DE,DC)';
 const elevationHint = 'Run the command from an elevated (administrator) prompt.';
 const idle: ConnectionHandler = { received() {}, drained() {}, closed() {} };
@@ -77,7 +80,8 @@ export function serviceLaunch<Options extends ServiceOptions>(
     return { ...options, args: command.args, service: command.name };
   } else {
     const locations = new Locations(platform.host);
-    // Windows searches the current directory for DLLs, and the compiler for assemblies.
+    // Change to the system directory, because Windows searches the current directory for DLLs, and
+    // the compiler searches it for assemblies.
     const failure = platform.host.changeDirectory(locations.system);
     if (failure !== undefined) finish(`Cannot open ${locations.system}: ${failure.message}`, 1);
     else new Service({ platform, command, locations, finish })[command.action]();
@@ -115,7 +119,7 @@ class Service {
 
   install(): void {
     const { data, dataOverlapsSystem } = this.#locations;
-    // An elevated prompt opens in System32, so this mistake is easy to make.
+    // An elevated prompt opens in System32, so it is easy to install from there by mistake.
     if (dataOverlapsSystem) {
       const reason = 'the service would be given write access to system files';
       const advice = 'Change to a dedicated data directory and run the command again.';

@@ -38,7 +38,10 @@ export class DistanceHeap {
     this.#sink(ref, this.#sign * distance);
   }
 
-  /** Moves the gap at the top down to a leaf, which needs no unpredictable branch, and fills it. */
+  /**
+   * Moves the gap at the top down to a leaf, which avoids unpredictable branches. Then inserts the
+   * node there and sifts it up.
+   */
   #sink(ref: number, key: number): void {
     const refs = this.#refs;
     const keys = this.#keys;

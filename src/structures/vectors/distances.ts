@@ -39,7 +39,7 @@ export class Distances {
 
   constructor(arena: Arena) {
     this.#arena = arena;
-    // Reserved first, so that the fallback exists when the address space runs out.
+    // Reserve the fallback kernels' memory now, before the address space can run out.
     copyingKernels();
   }
 

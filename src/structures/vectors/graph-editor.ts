@@ -20,7 +20,7 @@ const repairBreadth = 100;
 const repairedLinksMax = 24;
 /** Limits the links considered at once, so that the work stays bounded if `M` is large. */
 const comparedMax = 64;
-/** Maximum number of links that replace one to a removed node. */
+/** The maximum number of new links that replace a link to a removed node. */
 const replacementsMax = 2;
 /** How many of a full node's longest links are tested for being covered. */
 const coverTestsMax = 2;
@@ -129,7 +129,10 @@ export class GraphEditor {
     return kept;
   }
 
-  /** Gives a node with few links more of the last search's results, and in any case one. */
+  /**
+   * If the node has few links, adds more from the results of the last search. It gets at least one
+   * link, even if a full node has to drop a link for it.
+   */
   #fill(node: number, layer: number): void {
     const { count, distances, refs } = this.#search.found;
     const { links } = this;
@@ -158,8 +161,9 @@ export class GraphEditor {
   }
 
   /**
-   * Returns the neighbour that a full node gives up for a new one at `distance`, or 0: a far one
-   * that is covered, or else the farthest beyond `distance`.
+   * Returns the neighbour that a full node should drop for a new link of length `distance`, or 0.
+   * It prefers a distant neighbour whose link is covered. Otherwise it picks the farthest
+   * neighbour, provided that it is farther away than `distance`.
    */
   #spareLink(node: number, layer: number, distance: number): number {
     const { links } = this;
@@ -224,7 +228,10 @@ export class GraphEditor {
     }
   }
 
-  /** Links a node that lost a neighbour to the nearest uncovered ones of that one's neighbours. */
+  /**
+   * Reconnects a node whose neighbour was removed. `candidates` are the removed node's neighbours,
+   * and the node is linked to the nearest ones that are not covered.
+   */
   #reconnect(node: number, layer: number, candidates: readonly number[]): void {
     const { links } = this;
     const { distances } = this.#search;

@@ -47,7 +47,7 @@ export class Kernels {
   readonly places = new Int32Array(batchMax);
   /** For the caller: identifies the loaded query. */
   query = 0;
-  /** By format. Loaders take the position of the query and kernels the number of nodes. */
+  /** Indexed by format. A loader takes the query's position, and a kernel takes the node count. */
   readonly loaders: readonly Export[];
   readonly kernels: readonly Export[];
 
@@ -78,7 +78,10 @@ export function kernelsIn(chunk: SharedArrayBuffer): Kernels | undefined {
   return bind(kernelMemoryOf(chunk));
 }
 
-/** Returns the kernels to which nodes are copied. The place of their chunk is free for that. */
+/**
+ * Returns the shared instance to which nodes are copied. Its memory holds no arena chunk, so that
+ * space is free for the copies.
+ */
 export function copyingKernels(): Kernels | undefined {
   if (copying === null) copying = bind(newKernelMemory());
   return copying;

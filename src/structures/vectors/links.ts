@@ -61,7 +61,7 @@ export class Links {
     const arena = this.#arena;
     for (const other of this.list(node, layer)) {
       const word = linksAt(arena, this.root, other, layer);
-      // A stored graph can list a link twice; each turn of this loop then finds another one.
+      // A loaded graph can list a link twice. Each iteration then redirects one occurrence.
       const at = this.#find(other, old, word);
       if (at > 0) arena.setI32(other, at, node);
     }

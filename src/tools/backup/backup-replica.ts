@@ -71,7 +71,7 @@ export class BackupReplica {
         masteruser: user,
         masterauth: password,
         'replica-priority': '0',
-        // A server must listen somewhere. No client is meant to connect.
+        // A server must listen on something, so it gets a socket that no client is meant to use.
         unixsocket:
           process.platform === 'win32' ? `\\\\.\\pipe\\starling-${secret.slice(20)}` : 'socket',
         requirepass: secret.slice(0, 20),

@@ -88,7 +88,7 @@ export class KeyCopy {
     if (this.isWhole) report.line(`${directory}: ${created} as of ${describePoint(part)}`);
   }
 
-  /** The keys are restored even if the target cannot have their indexes. */
+  /** Recreates functions and search indexes. The keys are restored even if an index fails. */
   async #define({ definitions, libraries }: StagingServer): Promise<void> {
     await this.#target.loadLibraries(libraries);
     for (const definition of definitions) {

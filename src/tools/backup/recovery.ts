@@ -186,7 +186,7 @@ async function planCluster(
   });
 }
 
-/** The shards that took part in the last occurrence of the command. At least one. */
+/** Returns the shards that took part in the last occurrence of the command. Never empty. */
 async function searchAll(
   context: Context,
   sources: readonly BackupSource[],

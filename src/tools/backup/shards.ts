@@ -101,7 +101,7 @@ function isSame(one: readonly number[], other: readonly number[]): boolean {
   return one.length === other.length && one.every((slot, i) => slot === other[i]);
 }
 
-/** (1) */
+/** Returns the slots that each shard owned at `second`; see (1). */
 export function ownersAt(shards: readonly Shard[], second: number): ShardPart[] | Failure {
   const endMs = (second + 1) * 1000;
   const claims = shards.flatMap(({ claims: all, directory }) => {

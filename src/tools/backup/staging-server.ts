@@ -23,7 +23,7 @@ export interface Entry {
   readonly payload: string;
   /** In Unix milliseconds; 0 without a TTL. */
   readonly expiryMs: number;
-  /** (2) */
+  /** The expiry times of hash fields; see (2). */
   readonly fieldExpiries: ReadonlyMap<string, number>;
 }
 
@@ -78,7 +78,7 @@ export class StagingServer {
         appendonly: 'yes',
         appendfsync: 'no',
         'auto-aof-rewrite-percentage': '0',
-        // The last database holds live values while they are compared.
+        // One extra database holds values from the live server while they are compared.
         databases: String(databases + 1),
         'enable-debug-command': 'yes',
         requirepass: password,
@@ -233,7 +233,7 @@ function definitionsOf(commands: readonly (readonly string[])[]): Definition[] {
   let database = 0;
   return commands.flatMap((words) => {
     if (words[0] === 'SELECT') database = Number(words[1]);
-    // A live cluster numbers the versions of its definitions itself.
+    // Skip FT._SYNC, because a live cluster assigns its own versions to index definitions.
     return words[0] === 'SELECT' || words[0] === 'FT._SYNC' ? [] : [{ database, words }];
   });
 }

@@ -83,7 +83,7 @@ export class ReplyCounter {
     if (perEntry !== undefined) {
       if (type === push && this.#values === 1) this.#isPush = true;
       if (!this.#isNegative) this.#values += this.#number * perEntry;
-      // (1)
+      // An attribute is not a reply of its own; see (1).
       if (type !== attribute) this.#endValue();
     } else if (blobs.has(type) && !this.#isNegative) this.#skip = this.#number + 2;
     else this.#endValue();

@@ -110,7 +110,7 @@ export class OtherValues {
     }
   }
 
-  // `ended` is Redis's error message for a file that ends at that point.
+  // In these methods, `ended` is the error message that Redis prints if the file ends there.
 
   /** One character per byte. */
   #streamId(ended: string): string {

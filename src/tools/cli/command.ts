@@ -135,7 +135,7 @@ async function sendCommand(
   return true;
 }
 
-/** (3) */
+/** Prints the output of MONITOR; see (3). */
 async function readMonitor(session: Session, isPlain: boolean): Promise<boolean> {
   session.monitoring = true;
   while (session.monitoring) {

@@ -18,7 +18,7 @@ export function exactWords(words: readonly string[]): string[] {
   return words.map(utf8ToText);
 }
 
-/** A setting such as AUTH: VALKEYCLI_AUTH, or else REDISCLI_AUTH, in valkey-cli's order. */
+/** Reads a setting such as AUTH from VALKEYCLI_AUTH, or else REDISCLI_AUTH, as valkey-cli does. */
 export function cliVariable(name: 'AUTH' | 'HISTFILE' | 'RCFILE'): string | undefined {
   return exactVariable(`VALKEYCLI_${name}`) ?? exactVariable(`REDISCLI_${name}`);
 }

@@ -25,7 +25,7 @@ export class History {
     return this.#lines.toReversed();
   }
 
-  /** (1) */
+  /** Returns true if the line may be stored; see (1). */
   accepts(line: string): boolean {
     const words = splitWords(line);
     return words === undefined || !isSensitive(withoutRepeat(words));

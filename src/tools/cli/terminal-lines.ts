@@ -94,7 +94,7 @@ export class TerminalLines implements LineSource {
     editor.prompt(true);
   }
 
-  /** (1) */
+  /** Pauses the editor and leaves raw mode; see (1). */
   #rest(): void {
     this.#editor?.pause();
     process.stdin.setRawMode(false);

@@ -74,7 +74,7 @@ function fromHostsInTurn<N extends NodeAddress>(nodes: readonly N[]): N[] {
   return ordered;
 }
 
-/** (1) */
+/** Divides the slots among the primaries as redis-cli does; see (1). */
 function shareSlots<N>(primaries: readonly N[]): Share<N>[] {
   const { fround } = Math;
   const slotsEach = fround(slotCount / primaries.length);

@@ -95,7 +95,7 @@ export class Link {
     return reply;
   }
 
-  /** (1) */
+  /** Returns the next reply, or an error reply if the connection is lost; see (1). */
   async #take(): Promise<Reply> {
     try {
       return await this.#connection.next();

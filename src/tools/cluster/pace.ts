@@ -2,7 +2,8 @@
  * Adapts the number of keys per MIGRATE. The command blocks the source, so the batch grows while it
  * completes quickly, and shrinks if keys are large or the network is slow.
  *
- * (1) A single batch can be slow by chance on a busy machine, so only consecutive ones count.
+ * (1) A single batch can be slow by chance on a busy machine, so the size is reduced only after
+ *     consecutive slow batches.
  */
 const keysMin = 10;
 const keysMax = 1000;

@@ -18,7 +18,7 @@ export function withOutcomes(moments: readonly MergedEvent[]): MergedEvent[] {
   return withSilence(withRequests(moments));
 }
 
-/** (1) */
+/** Adds an event for each failover that served several requests; see (1). */
 function withRequests(moments: readonly MergedEvent[]): MergedEvent[] {
   let open: MergedEvent[] = [];
   return moments.flatMap((moment) => {
@@ -36,7 +36,7 @@ function withRequests(moments: readonly MergedEvent[]): MergedEvent[] {
   });
 }
 
-/** (2) */
+/** Marks a suspicion that only repeats an earlier hang of the same node; see (2). */
 function withSilence(moments: readonly MergedEvent[]): MergedEvent[] {
   /** The time at which each address stopped responding, kept until its next event. */
   const hanging = new Map<string, number>();

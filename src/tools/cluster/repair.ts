@@ -122,7 +122,7 @@ class OpenSlot<N extends ClusterNode> {
     if (this.#migrating.some((node) => node !== owner)) this.#steps.push({ do: 'announce', owner });
   }
 
-  /** (1) */
+  /** Chooses the node with the most keys as the owner; see (1). */
   #choose(): N {
     this.#say('info', '>>> No single clear owner for the slot, selecting an owner by # of keys...');
     const owner = nodeWithMostKeys(this.#holders);

@@ -63,7 +63,7 @@ export class SlotMover {
     this.#events = events;
   }
 
-  /** (3) */
+  /** Starts no further slots; see (3). */
   stop(): void {
     this.#isStopped = true;
   }
@@ -109,7 +109,7 @@ export class SlotMover {
     if (!(await setSlot(source, slot, 'MIGRATING', target))) return false;
     const keys = await this.moveKeys(slot, source, target);
     if (keys === undefined) return false;
-    // (2)
+    // The target must become the owner first; see (2).
     if (!(await setSlot(target, slot, 'NODE', target))) return false;
     if (!(await this.announce(slot, target))) return false;
     source.slots.delete(slot);

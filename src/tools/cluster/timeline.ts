@@ -34,7 +34,7 @@ export function timeline(
   });
 }
 
-/** (2) */
+/** Combines the reports of a partitioned node into one event; see (2). */
 function fromIsolatedNodes(moments: readonly MergedEvent[]): MergedEvent[] {
   const merged: MergedEvent[] = [];
   /** For each event and reporter: the index of the latest line and the nodes that it covers. */

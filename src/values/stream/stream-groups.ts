@@ -91,7 +91,7 @@ export function isReleased(view: View, owner: number, deliveredMs: number): bool
 }
 
 export class StreamGroups {
-  /** Number of consumers with an empty name in all streams. If 0, no entry is released. */
+  /** The number of consumers with an empty name in all streams. If 0, none has released entries. */
   namelessConsumers = 0;
   readonly #arena: Arena;
   readonly #trees: IdTrees;
@@ -106,7 +106,7 @@ export class StreamGroups {
     this.#order = new DeliveryOrder(arena);
   }
 
-  // Groups of the stream with this root.
+  // Groups. `root` is the root of their stream.
 
   find(root: number, bytes: Uint8Array, start: number, end: number): number {
     const arena = this.#arena;

@@ -56,7 +56,7 @@ export class S3Client {
   readonly #transport: Transport;
   readonly #credentials: CredentialChain;
   #region: string;
-  /** The server's clock minus ours. */
+  /** The S3 server's clock minus the local clock. */
   #skewMs = 0;
 
   constructor(platform: Platform, settings: S3Settings, bucket: string) {

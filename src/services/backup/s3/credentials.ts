@@ -26,7 +26,7 @@ import type { S3Credentials } from './signature.ts';
 
 /** Allows for slow requests and clock skew. */
 const renewAheadMs = 300_000;
-/** Ends a cycle of `source_profile` settings. */
+/** Limits the length of a `source_profile` chain, which may contain a cycle. */
 const chainedRolesMax = 5;
 
 type Issuer = (done: Done<TemporaryCredentials>) => void;

@@ -128,7 +128,7 @@ export class S3Store implements BackupStore {
     const key = this.#key(directory, name);
     this.#client.send({ method: 'PUT', key, headers: this.#headers(), body }, (answer) => {
       if (answer instanceof Failure) done(answer);
-      // With an ETag the server confirms that it has stored a body that matches our digests.
+      // An ETag in the response confirms that S3 has stored a body that matches our digests.
       else if (answer.headers.etag !== undefined) done(undefined);
       else this.#confirm(key, body.length, done);
     });

@@ -78,7 +78,7 @@ class Pipe {
     return false;
   }
 
-  /** (3) */
+  /** Starts the timeout for the next reply; see (3). */
   #startTimer(): void {
     const { pipeTimeout } = this.#session.options;
     if (pipeTimeout <= 0) return;
