@@ -162,6 +162,8 @@ test('a profile has the merged result and the counters of each shard', () => {
     const [result, profile] = run(`FT.PROFILE idx ${kind} QUERY`, ...words);
     assert.deepEqual(result, run(`FT.${kind} idx`, ...words));
     assert.deepEqual(shards(profile).map(counter).sort(), [3, 4, 4]);
+    const stages = field(shards(profile)[0], 'Result processors profile') as Answer[];
+    assert.equal(field(stages[0], 'Type'), 'Index');
     assert.ok(Number(field(field(profile, 'Coordinator'), 'Total coordinator time')) > 0);
   }
   const hybrid = run('FT.PROFILE idx HYBRID QUERY SEARCH walnut VSIM @v $v KNN 2 K 2', ...origin);

@@ -48,7 +48,7 @@ export function requestOf(ctx: Context, profiling?: ProfileRequest): SearchReque
 }
 
 export function searchStages(request: SearchRequest, result: SearchResult): StageProfile[] {
-  const stages: StageProfile[] = [{ type: 'Index', count: result.total }];
+  const stages: StageProfile[] = [];
   if (request.sortBy === undefined) stages.push({ type: 'Scorer', count: result.total });
   stages.push({ type: 'Sorter', count: result.rows.length });
   if (request.hasContent) stages.push({ type: 'Loader', count: result.rows.length });

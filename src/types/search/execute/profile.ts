@@ -85,11 +85,11 @@ export function parseProfile({ args }: Context): ProfileRequest {
   return { kind, isLimited, queryAt };
 }
 
-/** Describes a query that has finished. Its options must have asked for a profile. */
+/** Describes a query that has finished. `later` are the stages after the index. */
 export function profileOf(
   ctx: QueryContext,
-  { profiler, warnings }: Query,
-  stages: readonly StageProfile[],
+  { count, profiler, warnings }: Query,
+  later: readonly StageProfile[],
 ): QueryProfile {
   assert(profiler !== undefined, 'search: the query was profiled');
   // The counters of the matchers include documents that the user may not read.
@@ -97,6 +97,7 @@ export function profileOf(
   const { parsingUs, planningUs, startUs } = profiler;
   const totalUs = ctx.engine.monotonicUs() - startUs;
   const iterators = iteratorsOf(profiler);
+  const stages = [{ type: 'Index', count }, ...later];
   return { totalUs, parsingUs, planningUs, warning: warnings[0], iterators, stages };
 }
 

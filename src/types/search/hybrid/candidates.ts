@@ -52,10 +52,7 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   const field = index.field(vectorField);
   if (field?.type !== 'VECTOR') fail(`Expected a VECTOR field \`${shown(vectorField)}\``);
   const profile = (query: Query, { length }: readonly Match[]) => {
-    const stages = [
-      { type: 'Index', count: query.count },
-      { type: 'Sorter', count: length },
-    ];
+    const stages = [{ type: 'Sorter', count: length }];
     return options.isProfiled ? profileOf(ctx, query, stages) : undefined;
   };
   const textQuery = new Query(ctx, index, text, options);
