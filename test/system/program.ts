@@ -68,6 +68,8 @@ export interface ProgramOptions {
   readonly filesMax?: number;
   /** Additional environment variables. */
   readonly environment?: Readonly<Record<string, string>>;
+  /** True if the environment rules out direct sockets, as Node's permission model does. */
+  readonly usesLibuv?: boolean;
 }
 
 export interface End {
@@ -79,7 +81,7 @@ export interface End {
 export class Program {
   readonly pid: number;
   readonly #child: ChildProcess;
-  readonly #isPeer: boolean;
+  readonly #mustBeDirect: boolean;
   #end: End | undefined;
   #output = '';
   #complaints = '';
@@ -89,7 +91,7 @@ export class Program {
     const directory = options.directory ?? scratchDirectory(t);
     const env = { ...process.env, ...options.environment };
     const { filesMax, peer } = options;
-    this.#isPeer = peer !== undefined;
+    this.#mustBeDirect = expectsDirectSockets && peer === undefined && options.usesLibuv !== true;
     const limit = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`];
     const command = [
       ...(filesMax === undefined ? [] : limit),
@@ -138,7 +140,7 @@ export class Program {
     const isThere = (): boolean => this.count(text) >= times;
     await this.#within(`the line "${text}"`, isThere);
     const hasStarted = /Ready to accept connections|Sentinel ID is/.test(this.#output);
-    if (expectsDirectSockets && hasStarted && !this.#isPeer) {
+    if (this.#mustBeDirect && hasStarted) {
       assert.match(this.#output, /Network backend: (?:io_uring|aio)$/m);
     }
   }
