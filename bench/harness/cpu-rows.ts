@@ -17,8 +17,10 @@ export interface CpuRow {
   readonly pipeline: number;
   /** The peer's CPU time divided by Starling's. */
   readonly target: number;
-  /** Unmeasured operations that let V8 compile the code. */
+  /** The minimum number of unmeasured operations, during which V8 compiles the code. */
   readonly warmUp: number;
+  /** Peers without this command are left out. */
+  readonly needs?: string;
   /** If set, the row gets its own servers. */
   readonly server?: ServerOptions;
   /** Loads the data and connects the clients. */

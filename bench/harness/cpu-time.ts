@@ -5,22 +5,34 @@
  *
  * (1) A round's CPU time runs until the same server's next round, so that it includes background
  *     work such as garbage collection and fsync.
+ * (2) The result describes a server that has been running for a while. The warm-up therefore lasts
+ *     until V8's compiler threads are quiet, up to a limit. All servers get the same requests.
  */
 import { Connection } from './connection.ts';
 import { type Clients, type CpuRow, cpuRows } from './cpu-rows.ts';
 import { type BenchOptions, isWanted } from './options.ts';
-import { cpuSeconds } from './process-stats.ts';
+import { cpuSeconds, threadCpuSeconds } from './process-stats.ts';
 import { Server, type ServerOptions } from './server.ts';
 import { median, percentile } from './statistics.ts';
 
 const roundMs = 70;
-const warmUpRounds = 5;
+const warmUpRoundsMin = 5;
+const warmUpRoundsMax = 25;
+const quietRounds = 3;
+/** In a quiet round, the main thread has at least this share of the process's CPU time. */
+const quietMainShare = 0.97;
+
+/** Stands in for the clients of a peer that lacks the row's command. */
+const absent: Clients = { run: () => Promise.resolve(), close() {} };
 
 export interface CpuResult {
   readonly name: string;
   readonly pipeline: number;
   readonly target: number;
-  /** Microseconds per operation in each round: first for Starling, then for each peer. */
+  /**
+   * Microseconds per operation in each round: first for Starling, then for each peer. A peer that
+   * lacks the command has no rounds.
+   */
   readonly rounds: readonly (readonly number[])[];
   /** Set if the row could not be measured. */
   readonly failure?: string;
@@ -62,16 +74,16 @@ async function stopAll(servers: readonly Server[]): Promise<void> {
 
 async function measureRow(row: CpuRow, servers: readonly Server[], count: number) {
   const clients: Clients[] = [];
-  let operations = Number.POSITIVE_INFINITY;
   try {
     for (const server of servers) {
       const connection = await Connection.open(server.port);
       await connection.run(['FLUSHALL']);
+      const { needs } = row;
+      const isMissing = needs !== undefined && !(await hasCommand(connection, needs));
       connection.close();
-      const opened = await row.open(server);
-      clients.push(opened);
-      operations = Math.min(operations, await warmUp(row, opened));
+      clients.push(isMissing ? absent : await row.open(server));
     }
+    const operations = await warmUp(row, clients, servers[0].pid);
     const marks = servers.map((): number[] => []);
     for (let round = 0; round < count; round++) {
       for (let turn = 0; turn < servers.length; turn++) {
@@ -81,6 +93,7 @@ async function measureRow(row: CpuRow, servers: readonly Server[], count: number
       }
     }
     return marks.map((starts, i) => {
+      if (clients[i] === absent) return [];
       const ends = [...starts.slice(1), cpuSeconds(servers[i].pid)];
       return starts.map((start, round) => ((ends[round] - start) * 1e6) / operations);
     });
@@ -89,14 +102,26 @@ async function measureRow(row: CpuRow, servers: readonly Server[], count: number
   }
 }
 
-/** Returns the number of operations that fit in a round. */
-async function warmUp(row: CpuRow, clients: Clients): Promise<number> {
-  const operations = row.warmUp / warmUpRounds;
+async function hasCommand(connection: Connection, name: string): Promise<boolean> {
+  return (await connection.ask(['COMMAND', 'LIST', 'FILTERBY', 'PATTERN', name])) !== '*0\r\n';
+}
+
+/** Implements (2). Returns the number of operations that fit in a round. */
+async function warmUp(row: CpuRow, clients: readonly Clients[], ownPid: number): Promise<number> {
+  const operations = row.warmUp / warmUpRoundsMin;
   let fastestMs = Number.POSITIVE_INFINITY;
-  for (let round = 0; round < warmUpRounds; round++) {
-    const startMs = performance.now();
-    await clients.run(operations);
-    fastestMs = Math.min(fastestMs, performance.now() - startMs);
+  for (let round = 0, quiet = 0; round < warmUpRoundsMax && quiet < quietRounds; round++) {
+    const [all, main] = [cpuSeconds(ownPid), threadCpuSeconds(ownPid)];
+    let slowestMs = 0;
+    for (const opened of clients) {
+      const startMs = performance.now();
+      await opened.run(operations);
+      slowestMs = Math.max(slowestMs, performance.now() - startMs);
+    }
+    fastestMs = Math.min(fastestMs, slowestMs);
+    const mainShare = (threadCpuSeconds(ownPid) - main) / (cpuSeconds(ownPid) - all);
+    const isQuiet = round >= warmUpRoundsMin - quietRounds && mainShare >= quietMainShare;
+    quiet = isQuiet ? quiet + 1 : 0;
   }
   return row.pipeline * Math.ceil((operations * roundMs) / fastestMs / row.pipeline);
 }
@@ -114,6 +139,7 @@ function cellsOf({ failure, name, pipeline, rounds, target }: CpuResult): string
   if (failure !== undefined) return [...start, `not measured: ${failure}`];
   const [own, ...peers] = rounds;
   const compared = peers.flatMap((peer) => {
+    if (peer.length === 0) return ['', ''];
     const ratios = peer.map((us, round) => us / own[round]).sort((a, b) => a - b);
     const [low, high] = [25, 75].map((percent) => percentile(ratios, percent).toFixed(2));
     return [median(peer).toFixed(2), `${median(ratios).toFixed(2)} (${low}–${high})`];

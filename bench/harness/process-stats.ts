@@ -11,9 +11,12 @@ import { readdirSync, readFileSync } from 'node:fs';
  */
 export function cpuSeconds(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
-  return threads.reduce((sum, thread) => {
-    return sum + parseCpuSeconds(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'));
-  }, 0);
+  return threads.reduce((sum, thread) => sum + threadCpuSeconds(pid, Number(thread)), 0);
+}
+
+/** Returns the CPU seconds of one thread, by default the main thread. */
+export function threadCpuSeconds(pid: number, thread = pid): number {
+  return parseCpuSeconds(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'));
 }
 
 /** Returns the memory of a process and its children, counting shared pages once. */

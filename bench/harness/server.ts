@@ -14,6 +14,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { bundleIfOld } from '../../scripts/bundle.ts';
 import { Connection } from './connection.ts';
 import type { Pair } from './statistics.ts';
 
@@ -24,7 +25,8 @@ const clientCore = 1;
 const startDeadlineMs = 120_000;
 const retryMs = 5;
 
-const starlingPath = fileURLToPath(new URL('../../src/bin/starling-server.js', import.meta.url));
+/** Users run the bundle, which is about 10% faster than the modules that it is made of. */
+const starlingPath = fileURLToPath(new URL('../../package/bin/starling-server.js', import.meta.url));
 const programs: Record<ServerName, readonly string[]> = {
   redis: ['redis-server'],
   starling: [process.execPath, starlingPath],
@@ -129,6 +131,7 @@ export class Server {
   }
 
   static async start(name: ServerName, options: ServerOptions = {}): Promise<Server> {
+    if (name === 'starling') await bundleIfOld();
     const port = options.port ?? (await freePort());
     const directory = temporaryDirectory();
     if (options.files !== undefined) linkAll(options.files, directory);

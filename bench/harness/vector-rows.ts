@@ -64,7 +64,7 @@ async function recall(connection: Connection): Promise<number> {
   return found / (10 * recallQueries);
 }
 
-const common = { pipeline: 16, target: 0.85, warmUp: 400 } as const;
+const common = { pipeline: 16, target: 0.85, warmUp: 400, needs: 'vadd' } as const;
 
 export const vectorRows: readonly CpuRow[] = [
   {
