@@ -69,7 +69,7 @@ function assertNear(actual: string | undefined, expected: number, tolerance: num
   assert(Math.abs(Number(actual) - expected) <= tolerance, `${actual} is not about ${expected}`);
 }
 
-test('an unreachable destination is logged, and the safe data gets older until it is back', () => {
+test('an unreachable destination is logged, and the backup gets older until it is back', () => {
   const group = new Group(...continuous);
   const { machine } = group.primary;
   assert.deepEqual([group.field('health'), group.field('safe_time')], ['pending', '0']);

@@ -10,11 +10,11 @@ function findings(...fields: string[]): string[] {
   return found.map(({ level, text }) => `${level}: ${text}`);
 }
 
-test('failing backups are a finding with their cause and the age of the safe data', () => {
+test('failing backups are a finding with their cause and the age of the restorable data', () => {
   assert.deepEqual(findings(), []);
   assert.deepEqual(findings('health:ok', 'last_verify_status:skipped'), []);
   assert.deepEqual(findings('health:err', 'error:a: b', 'safe_time:9', 'safe_age_seconds:600'), [
-    'bad: Backups are not working: a: b. The newest safe data is 10 min old.',
+    'bad: Backups are not working: a: b. The newest restorable data is 10 min old.',
   ]);
   assert.match(findings('health:err', 'error:a', 'safe_time:0')[0], /There is no backup yet/);
   assert.match(findings('health:pending')[0], /^warn: The first backup/);

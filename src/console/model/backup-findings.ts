@@ -10,7 +10,7 @@ export function backupFindings(info: Info): Finding[] {
   };
   const safe =
     info.number('backup_safe_time') > 0
-      ? `The newest safe data is ${span(info.number('backup_safe_age_seconds'))} old.`
+      ? `The newest restorable data is ${span(info.number('backup_safe_age_seconds'))} old.`
       : 'There is no backup yet.';
   const health = info.text('backup_health');
   if (health === 'err')

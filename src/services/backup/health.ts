@@ -1,5 +1,5 @@
 /**
- * Judges whether backups work. Its main measure is the age of the newest safe data: how far back
+ * Judges whether backups work. Its main measure is the age of the newest restorable data: how far back
  * the data set would go if it were restored from the destination now.
  *
  * (1) The age is derived from what has been stored, not from the absence of errors, so it grows
@@ -40,9 +40,9 @@ export interface HealthReport {
   readonly health: 'ok' | 'err' | 'pending' | 'unknown';
   /** Empty unless `health` is `err`. */
   readonly error: string;
-  /** The time of the newest safe data; undefined without any. */
+  /** The time of the newest restorable data; undefined without any. */
   readonly safeMs: number | undefined;
-  /** Without safe data, the time since backups were enabled. Undefined if `health` is `unknown`. */
+  /** Without a backup, the time since backups were enabled. Undefined if `health` is `unknown`. */
   readonly ageMs: number | undefined;
   /** The maximum age expected under the current configuration. Older data is stale. */
   readonly ageLimitMs: number | undefined;
@@ -220,7 +220,7 @@ export class BackupHealth {
     const fact =
       safeMs === undefined
         ? 'no backup has been stored'
-        : `the newest safe data is from ${isoText(safeMs)}`;
+        : `the newest restorable data is from ${isoText(safeMs)}`;
     if (this.#activity.role !== 'delegated') return fact;
     return `${fact}; check the replica that makes the backups, and that it uses the name ${this.#target.directory}`;
   }

@@ -159,7 +159,7 @@ export class Target {
 
   /**
    * Updates `safeMs` with the uploads of other servers, unless the destination was listed within
-   * `periodMs`. A failure needs no report: the safe data just gets older.
+   * `periodMs`. A failure needs no report: the restorable data just gets older.
    */
   survey(periodMs: number): void {
     const nowUs = this.#server.engine.monotonicUs();

@@ -233,7 +233,7 @@ lost_writes_commands Writes discarded in a failover; see REPLICATION LEDGER
 lost_writes_missing_bytes Bytes of discarded writes that are missing from the ledger
 lost_writes_unsaved Discarded writes that could not be saved to the ledger
 sync_writes_confirmed Synchronous writes confirmed by replicas
-sync_writes_unconfirmed Synchronous writes that replicas did not confirm
+sync_writes_unconfirmed Synchronous writes that got their normal reply unconfirmed, in fallback mode
 master_link_down_since_seconds Time since the link to the primary went down
 backup_in_progress 1 while a backup snapshot is being made
 backup_last_status 1 if the last backup succeeded, 0 if it failed
@@ -246,8 +246,8 @@ backup_changes_unsent_ms Age of the oldest change that is not yet uploaded
 backup_changes_status 1 if the change log is being uploaded, 0 if that fails or the primary is lost
 backup_health 1 if backups work and are recent, 0 if not
 backup_safe_time Unix time of the newest data that can be restored; 0 if there is none
-backup_safe_age_seconds Age of the newest data that can be restored; -1 if only a replica knows
-backup_safe_age_limit_seconds Age of the newest safe data above which backups are stale
+backup_safe_age_seconds Age of the newest data that can be restored; -1 if unknown
+backup_safe_age_limit_seconds Age of the newest restorable data above which backups are stale
 backup_last_verify_status 1 if the last snapshot that was read back is good, 0 if that failed
 backup_last_prune_status 1 if old backups could be removed, 0 if not
 `;
