@@ -3,7 +3,7 @@
  * from which read or write access is derived, or omit keys. With the ACL gate alone, a user with
  * `%R~*` could run JSON.SET or TS.DEL.
  */
-import { access } from '../engine/acl/selector.ts';
+import { access, type Selector } from '../engine/acl/selector.ts';
 import type { CommandDefinition } from '../engine/command.ts';
 import type { Context } from '../engine/context.ts';
 import { findRoutedKeys, KeyPositions } from '../engine/registry/key-specs.ts';
@@ -11,12 +11,18 @@ import { fail } from '../engine/reply-error.ts';
 
 const loggedKeyBytesMax = 1024;
 
-/** Throws NOPERM unless the user has the `wanted` bits of `access` to the key at an argument. */
+/**
+ * Throws NOPERM unless a selector that allows the command also grants the `wanted` bits of `access`
+ * to the key at an argument.
+ */
 export function checkAccess(ctx: Context, index: number, wanted: number): void {
-  const { args, db, engine, session } = ctx;
+  const { args, command, db, engine, session } = ctx;
   const { user } = session;
   if (user === undefined || user.isFree) return;
-  if (user.mayAccess(args.slice(index), db.index, wanted)) return;
+  const key = args.slice(index);
+  const allows = (selector: Selector): boolean =>
+    selector.allowsCommand(command, args) && selector.mayAccess(key, db.index, wanted);
+  if (user.selectors.some(allows)) return;
   engine.acl.note(engine, session, { reason: 'key', object: args.shown(index, loggedKeyBytesMax) });
   fail('NOPERM No permissions to access a key');
 }

@@ -222,9 +222,7 @@ export class Selector {
         return denials.database;
       }
     }
-    const { commands } = this;
-    const isAllowed = commands.allows(command) || (command.flags & commandFlags.noAuth) !== 0;
-    if (!isAllowed && !this.#allowsFirst(command, request)) return denials.command;
+    if (!this.allowsCommand(command, request)) return denials.command;
     if (!this.#hasAllKeys && !this.#allowsKeys(command, request, keys)) return denials.key;
     if (this.#hasAllChannels) return denials.none;
     const channels = channelsOf(command);
@@ -247,6 +245,12 @@ export class Selector {
   mayAccess(key: Uint8Array, database: number, wanted: number): boolean {
     if (this.#databases?.has(database) === false) return false;
     return this.#hasAllKeys || this.#allowsKey(key, 0, key.length, wanted);
+  }
+
+  /** Applies only the command rules. */
+  allowsCommand(command: Command, request: Request): boolean {
+    const isAllowed = this.commands.allows(command) || (command.flags & commandFlags.noAuth) !== 0;
+    return isAllowed || this.#allowsFirst(command, request);
   }
 
   #allowsFirst(command: Command, request: Request): boolean {

@@ -14,7 +14,7 @@ import { KeyPositions, type Request } from '../registry/key-specs.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { DatabaseContext } from './databases.ts';
 import type { RuleError } from './rule-errors.ts';
-import { access, type Denial, denials, Selector } from './selector.ts';
+import { type Denial, denials, Selector } from './selector.ts';
 
 /** The channel permissions of new selectors (`acl-pubsub-default`). */
 export interface UserDefaults {
@@ -184,12 +184,7 @@ export class User {
 
   /** Whether any selector grants read access to a key in a database. */
   mayRead(key: Uint8Array, database: number): boolean {
-    return this.mayAccess(key, database, access.read);
-  }
-
-  /** Like `mayRead`, for any bits of `access`. */
-  mayAccess(key: Uint8Array, database: number, wanted: number): boolean {
-    return this.selectors.some((selector) => selector.mayAccess(key, database, wanted));
+    return this.selectors.some((selector) => selector.mayRead(key, database));
   }
 
   /** Returns true if the user may run a request that also accesses keys not known in advance. */

@@ -122,6 +122,10 @@ test('key patterns limit reads and writes, also of keys that the specs omit', ()
   assert.deepEqual(run('JSON.ARRPOP', 'log'), denied);
   assert.deepEqual(run('JSON.MGET', 'k', 'secret', '$'), denied);
   assert.deepEqual(run('JSON.DEBUG', 'MEMORY', 'secret'), denied);
+  user.set('(+expire ~k)');
+  assert.deepEqual(run('JSON.SET', 'k', '$', 1), denied);
+  user.set('(+json.set ~k)');
+  assert.equal(run('JSON.SET', 'k', '$', 1), 'OK');
 });
 
 test('nesting is limited in values, in changes and in paths', () => {
