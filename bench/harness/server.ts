@@ -26,7 +26,9 @@ const startDeadlineMs = 120_000;
 const retryMs = 5;
 
 /** Users run the bundle, which is about 10% faster than the modules that it is made of. */
-const starlingPath = fileURLToPath(new URL('../../package/bin/starling-server.js', import.meta.url));
+const starlingPath = fileURLToPath(
+  new URL('../../package/bin/starling-server.js', import.meta.url),
+);
 const programs: Record<ServerName, readonly string[]> = {
   redis: ['redis-server'],
   starling: [process.execPath, starlingPath],

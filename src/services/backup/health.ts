@@ -1,6 +1,6 @@
 /**
- * Judges whether backups work. Its main measure is the age of the newest restorable data: how far back
- * the data set would go if it were restored from the destination now.
+ * Judges whether backups work. Its main measure is the age of the newest restorable data: how far
+ * back the data set would go if it were restored from the destination now.
  *
  * (1) The age is derived from what has been stored, not from the absence of errors, so it grows
  *     whatever the cause: a failing or hanging destination, a lost primary, or another server that

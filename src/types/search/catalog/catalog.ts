@@ -66,12 +66,21 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 
   get heapBytes(): number {
-    let { bytes } = this.#cursors;
-    for (const { aliases, content, definition, saved, synonyms } of this.entries) {
+    let bytes = this.#cursors.bytes + this.textBytes;
+    for (const { aliases, content, definition, saved } of this.entries) {
       bytes += indexBytes + fieldBytes * (definition.fields.length + aliases.size);
-      bytes += definitionBytes(definition) + synonyms.bytes + (content?.bytes ?? 0);
-      for (const alias of aliases) bytes += alias.length;
+      bytes += content?.bytes ?? 0;
       for (const pieces of saved.values()) for (const piece of pieces) bytes += piece.length;
+    }
+    return bytes;
+  }
+
+  /** The memory of the strings in all definitions, aliases and synonyms. */
+  get textBytes(): number {
+    let bytes = 0;
+    for (const { aliases, definition, synonyms } of this.entries) {
+      bytes += definitionBytes(definition) + synonyms.bytes;
+      for (const alias of aliases) bytes += stringBytes + alias.length;
     }
     return bytes;
   }

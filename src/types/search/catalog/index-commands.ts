@@ -24,6 +24,8 @@ import { replyName } from './info.ts';
 import { checkMayWrite, checkMayWriteAll, includesKey, writeTest } from './permissions.ts';
 
 const indexesMax = 10_000;
+/** A snapshot encodes all definitions as one string, whose length V8 limits. */
+const textMegabytesMax = 64;
 /** redis-om compares this text for equality. */
 export const unknownIndex = 'Unknown index name';
 
@@ -64,6 +66,15 @@ function succeed(ctx: Context, name: string): void {
   ctx.reply.ok();
 }
 
+/** Fails unless the request's text, and `extraBytes` more, can be added to the definitions. */
+function checkRoom({ args, engine, session }: Context, extraBytes = 0): void {
+  if (session.repeats) return;
+  const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
+  if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
+    fail(`Index definitions, aliases and synonyms are limited to ${textMegabytesMax} MiB in total`);
+  }
+}
+
 /** Indexes the existing keys again, at once if there are few. */
 function reindex(ctx: Context, entry: IndexEntry): void {
   const indexer = indexerOf(ctx.engine);
@@ -98,7 +109,9 @@ function restore(ctx: Context): void {
     }
     addIndex(ctx, stored);
     ctx.dirty(1);
-    if (ctx.isFed) engine.propagateAs(db.index, ['FT._RESTOREIFNX', ...args.texts(1)]);
+    // The schema can be longer than an argument that is read as text.
+    const rest = Array.from({ length: args.count - 1 }, (_, i) => args.slice(i + 1));
+    ctx.propagateAs('FT._RESTOREIFNX', ...rest);
   }
   ctx.reply.ok();
 }
@@ -108,6 +121,7 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   const indexer = indexerOf(ctx.engine);
   const { catalog } = indexer;
   if (catalog.entries.length >= indexesMax) fail(`A server is limited to ${indexesMax} indexes`);
+  checkRoom(ctx, stored.synonyms.bytes);
   if (definition.idleSecondsMax !== undefined) checkMayWriteAll(ctx);
   indexer.settle();
   const entry = catalog.add(ctx.db.index, stored);
@@ -131,6 +145,7 @@ function alter(ctx: Context, form: Form): void {
     return;
   }
   const definition = withFields(entry.definition, words);
+  checkRoom(ctx);
   indexerOf(ctx.engine).settle();
   entry.definition = definition;
   entry.content?.addFields();
@@ -217,6 +232,7 @@ function addAlias(ctx: Context, form: Form): void {
   const entry = aliasTarget(ctx);
   const owner = indexerOf(ctx.engine).catalog.aliased(ctx.db.index, alias);
   if (owner !== undefined && (form === 'strict' || owner !== entry)) fail('Alias already exists');
+  checkRoom(ctx);
   entry.aliases.add(alias);
   succeed(ctx, 'FT._ALIASADDIFNX');
 }
@@ -225,6 +241,7 @@ function addAlias(ctx: Context, form: Form): void {
 function updateAlias(ctx: Context): void {
   const alias = ctx.args.text(1);
   const entry = aliasTarget(ctx);
+  checkRoom(ctx);
   indexerOf(ctx.engine).catalog.aliased(ctx.db.index, alias)?.aliases.delete(alias);
   entry.aliases.add(alias);
   succeed(ctx, 'FT.ALIASUPDATE');
@@ -277,6 +294,8 @@ function updateSynonyms(ctx: Context): void {
   const group = args.text(2);
   const skipsScan = args.is(3, 'skipinitialscan');
   const words = args.texts(skipsScan ? 4 : 3);
+  // The group's ID is stored with each word.
+  checkRoom(ctx, words.length * group.length);
   indexerOf(ctx.engine).settle();
   for (const word of words) entry.synonyms.add(word, group);
   if (!skipsScan) reindex(ctx, entry);

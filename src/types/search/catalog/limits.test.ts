@@ -52,3 +52,20 @@ test('a word can be in as many synonym groups as a stored schema lists', () => {
   for (const group of [...groups, '0', '199999']) synonyms.add('word', group);
   assert.deepEqual(synonyms.groupsOf('word'), groups);
 });
+
+test('definitions are refused before they are too large to save', () => {
+  const { ask } = openSearch();
+  const group = 'g'.repeat(1_000_000);
+  const words = (count: number) => Array.from({ length: count }, (_, i) => `word${i}`);
+  const refusal = 'Index definitions, aliases and synonyms are limited to 64 MiB in total';
+  ask('FT.CREATE idx SCHEMA t TEXT');
+  assert.equal(errorOf(ask('FT.SYNUPDATE idx', group, ...words(600))), refusal);
+  assert.deepEqual(ask('FT.SYNDUMP idx'), []);
+  assert.equal(ask('FT.SYNUPDATE idx', group, ...words(66)), 'OK');
+  assert.equal(ask('FT.ALIASADD', group, 'idx'), 'OK');
+  assert.equal(errorOf(ask('FT.ALIASUPDATE', `${group}2`, 'idx')), refusal);
+  assert.equal(errorOf(ask('FT.ALTER idx SCHEMA ADD', group, 'TAG')), refusal);
+  assert.equal(errorOf(ask('FT.CREATE', `${group}2`, 'SCHEMA', 't', 'TAG')), refusal);
+  assert.equal(ask('FT.DROPINDEX idx'), 'OK');
+  assert.equal(ask('FT.CREATE', `${group}2`, 'SCHEMA', 't', 'TAG'), 'OK');
+});
