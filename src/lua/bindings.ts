@@ -1,6 +1,6 @@
 /**
- * What the compiler knows about the names in a script. A script's globals are read-only, and its
- * runs neither overlap nor keep anything, so some work is done once instead of in every run:
+ * What the compiler knows about the names in a script. A script's globals are read-only, its runs
+ * never overlap, and no state survives a run, so some work is done once instead of in every run:
  *
  * - `redis.call`, `tonumber` and other library values become constants, as do the local variables
  *   that only ever hold them.

@@ -14,7 +14,7 @@ const buffer = new Uint8Array(4096);
 export class ByteBuilder {
   readonly #heap: Heap;
   #at = 0;
-  /** The part of the string that has left the buffer. */
+  /** The part of the string that has already been flushed from the buffer. */
   #text: TextBuilder | undefined = undefined;
 
   constructor(heap: Heap) {

@@ -38,7 +38,10 @@ export class LuaError {
   /** The line and chunk of the innermost Lua function that the error unwound through. */
   line = 0;
   source: string | undefined = undefined;
-  /** Lua functions left to unwind before the position is prefixed to the message; 0 for none. */
+  /**
+   * How many more Lua functions the error unwinds through before its message is prefixed with the
+   * position. 0 means that no prefix is added.
+   */
   #level: number;
   #detail: Detail | undefined;
 
@@ -81,7 +84,7 @@ export class LuaError {
   settle(): this {
     if (this.#detail !== undefined) this.value = describe(this.#detail, undefined);
     this.#detail = undefined;
-    // Without a position Lua prefixes an empty string, which converts a number to a string.
+    // If there is no position, Lua prefixes an empty string, which turns a number into a string.
     if (this.#level > 0 && typeof this.value === 'number') this.value = numberText(this.value);
     this.#level = 0;
     return this;

@@ -100,7 +100,10 @@ export abstract class ExpressionParser {
     return this.#operation(0);
   }
 
-  /** Gives the expression the line of the last token, which is where PUC Lua emits its load. */
+  /**
+   * Sets the expression's line to that of the last token, which is where PUC Lua emits the
+   * instruction that loads it.
+   */
   protected load(expression: Expression | undefined): void {
     const { lastLine } = this.lexer;
     switch (expression?.is) {

@@ -103,7 +103,7 @@ export abstract class ExpressionWriter {
     return chunk.traces ? `(${chunk.mark(line, ',')}${code})` : code;
   }
 
-  /** Generates all results of the expression: one value, or a list for any other number. */
+  /** Generates all results of the expression: a value if there is exactly one, or else a list. */
   results(expression: Expression): string {
     if (expression.is === 'variadic') return this.#marked(expression.line, 'V');
     if (expression.is !== 'call') return this.value(expression);

@@ -1,6 +1,7 @@
 /**
  * Accounts for the memory of scripts. JavaScript does not report what it frees, so this counts
- * allocations and asks the host, which measures the heap, for a new allowance when one is used up.
+ * allocations and asks the host, which measures the heap, for a new allowance when the current one
+ * is used up.
  *
  * (1) Every string that a script can hold is flat. V8 concatenates lazily: a rope takes 32 bytes
  *     until something reads it, so the host would measure far less than a script can later use.
@@ -17,12 +18,13 @@ export const objectBytes = { table: 120, slot: 8, node: 32, closure: 120, thread
 const firstBytes = 1024 * 1024;
 /** What the code between two ticks may allocate without counting it: 128 bytes for each step. */
 const tickBytes = 1280 * 1024;
-/** A script is stopped at a tick if less than this is left. */
+/** A script is stopped at a tick if fewer than this many bytes are available to it. */
 const tickRoomBytes = 16 * 1024;
 
 /**
  * `flat` stores the character that it reads here. The optimizer would drop the read if the result
- * were unused, or were used only in a test that its range already decides.
+ * were unused, or were used only in a comparison whose outcome follows from the range of character
+ * codes.
  */
 const lastRead = new Uint16Array(1);
 
@@ -42,8 +44,9 @@ export class Heap {
   /** Large, emptied hash parts for reuse, keyed by length. See `table.ts`. */
   readonly outgrown = new Map<number, LuaValue[]>();
   /**
-   * One instance of each class whose objects last only for a library call. Otherwise each full
-   * garbage collection would discard V8's description of the class, and all code that uses it.
+   * Keeps alive one instance of each class whose objects last only for a library call. Otherwise
+   * each full garbage collection would discard V8's hidden class for it, and all optimized code
+   * that depends on that hidden class.
    */
   readonly specimens: object[] = [];
   /** The remaining allowance. The initial value is enough for the libraries. */

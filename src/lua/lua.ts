@@ -141,8 +141,9 @@ export class Lua {
   }
 
   /**
-   * Compiles a chunk that only the host calls, and from whose runs nothing is kept. `inputs` are
-   * the globals that the host sets before each run. Read-only tables must not change otherwise.
+   * Compiles a chunk that only the host calls and that keeps no state between runs. `inputs` are
+   * the globals that the host sets before each run. Apart from those, the host must not change any
+   * read-only table.
    */
   compileScript(text: string, name: string, inputs: readonly string[]): LuaFunction {
     const script = { globals: this.globals, inputs };

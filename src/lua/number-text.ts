@@ -36,7 +36,8 @@ export function writeNumber(value: number, target: Uint8Array, start: number): n
 
 /**
  * Rounds by scaling to a 14-digit integer. The scale is exact and the product is off by less than
- * 0.01, so only a value that close to a tie needs the exact method; the result is then -1.
+ * 0.01, so the rounding can be wrong only for a value that close to a tie. Returns -1 for such a
+ * value, and the caller must then use the exact method.
  */
 function writeFixed(size: number, target: Uint8Array, at: number): number {
   let places = 0;
@@ -56,7 +57,10 @@ function writeFixed(size: number, target: Uint8Array, at: number): number {
   return end;
 }
 
-/** Parses `-?digits[.digits]` of at most 15 digits, which one division rounds correctly, or NaN. */
+/**
+ * Parses `-?digits[.digits]` with at most 15 digits, for which a single division gives the
+ * correctly rounded result. Returns NaN for any other text.
+ */
 export function shortDecimal(text: string, start: number, end: number): number {
   const isNegative = text.charCodeAt(start) === minus;
   const first = isNegative ? start + 1 : start;

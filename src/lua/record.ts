@@ -13,7 +13,7 @@ import { internalized, type LuaValue } from './value.ts';
 const fieldsMax = 32;
 const keyLengthMax = 64;
 const cacheSize = 64;
-/** Caching a layout is slow, so only one in this many misses does it. */
+/** Caching a layout is slow, so it is done only on every Nth cache miss. */
 const missesPerEntry = 17;
 
 interface CachedLayout extends Layout {

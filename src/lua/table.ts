@@ -14,8 +14,9 @@
  *     chains of different main positions never merge.
  * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` needs
  *     it.
- * (4) Sizes are stored as 32-bit integers. One double would change V8's layout of all tables, and
- *     code that uses an older table, such as the globals, would be deoptimized again and again.
+ * (4) Sizes are stored as 32-bit integers. Storing a double in one table would change V8's layout
+ *     of all tables, and code that uses an older table, such as the globals, would be deoptimized
+ *     again and again.
  */
 import { LuaError } from './error.ts';
 import { type Heap, objectBytes } from './heap.ts';
@@ -293,7 +294,7 @@ export class LuaTable implements LuaObject {
 
   #extend(index: number, value: LuaValue): void {
     const array = this.#array;
-    // V8 grows an array by copying it, long after its logical size was charged.
+    // Count the copy that V8 makes to grow an array, long after its logical size was charged.
     if (index >= growthSlots && (index % growthSlots === 0 || index - array.length >= blank.length))
       this.#heap.reserve(index * objectBytes.slot);
     if (index > array.length) {

@@ -19,7 +19,9 @@ export type Results = LuaValue | readonly LuaValue[];
 /** The generator of a running function that can suspend. `Machine` interprets what it yields. */
 export type Steps = Generator<unknown, Results, Results>;
 
-/** Everything with an identity. It is no base class, because derived constructors are slower. */
+/**
+ * Any value with an identity. This is not a base class, because derived constructors are slower.
+ */
 export interface LuaObject {
   /** A pseudo-address for `tostring` and for hashing. It is 0 until it is first needed. */
   address: number;

@@ -8,7 +8,10 @@ import { type Done, Failure } from '../platform/failure.ts';
 
 const pauseMs = 10;
 const timeoutMs = 10_000;
-/** Synchronous retries block the server, but a failed save would make it refuse writes. */
+/**
+ * Synchronous retries block the server. That is better than a failed save, after which the server
+ * would refuse writes.
+ */
 const syncTimeoutMs = 3000;
 
 export interface HeldFiles {

@@ -11,7 +11,10 @@ import { Stop } from '../lua/stop.ts';
 const noMemory = 'ERR not enough memory to start the script';
 /** Overhead of a string and its table slot. */
 const argumentBytes = 48;
-/** Smaller requests are not checked, because they fit in the heap that scripts leave free. */
+/**
+ * Smaller requests are not checked, because they fit in the part of the heap that scripts may not
+ * use.
+ */
 const checkedBytesMin = 256 * 1024;
 
 /** Refuses a request whose arguments would not fit the heap as strings. */

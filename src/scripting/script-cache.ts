@@ -41,7 +41,10 @@ export class ScriptCache {
     return this.#scripts.get(asciiLower(sha));
   }
 
-  /** Looks up an argument of 40 bytes. For a recently used script, that needs no string. */
+  /**
+   * Finds the script whose SHA-1 is the 40-byte argument at `index`. If the script was used
+   * recently, the lookup does not allocate a string.
+   */
   findBy(args: Args, index: number): Script | undefined {
     const start = args.start(index);
     const slot = (args.bytes[start] * 23 + args.bytes[start + 1]) % recentSlots;

@@ -19,9 +19,9 @@ export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
 }
 
 /**
- * Like `plain`, for a function with much code. V8 would compile that code again into each Lua
- * function that calls it. It cannot inline a function that it reads from an array, at a call site
- * that has seen several functions.
+ * Like `plain`, but prevents inlining. Otherwise V8 would compile a large function again into each
+ * Lua function that calls it. V8 cannot inline a function that is read from an array if the call
+ * site has already seen several different functions.
  */
 export function large(run: (args: Args) => Results): LuaFunction {
   // V8 starts to record the targets of a call only after a few calls.

@@ -327,7 +327,7 @@ export function describe(value: LuaValue, heap: Heap): string {
   if (typeof value === 'number') return numberText(value);
   if (value === undefined) return 'nil';
   if (typeof value === 'boolean') return value ? 'true' : 'false';
-  // Matches C's output for a null pointer, which scripts compare with that of cjson.null.
+  // Matches C's output for a null pointer, because scripts use this text to detect cjson.null.
   if (value === nullPointer) return 'userdata: (nil)';
   const address = 0x7f00_0000_0000 + heap.addressOf(value as LuaObject) * 64;
   return `${typeName(value)}: 0x${address.toString(16)}`;

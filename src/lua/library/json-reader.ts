@@ -26,7 +26,7 @@ type Token =
   | 'T_END'
   | 'T_ERROR';
 
-/** By character code. As in C, the input ends at a zero byte. */
+/** Tokens, indexed by their character's code. As in C, the input ends at a zero byte. */
 const signs: (Token | undefined)[] = Array.from({ length: 256 }, (_, code) => {
   const tokens = [
     'T_OBJ_BEGIN',

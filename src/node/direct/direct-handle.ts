@@ -100,14 +100,14 @@ export class DirectHandle implements Handle {
   read(filled: number): void {
     const { inbox, system } = this.#sockets;
     const result = system.read(this.fd, inbox, filled, this.windowBytes);
-    // The next read finds the end of the input again.
+    // An end of input after `filled` bytes is ignored here, because the next read reports it again.
     const length = filled > 0 ? filled + Math.max(result, 0) : result;
     this.readsLong = length >= shortReadBytesMax - 1;
     if (length > 0) this.#deliver(length);
     else if (length !== wouldBlock) this.#report(length === 0 ? endOfInput : length);
   }
 
-  /** Handles the result of a read in a batch, which had room for the longest short read. */
+  /** Handles the result of a batched read, whose slot holds up to `shortReadBytesMax` - 1 bytes. */
   wasRead(bytes: Uint8Array, start: number, result: number): void {
     const { take } = this;
     const end = start + result;

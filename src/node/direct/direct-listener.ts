@@ -53,7 +53,7 @@ export class DirectListener {
   readonly #accepted: Accepted;
   /** The keepalive time of the listener, or 0 if it is off or -1 if setting it failed. */
   #keepAliveSeconds = 0;
-  /** False while the queue may hold sockets from before the last change of that time. */
+  /** False while the accept queue may hold sockets that inherited an earlier keepalive time. */
   #isSettled = true;
   #acceptsMax = 1;
   #lastRound = -1;

@@ -4,10 +4,10 @@
  *     epoll_wait ──▶ read all ready sockets ──▶ run the turn ──▶ send all replies
  *
  * The reads form one batch and the sends another. A long read or write makes its own system call,
- * because it would gain less than a copy costs.
+ * because batching it would save less time than the extra copy takes.
  *
- * (1) The batch's memory holds one slot for each read, followed by the stage for sends. Sends can
- *     happen while the reads are being delivered.
+ * (1) The batch's memory holds one slot for each read, followed by a staging area for sends. Sends
+ *     can happen while the reads are being delivered.
  * (2) After `stayMs`, control returns to the event loop, even if more sockets are ready.
  */
 import { shortReadBytesMax } from '../../platform/network.ts';

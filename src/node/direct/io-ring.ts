@@ -88,7 +88,7 @@ class IoRing extends Batch {
     this.count = 0;
     queues[layout[parameter.tail] >>> 2] = first + count;
     this.#enter(count, count);
-    // Without memory, the kernel takes fewer entries. The rest are withdrawn.
+    // If the kernel is short of memory, it accepts only some entries. Withdraw the rest.
     this.#tail = queues[layout[parameter.head] >>> 2];
     queues[layout[parameter.tail] >>> 2] = this.#tail;
     const taken = (this.#tail - first) | 0;

@@ -1,6 +1,6 @@
 /**
  * An epoll set inside Node's event loop. The loop watches the set's descriptor like any other, so
- * nothing here ever waits, and timers, signals and messages keep their turns.
+ * nothing here ever waits, and timers, signals and messages are still served as usual.
  *
  * Node has no API for watching a descriptor. A pipe handle with an empty read buffer serves
  * instead: libuv then reports ENOBUFS whenever the descriptor is readable, and reads nothing.
@@ -72,7 +72,10 @@ export class Poller<Item extends Watched> {
     return 0;
   }
 
-  /** Removes an item without a system call. Its only descriptor must be closed next. */
+  /**
+   * Removes an item without a system call. The caller must then close its descriptor, which must
+   * have no duplicates.
+   */
   closing(item: Item): void {
     if (item.interest !== 0) this.#removed(item);
   }

@@ -116,7 +116,7 @@ export class System {
   /** The `errno` of this thread. */
   readonly #errno: Int32Array;
   readonly #events: Pinned;
-  /** An event, an option's value, or the length of `#address`. */
+  /** Scratch space for an epoll event, an option's value, or the length of `#address`. */
   readonly #argument: Pinned;
   readonly #address: Pinned;
 

@@ -98,7 +98,10 @@ export class HttpConnections {
   }
 }
 
-/** With TLS a request has a different socket object from the one that was accepted. */
+/**
+ * Identifies a connection by its addresses, because with TLS a request's socket object is not the
+ * one that was accepted.
+ */
 function keyOf({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`;
 }

@@ -28,7 +28,7 @@ import { Served } from './served.ts';
 export interface IoThreadStart extends IoThreadMemory {
   /** The path of the pipe that delivers its handles. */
   readonly path: string;
-  /** The main thread has already tested it. */
+  /** The main thread has already tested this backend. */
   readonly backend: NetworkBackend;
 }
 

@@ -198,7 +198,7 @@ class NodeNetwork implements Network {
         this.#start(result, internals, 'path' in at ? at.path : '', accepted);
       } else this.#ioThreads.open(result, accepted);
     };
-    // Node keeps a Unix socket, because closing its listener would remove the file.
+    // Node keeps accepting on a Unix socket, because closing its listener would remove the file.
     const direct = 'host' in at ? internals.direct : undefined;
     const listener = direct && listenDirectly(direct, descriptorOf(server), take);
     if (listener === undefined) {

@@ -38,7 +38,10 @@ export interface Handle {
   close(done: () => void): void;
   /** Stops the handle from keeping the process alive. */
   unref(): void;
-  /** Only on direct handles, which another thread cannot use: returns Node's handle, if it can. */
+  /**
+   * Exists only on direct handles, which cannot be passed to another thread. Returns Node's handle
+   * for the socket, or undefined if that is not possible.
+   */
   release?(): Handle | undefined;
   /** The remaining methods exist only on TCP handles. */
   setNoDelay?(isOn: boolean): number;
@@ -48,7 +51,7 @@ export interface Handle {
 }
 
 export interface Owner {
-  /** Receives the length of a read, or a negative error number. Returns as `onread` does. */
+  /** Receives the length of a read, or a negative error number. Its result is that of `onread`. */
   read(length: number): Uint8Array | undefined;
   /** Called if a write from the outbox is incomplete (`result` is its request) or has failed. */
   wasCut(range: Uint8Array, result: WriteRequest | number): void;
@@ -185,7 +188,7 @@ export class SocketInternals {
     };
   }
 
-  /** If set, it serves the connections that are opened from now on. */
+  /** If set, connections that are opened from now on use these direct sockets. */
   get direct(): DirectSockets | undefined {
     return this.outbox.direct;
   }

@@ -34,7 +34,7 @@ import {
 const sliceWords = 3;
 /** One past the highest possible slice number. */
 const slicesEnd = 2 ** 52;
-/** A slice with a larger capacity is repacked when less than a fifth of it is used. */
+/** A slice whose capacity exceeds this is repacked when less than a fifth of it is used. */
 const capacityKept = 16;
 const sparseCellBytes = cellBytes + offsetBytes;
 

@@ -19,7 +19,10 @@ import {
 } from './store.ts';
 
 const rdbVersion = 4;
-/** The error rate halves with each sub-filter and hash function, and a double ends at 2^-1074. */
+/**
+ * Each further sub-filter or hash function halves the error rate, and the smallest positive double
+ * is 2^-1074.
+ */
 const halvingsMax = 1100;
 const headBytes = 20;
 const subFilterBytes = 53;

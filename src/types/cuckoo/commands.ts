@@ -252,7 +252,7 @@ function count(ctx: Context): void {
   ctx.reply.integer(root === 0 ? 0 : storeFor(ctx, 2).count(root));
 }
 
-/** Some commands have one error for a missing key and a key of another type. */
+/** Some commands return the same error for a missing key and for a key of another type. */
 function rootToChange(ctx: Context, error: string): number {
   const { arena } = ctx.keyspace;
   const ref = ctx.write(1);

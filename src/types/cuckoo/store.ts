@@ -1,7 +1,7 @@
 /**
  * A cuckoo filter (Fan et al., 2014) with 8-bit fingerprints. Each part is one sub-filter: an array
  * of buckets, in which 0 marks a free slot. An item has two candidate buckets in each sub-filter,
- * and either follows from the other and the fingerprint.
+ * and each can be computed from the other bucket and the fingerprint.
  *
  * (1) Bucket counts are powers of two that never decrease from one sub-filter to the next. A bucket
  *     number therefore also identifies the item's buckets in all older sub-filters.
@@ -91,7 +91,7 @@ export class CuckooStore extends PartStore {
     const at = this.#search(root, this.#fingerprint);
     if (at < 0) return false;
     this.cursor.setU8(at, 0);
-    // A loaded count may be too low.
+    // The item count of a loaded filter may be too low, so keep it from going negative.
     const items = Math.max(0, arena.f64(root, cuckooFields.items) - 1);
     arena.setF64(root, cuckooFields.items, items);
     this.increment(root, cuckooFields.deletes);
@@ -101,8 +101,9 @@ export class CuckooStore extends PartStore {
   }
 
   /**
-   * Moves fingerprints to older sub-filters, starting with the newest, and frees trailing ones that
-   * become empty. Unless `isThorough` is set, it stops at the first one that stays.
+   * Moves fingerprints to older sub-filters, starting with the newest, and frees trailing
+   * sub-filters that become empty. Unless `isThorough` is set, it stops at the first sub-filter
+   * that cannot be emptied.
    */
   compact(root: number, isThorough: boolean): void {
     for (let i = partCount(this.arena, root) - 1; i > 0; i--) {

@@ -8,7 +8,7 @@ export function isNumeric(kind: JsonKind): boolean {
 
 /**
  * Deep equality. The order of members does not matter, and an integer never equals a float. Members
- * are looked up in `stored`, so that must be the value in the arena if only one is.
+ * are looked up in `stored`, so if only one of the two values is in the arena, pass it as `stored`.
  */
 export function areEqual(stored: JsonNode, other: JsonNode): boolean {
   const { kind } = stored;

@@ -55,7 +55,7 @@ export function roundFloat(value: number, format: number): number {
 export function narrowText(value: number, format: number): string {
   const isWhole = format !== floatFormats.fp32 && Number.isInteger(value);
   if (format === floatFormats.fp64 || isWhole || value === 0) return floatText(value);
-  // A normal FP32 number whose shortest text has up to 6 digits rounds to that text at 6.
+  // Start at 6 digits for a normal FP32 number: rounding to 6 also finds any shorter text.
   const digitsMin = format === floatFormats.fp32 && Math.abs(value) >= 2 ** -126 ? 6 : 1;
   for (let digits = digitsMin; digits <= fp32DigitsMax; digits++) {
     const short = Number(value.toPrecision(digits));

@@ -13,7 +13,10 @@ export const documentBytesMax = 500 * 1024 * 1024;
 export const replyBytesMax = 1024 * 1024 * 1024;
 /** Nested filters and parentheses in a path. */
 export const pathNestingMax = 64;
-/** Matches, with their ancestors, that a command holds. JSON.GET and JSON.MGET hold none. */
+/**
+ * The matches that a command keeps in memory, including their ancestors. JSON.GET and JSON.MGET
+ * keep none.
+ */
 export const matchesMax = 2_000_000;
 /** The total text of those matches. It exceeds the document only if matches overlap. */
 export const matchedBytesMax = 1024 * 1024 * 1024;

@@ -56,7 +56,8 @@ export function locate(nodes: readonly JsonNode[], root = new Location()): Locat
 
 /**
  * Calls `edit` with a valid node for each match that `isWanted` accepts, and returns the results in
- * the order of the matches. Deeper matches come first, so no edit moves a match that is still due.
+ * the order of the matches. Deeper matches come first, so no edit moves a match that is yet to be
+ * edited.
  */
 export function editEach<T>(
   editor: JsonEditor,

@@ -87,8 +87,9 @@ export function indexLastMember(host: JsonHost, tree: number, name: Uint8Array):
 }
 
 /**
- * Removes one slot that leads from the hash to the leaf. If that slot was made for another name,
- * the probes of that name continue to the equal slot that stays.
+ * Removes one slot that matches the hash and the leaf. That slot may have been created for
+ * another name. This is harmless, because an identical slot remains, and lookups of the other name
+ * probe on to it.
  */
 export function unindexMember(
   { arena }: JsonHost,

@@ -118,7 +118,10 @@ export class JsonNode {
     return this.isTree ? this.host.arena.i32(this.ref, treeWords.format) : 0;
   }
 
-  /** Counts the nodes that keeping this one retains: itself, and ancestors not counted before. */
+  /**
+   * Returns the number of nodes that stay in memory if this one is kept: the node itself, and its
+   * ancestors that were not counted before.
+   */
   hold(): number {
     let count = 1;
     for (let node = this.parent; node !== undefined && !node.isHeld; node = node.parent) {

@@ -1,10 +1,11 @@
 /**
- * Validates JSON text and converts it to canonical text (text.ts). Syntax errors have the wording
- * of Redis's.
+ * Validates JSON text and converts it to canonical text (text.ts). Syntax errors use the same
+ * messages as Redis.
  *
  * The input is copied once and followed by a NUL byte, which no token can contain, so the scanning
  * loops need no bounds checks. Most clients send text that is already canonical; it is then only
- * read. Otherwise the runs between the deviations are copied to an output buffer.
+ * read. Otherwise the canonical parts are copied to an output buffer, and the parts between them
+ * are rewritten.
  */
 import { hexDigit } from '../../base/binary-float.ts';
 import { utf8Of } from '../../base/byte-text.ts';

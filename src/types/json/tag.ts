@@ -5,7 +5,10 @@ import type { JsonStore } from './store.ts';
 
 export const jsonTag = typeTag<JsonStore>(2);
 
-/** This is here because the bundler defers only the imports of modules that are loaded at start. */
+/**
+ * This function is in this file because the bundler can defer an import only if the importing
+ * module is loaded at start-up.
+ */
 export function loadPattern(source: string): deferred.Pattern | undefined {
   return deferred.compilePattern(source);
 }

@@ -188,7 +188,7 @@ export class PartStore implements TypeStore {
     for (const page of pagesOf(arena, root, part)) digest.mix(page, 0, page.length);
   }
 
-  /** Full pages are too large to move, which leaves each part's directory and last page. */
+  /** Full pages are too large to move, so only each part's directory and last page are moved. */
   *defragment(locate: Locator, mover: Relocator): Walk {
     const { arena } = this;
     for (let i = 0, root = locate(); root !== 0 && i < partCount(arena, root); i++) {

@@ -1,10 +1,10 @@
 /**
- * A merging t-digest (Dunning and Ertl, 2019) outside the arena, for the duration of one command.
- * A centroid is the mean and number of some adjacent observations. Centroids are small near both
- * ends of the distribution, so extreme quantiles are the most accurate.
+ * A merging t-digest (Dunning and Ertl, 2019) outside the arena, for the duration of one command. A
+ * centroid is the mean and number of some adjacent observations. Centroids are small near both ends
+ * of the distribution, so extreme quantiles are the most accurate.
  *
  * (1) The centroids are sorted by their means, which lie between `min` and `max`.
- * (2) They do not exceed the capacity, because no server could load the digest otherwise.
+ * (2) Their number does not exceed the capacity, because no server could load the digest otherwise.
  */
 
 /** The number of centroids that Redis allocates, which the RDB encoding includes. */
@@ -44,7 +44,7 @@ export class Centroids {
     this.total = total;
     this.min = Math.min(this.min, other.min);
     this.max = Math.max(this.max, other.max);
-    // A loaded count can be at the limit of what can be loaded.
+    // A loaded count may already be the largest that can be loaded, so it must not grow further.
     if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
     let scale = this.compression / (2 * Math.PI * total * Math.log(total));
     this.#join(other, scale);

@@ -29,8 +29,8 @@ export class Accumulator {
   secondary = 0;
   /** The number of samples that counted. */
   count = 0;
-  // For `twa`: the interval that the area covers, and whether (lastTime, secondary) is a sample
-  // before the bucket while `count` is 0.
+  // For `twa`: `firstTime` and `lastTime` bound the interval that the area covers. While `count` is
+  // 0, `hasPrevious` says whether (lastTime, secondary) is a sample before the bucket.
   firstTime: Time = 0;
   lastTime: Time = 0;
   hasPrevious = false;

@@ -76,7 +76,10 @@ export class Buckets {
     this.#fill(this.#isOpen ? this.#following(this.#start) : this.#firstOfRange(), last);
   }
 
-  /** The index after the last sample of the open bucket, by galloping from its sample `from`. */
+  /**
+   * Returns the index after the last sample of the open bucket. It uses an exponential search that
+   * starts at index `from`, which must be in the bucket.
+   */
   #endOfRun(batch: Samples, from: number): number {
     const { isReverse } = this.#query;
     let to = from + 1;

@@ -62,8 +62,8 @@ export class ChunkEncoder {
   }
 
   /**
-   * Appends a sample. Returns false if the chunk is full, lacks the room that `reserve` makes, or
-   * has a sample that is not earlier.
+   * Appends a sample. Returns false if the chunk is full, if `reserve` must be called first, or if
+   * the new sample is not later than the chunk's last sample.
    *
    * @hot bench/time-series.ts
    */
@@ -176,7 +176,10 @@ export class ChunkEncoder {
     }
   }
 
-  /** Writes the XOR of the split double and the one at word `at`. Returns the new window. */
+  /**
+   * Writes the XOR of the value in `doubleHalves` and the double at word `at`. Returns the new
+   * window.
+   */
   #writeValue(at: number, window: number): number {
     const low = doubleHalves[0] ^ this.#words[at];
     const high = doubleHalves[1] ^ this.#words[at + 1];
@@ -217,7 +220,7 @@ export class ChunkEncoder {
   }
 }
 
-/** The bits of a NaN depend on the processor, so all of them are stored as the same one. */
+/** The bits of a NaN depend on the CPU, so every NaN is stored with the same bit pattern. */
 function splitDouble(value: number): void {
   double[0] = value;
   if (!Number.isNaN(value)) return;

@@ -35,7 +35,10 @@ interface LinkedRule {
   readonly destination: number;
 }
 
-/** Links for a command that writes. An expired end is deleted, so that replicas see the same. */
+/**
+ * Returns the links for a write command. An expired source or destination is deleted, so that
+ * replicas see the same links.
+ */
 export function linksToWrite({ db, keyspace }: Context): Links {
   return new Links(keyspace.arena, (key, start, end) => keyspace.write(db, key, start, end));
 }

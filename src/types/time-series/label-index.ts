@@ -123,7 +123,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
     this.#update(database, root, 'remove');
   }
 
-  /** New series and new labels are reported through `add`, which spares every write a lookup. */
+  /** Does nothing. New series and labels are reported through `add`, so writes need no lookup. */
   changed(): void {}
 
   removing(database: number, ref: number): void {
@@ -188,7 +188,10 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   }
 }
 
-/** Different labels may share a term (1). `join` yields a string that retains no other. */
+/**
+ * Different labels may map to the same term, which (1) allows. `join` creates a flat string, which
+ * does not keep its source strings alive.
+ */
 function termOf(name: string, value: string): string {
   return [name, value].join('=');
 }

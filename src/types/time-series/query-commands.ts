@@ -189,7 +189,10 @@ function replyGroups(
   }
 }
 
-/** Starts the entry of a series: its labels, `lists` lists in RESP3, and its samples follow. */
+/**
+ * Starts the reply entry of a series. The caller then writes its labels, `lists` additional lists
+ * (only in RESP3), and its samples.
+ */
 function replyHead(reply: ReplyWriter, name: string, lists: number): void {
   if (reply.resp === 2) reply.array(3);
   reply.bulkText(name);

@@ -208,7 +208,7 @@ export class TimeSeriesReader implements TypeReader {
     }
   }
 
-  /** Older versions follow the extremes with a flag, as a string of one byte. */
+  /** In older versions, the minimum and maximum are followed by a flag, as a one-byte string. */
   *#skipResetByte(): Parser {
     const item = yield* this.#item();
     const isFlag = item instanceof Uint8Array && item.length === 1 && item[0] <= 1;

@@ -87,7 +87,7 @@ export class TimeSeriesWriter implements TypeWriter {
     const view = this.#view;
     const output = this.#output;
     const state = loadState(view, rule, new Accumulator('sum'));
-    // A loaded count can be at the limit of what can be loaded, and has grown since.
+    // A count that was loaded at the maximum may have grown since. Clamp it so that it loads again.
     state.count = Math.min(state.count, Number.MAX_SAFE_INTEGER);
     const { aggregator, count } = state;
     this.#text(destinationName(view, rule));

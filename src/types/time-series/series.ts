@@ -264,7 +264,10 @@ export class Series {
     samples.clear();
   }
 
-  /** Samples that overflow a chunk are split in half, so that further insertions find room. */
+  /**
+   * If the samples do not fit in one chunk, they are split into two halves, which leaves room for
+   * further insertions.
+   */
   #encode(root: number, { count, halves, values }: Samples, size: number): number[] {
     const encoder = this.#encoder;
     const isCompressed = this.arena.i32(root, rootWords.isCompressed) !== 0;

@@ -6,7 +6,10 @@
  * the next success is drawn from its geometric distribution.
  */
 
-/** After this many successes, the rest of an increment has its expected effect, in one step. */
+/**
+ * After this many successes, the remaining trials are replaced by their expected result, which is
+ * computed in one step.
+ */
 const drawsMax = 64;
 
 /**

@@ -17,8 +17,8 @@ import {
 } from '../probabilistic/layout.ts';
 
 /**
- * Doubles of the root. `random` is the state of the sketch's own generator. Entries from `owned` on
- * hold no item; it is below k only while the sketch is being loaded or freed.
+ * Doubles of the root. `random` is the state of the sketch's own generator. Entries from index
+ * `owned` on hold no item. `owned` is below k only while the sketch is being loaded or freed.
  */
 export const topKFields = { k: 1, width: 2, depth: 3, decay: 4, random: 5, owned: 6 } as const;
 export const bucketsPart = firstPart;

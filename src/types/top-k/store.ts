@@ -97,7 +97,10 @@ export class TopKStore extends PartStore {
     return (((bits ^ (bits >>> 16)) >>> 0) + 0.5) / 2 ** 32;
   };
 
-  /** Ties decide which item is displaced next. As in Redis, only the first step passes an equal. */
+  /**
+   * The order of ties decides which item is displaced next. As in Redis, an entry is swapped with a
+   * child of equal count only in the first step.
+   */
   #siftDown(from: number, k: number): void {
     const heap = this.#heap;
     for (let entry = from, child = 2 * from + 1; child < k; entry = child, child = 2 * child + 1) {

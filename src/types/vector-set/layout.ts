@@ -32,7 +32,7 @@ export const vectorWords = {
   /** Table of the elements. */
   elements: 15,
 } as const;
-/** Index of the count of nodes ever added in the root, counted in doubles. */
+/** The index, in doubles, of the root field that counts the nodes ever added. */
 export const addedIndex = 6;
 export const vectorRootBytes = 64;
 

@@ -171,6 +171,6 @@ export function project(arena: Arena, root: number, components: Float32Array): F
 /** Converts the result of a kernel to the distance that Redis reports. */
 export function reportedDistance({ quantization }: Vector, distance: number): number {
   if (distance === Number.POSITIVE_INFINITY) return Number.NaN;
-  // The rounding of integers can take the distance out of its range.
+  // Rounding to int8 can put the distance outside the range 0 to 2.
   return quantization === quantizations.int8 ? Math.min(2, Math.max(0, distance)) : distance;
 }

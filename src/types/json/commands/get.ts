@@ -86,7 +86,10 @@ function writeMatches(root: JsonNode, path: JsonPath, isFirst: boolean, out: Tex
   return true;
 }
 
-/** Writes an object with a member for each path. One JSONPath makes all members arrays. */
+/**
+ * Writes an object with a member for each path. If any path is a JSONPath, every member's value is
+ * an array of matches.
+ */
 function writePaths(root: JsonNode, paths: readonly string[], out: TextBuffer): void {
   const isLegacy = paths.every(isLegacyPath);
   for (const text of new Set(paths)) {

@@ -149,7 +149,7 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   checkGrowth(editor, growth);
   if (!isMerge && targets.length === 1) return () => editor.replace(targets[0], value);
   return () => {
-    // Deeper targets come first, so that no change removes a target that is still due.
+    // Deeper targets come first, so that no change removes a target that is yet to be changed.
     for (const location of [...new Set(locate(targets))].sort((a, b) => b.depth - a.depth)) {
       if (isMerge) mergePatch(editor, location, JsonNode.ofText(store.host, value));
       else editor.replace(location.find(editor)!, value);

@@ -93,7 +93,10 @@ export function integerAt({ args }: Context, index: number, fallback?: number): 
   return Number.isNaN(value) ? (fallback ?? fail(jsonErrors.notInteger)) : value;
 }
 
-/** The most that a container grows by when an entry is added or set, apart from that entry. */
+/**
+ * Returns an upper bound on the bytes that widening adds to a float array when an entry is added or
+ * set. The entry itself is not counted.
+ */
 export function wideningBytes(container: JsonNode): number {
   return container.floatFormat === 0 ? 0 : wideningMax * container.textBytes;
 }
