@@ -1,4 +1,6 @@
-/** Joins the rows of search with their handlers, and checks the number of arguments. */
+/**
+ * Pairs the command table rows of search with their handlers, and checks the number of arguments.
+ */
 import { asciiUpper } from '../../base/ascii.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -19,7 +21,7 @@ import { searchRows } from './rows.ts';
 import { suggestionHandlers } from './suggest/commands.ts';
 import { dictionaryHandlers } from './suggest/dictionary-commands.ts';
 
-/** The arity of each command, by its name without `ft.`, underscores and the lenient suffixes. */
+/** The arity of each command, by its name without `ft.`, underscores and `ifx` or `ifnx`. */
 const arities: Readonly<Record<string, number>> = {
   create: -5,
   restore: -4,
@@ -86,7 +88,7 @@ export function searchWork(engine: Engine): boolean {
   return indexerOf(engine).work();
 }
 
-/** Redis names these commands in upper case. */
+/** Adds the arity check. As in Redis, its error names the command in upper case. */
 function withArity(definition: CommandDefinition): CommandDefinition {
   const { name, run } = definition;
   const arity = arities[name.replace(/^_?ft\._?|ifn?x$/g, '')] ?? -1;

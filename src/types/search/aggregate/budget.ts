@@ -4,11 +4,11 @@ import type { Deadline } from '../execute/deadline.ts';
 import { type Row, valueBytes } from '../expression/value.ts';
 import { rowBytesMax } from './limits.ts';
 
-/** The bytes that can be processed in one unit of a deadline. */
+/** Processing this many bytes counts as one unit of work for a `Deadline`. */
 const bytesPerUnit = 16;
 
 export class Budget {
-  /** A cursor replaces it for each page. */
+  /** A cursor sets a new deadline for each page that it reads. */
   deadline: Deadline;
   heldBytes = 0;
 

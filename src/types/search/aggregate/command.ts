@@ -98,7 +98,7 @@ function cursorCommand(ctx: Context): void {
     fail('The index was dropped or rebuilt while the cursor was idle');
   }
   const cursor = cursors.find(ctx, id);
-  // A cursor stays with its index, even if the alias that named it now refers to another.
+  // A cursor keeps its index, even if the alias that was used now refers to another index.
   if (cursor === undefined && openIndex(ctx, args.text(2)) === undefined) return;
   if (Number.isNaN(id)) fail('Bad cursor ID');
   if (subcommand === 'READ') {
@@ -145,7 +145,7 @@ export function replyPage(ctx: Context, cursor: Cursor): void {
     replyResult(ctx.reply, page, presentation);
     ctx.reply.integer(hasMore ? id : 0);
   } finally {
-    // After an error the cursor could only continue with rows missing.
+    // An error also closes the cursor, because it could not continue without skipping rows.
     if (!hasMore) cursorsOf(ctx.keyspace).close(id);
   }
 }

@@ -33,7 +33,7 @@ export interface Cursor extends CursorContent {
 const orphansMax = 1024;
 const idMax = 2 ** 31 - 1;
 const cursorOverheadBytes = 16 * 1024;
-/** How much larger a request becomes when it is parsed, at most. */
+/** The largest factor by which the size of a request grows when it is parsed. */
 const parsedGrowth = 64;
 /** Cursors count towards `maxmemory`, so without this limit a reader could evict every key. */
 const maxmemoryShare = 1 / 4;
@@ -50,7 +50,10 @@ export class Cursors {
   bytes = 0;
   readonly #keyspace: Keyspace;
   readonly #byId = new Map<number, Cursor>();
-  /** The latest cursors that were closed with their index, so that their clients learn why. */
+  /**
+   * The IDs of the cursors that were most recently closed because their index was dropped or
+   * rebuilt. They are kept so that FT.CURSOR READ can report that reason.
+   */
   readonly #orphanedIds: number[] = [];
 
   constructor(keyspace: Keyspace) {
@@ -107,7 +110,7 @@ export class Cursors {
     cursor.usedAtMs = this.#keyspace.nowMs;
   }
 
-  /** Another user's cursor is not found. */
+  /** Returns undefined if the cursor is unknown, has expired, or belongs to another user. */
   find({ session }: Context, id: number): Cursor | undefined {
     const cursor = this.#byId.get(id);
     if (cursor === undefined || cursor.userName !== session.user?.name) return undefined;
@@ -123,7 +126,10 @@ export class Cursors {
     this.#byId.delete(id);
   }
 
-  /** Frees the cursors that are idle for too long or lost their index. Returns their number. */
+  /**
+   * Frees the cursors that have been idle for too long or whose index was closed. Returns the
+   * number of freed cursors.
+   */
   expire(): number {
     const { size } = this.#byId;
     for (const cursor of this.#byId.values()) {

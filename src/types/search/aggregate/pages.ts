@@ -1,10 +1,12 @@
 /**
  * The two sources of a cursor's pages.
  *
- * A pipeline that sorts, groups or uses scores runs at once, and its rows are kept. Any other keeps
- * only its matches and loads each page when it is read, so it can be larger than the memory limit.
- * With both, a document that matches throughout appears exactly once, and a deleted or expired one
- * no longer appears, except as part of a group.
+ * A pipeline that sorts, groups or uses scores runs to completion immediately, and `KeptPages`
+ * keeps its rows. For any other pipeline, `StreamedPages` keeps only the matches and loads each
+ * page when it is read, so the whole result can be larger than the memory limit.
+ *
+ * In both cases, a document that matches for the whole life of the cursor appears exactly once. A
+ * deleted or expired document no longer appears, except as part of a group.
  */
 import type { Context } from '../../../engine/context.ts';
 import { Query } from '../execute/query.ts';
@@ -51,7 +53,10 @@ export class KeptPages implements Pages {
   }
 }
 
-/** Changed documents are matched against the query again, for this many matches at a time. */
+/**
+ * The number of matches that `#recheck` covers in one call. It runs the query again on those whose
+ * documents have changed.
+ */
 const recheckedMax = 4096;
 
 export class StreamedPages implements Pages {

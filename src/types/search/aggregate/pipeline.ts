@@ -1,6 +1,6 @@
 /**
  * Runs the stages of a plan over rows from any source. Rows are pushed through a chain of
- * processors, so only sorting and grouping keep any.
+ * processors, so only the sorting and grouping stages keep rows in memory.
  */
 import { isTruthy, type Row, valueBytes } from '../expression/value.ts';
 import { Grouper } from './grouper.ts';
@@ -9,7 +9,7 @@ import type { Emit, Processor } from './processor.ts';
 import type { Resources } from './reducers.ts';
 import { Sorter } from './sorter.ts';
 
-/** The rows that a stage received and emitted, and its name in FT.PROFILE. */
+/** The number of rows that a stage received and emitted, and the stage's name in FT.PROFILE. */
 export interface StageCounts {
   readonly type: string;
   received: number;
@@ -54,7 +54,10 @@ export class Pipeline {
     this.#limiting = stages[last]?.kind === 'arrange' ? this.stages[last] : undefined;
   }
 
-  /** The number of result rows before the final SORTBY or LIMIT, as far as they were read. */
+  /**
+   * The number of rows that have reached the final SORTBY or LIMIT so far. Without such a step, it
+   * is the number of output rows.
+   */
   get total(): number {
     return this.#limiting?.received ?? this.#outputCount;
   }
@@ -85,7 +88,7 @@ function processorOf(stage: Stage, options: PipelineOptions, emit: Emit): Proces
   return {
     push(row) {
       row[target] = evaluate(row);
-      // The value counts while the row is in flight, because later steps can add more.
+      // Count the value's memory while later steps process the row, because they can add more.
       const bytes = valueBytes(row[target]);
       budget.hold(bytes);
       const isNeeded = emit(row);

@@ -2,9 +2,9 @@
  * Resolves the property names of a pipeline to the slots of its rows. A plan depends only on the
  * request and the index definition, so every shard of a cluster derives the same one.
  *
- * A source row has the slots of `fixedSlots`, then the given properties (scores and distances),
- * then the columns and the results of APPLY. GROUPBY starts new rows: its keys, its reducers,
- * and what it carries over.
+ * A source row has the slots of `fixedSlots`, then the properties that the source provides (scores
+ * and distances), then the columns and the results of APPLY. GROUPBY creates new rows, which hold
+ * the group's keys, the results of its reducers, and the values listed in `GroupStage.carried`.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { type Expression, termsProperty } from '../expression/expression.ts';
@@ -30,13 +30,17 @@ export const keyProperty = '__key';
 export interface Column {
   readonly slot: number;
   /**
-   * From dialect 3, a JSON path has two columns: `first` is its first value, also within an array,
-   * and `json` the text of all its matches. `all` is the list of a hash's names and values.
+   * In dialect 3 and later, a JSON path has two columns. `first` is the path's first match, or the
+   * first element if that match is an array. `json` is the JSON text of all matches. An `all`
+   * column is the list of a hash's field names and values.
    */
   readonly kind: 'key' | 'sortable' | 'stored' | 'first' | 'json' | 'all';
   readonly path: string;
   readonly field: Field | undefined;
-  /** False if only the reply needs it. It can then be loaded for the remaining rows alone. */
+  /**
+   * False if only the reply needs the column. It is then loaded only for the rows that reach the
+   * end of the pipeline.
+   */
   isComputedOn: boolean;
 }
 
@@ -97,7 +101,7 @@ export interface PlanInput {
 interface Property {
   readonly slot: number;
   column?: Column;
-  /** The column that the reply shows instead. */
+  /** The column of JSON text that the reply shows instead of this property's value. */
   json?: Pick<Column, 'isComputedOn' | 'slot'>;
   isHidden?: boolean;
 }
@@ -246,7 +250,10 @@ class Planner {
     this.#stages.push({ kind: 'arrange', keys: resolved, offset, limit });
   }
 
-  /** Returns the slot of a property. Sortable fields need no LOAD; others only if `mayLoad`. */
+  /**
+   * Returns the slot of a property. A sortable field is available without LOAD. Other fields are
+   * loaded implicitly only if `mayLoad` is set or after `LOAD *`.
+   */
   #resolve(name: string, mayLoad: boolean): number | undefined {
     let property = this.#properties.get(name);
     if (property === undefined && !this.#isGrouped) {

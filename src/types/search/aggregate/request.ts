@@ -15,7 +15,7 @@ export interface AggregateRequest {
   readonly addsScores: boolean;
   readonly withScores: boolean;
   readonly hasContent: boolean;
-  /** The leading count must be exact, even if LIMIT is satisfied earlier. */
+  /** The total at the start of the reply must be exact, so all rows are read despite LIMIT. */
   readonly countsAll: boolean;
   readonly cursor: CursorRequest | undefined;
 }

@@ -42,7 +42,7 @@ export function collect(
   });
   const { deadline } = budget;
   tolerating(deadline, () => feed(pipeline.push));
-  // A partial result still has to be sorted and grouped, so that gets the same time again.
+  // A partial result still has to be sorted and grouped, so that work gets a new full timeout.
   if (deadline.allowsPartial) budget.deadline = deadlineFor(ctx, options);
   tolerating(budget.deadline, () => pipeline.finish());
   const warnings = [...new Set([...deadline.warnings, ...budget.deadline.warnings])];

@@ -21,7 +21,7 @@ export class ValueMap<Item> {
   }
 }
 
-/** The prefix of a list is not a byte, so no string has the same identity. */
+/** A list's identity starts with a character above 0xff, so it cannot equal any byte string. */
 function identityOf(value: Value): string | number | null {
   return isList(value) ? `\u0100${encoded(value)}` : value;
 }

@@ -7,7 +7,7 @@ import { indexerOf } from './indexer.ts';
 
 /** In a database with at most this many keys, a command builds an index at once. */
 export const immediateKeysMax = 200;
-/** The same for a command that cannot wait. */
+/** The same limit for a command that cannot block, as in a transaction or script. */
 const unblockableKeysMax = 10_000;
 
 /**

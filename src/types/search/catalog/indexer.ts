@@ -1,9 +1,10 @@
 /**
- * Keeps the content of all indexes in agreement with the keys.
+ * Keeps the content of all indexes in sync with the keys.
  *
- * Changed keys are queued, and indexed when the command, transaction or script ends or before a
- * query, whichever comes first. By then a key has its final value and TTL. Building, reclaiming and
- * deleting the documents of a large index happen in the background, in slices.
+ * Changed keys are queued. They are indexed when the command, transaction or script ends, or before
+ * the next query if that comes first. By then a key has its final value and TTL. Building an index,
+ * reclaiming its stale postings and deleting the documents of a large index are done in the
+ * background, in short time slices.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import type { Engine } from '../../../engine/engine.ts';
@@ -46,16 +47,19 @@ class Indexer implements KeyObserver {
   #database = 0;
   /** The indexes that clients wait for. */
   readonly #awaited = new Set<IndexEntry>();
-  /** Includes the purges that their index has lost, until their clients have been told. */
+  /** The running purges. A purge that was aborted stays here until its clients are notified. */
   readonly #purges = new Map<Purge, IndexEntry>();
   readonly #emptied = new WeakSet<IndexEntry>();
-  /** The index with which the next slice starts, so that a long build delays no other. */
+  /**
+   * The position of the index that was maintained last. Indexes take turns, so that one long build
+   * does not delay the others.
+   */
   #turn = 0;
 
   constructor(engine: Engine) {
     this.#engine = engine;
     this.catalog = catalogOf(engine.keyspace);
-    // Only state that exists is saved.
+    // Create the auxiliary state now, because it is saved only if it exists.
     engine.keyspace.auxiliary.of(auxiliaryKind('search')!);
   }
 
@@ -128,7 +132,7 @@ class Indexer implements KeyObserver {
     if (isCurrent(entry)) return content;
     if (entry.purge !== undefined) return undefined;
     if (keyspace.databases[entry.database].size <= keysMax) this.#catchUp(entry, () => false);
-    // Each waiting client would add another slice to the turn.
+    // Only the first waiting client runs a slice. Otherwise each would lengthen the turn.
     else if (!this.#awaited.has(entry)) this.#catchUp(entry, this.#slice());
     return isCurrent(entry) ? content : undefined;
   }
@@ -156,8 +160,9 @@ class Indexer implements KeyObserver {
 
   /**
    * Starts to delete the documents of a current index in the background, and keeps the index.
-   * Returns false if the caller must delete them: there are few, or they were written during an
-   * earlier call's work, which could otherwise repeat forever.
+   * Returns false if the caller must delete them itself. That is the case if there are few
+   * documents, or if this method has already emptied the index once. The remaining documents were
+   * then written during that purge, and starting another purge each time might never end.
    */
   empty(entry: IndexEntry): boolean {
     if (!this.mayPurge(entry) || this.#emptied.has(entry)) return false;
@@ -206,7 +211,10 @@ class Indexer implements KeyObserver {
     return deleted;
   }
 
-  /** The script debugger restores the list of observers after it has run FT.CREATE. */
+  /**
+   * Registers the observers again. After the script debugger has run FT.CREATE, it restores the
+   * earlier list of observers, which may lack them.
+   */
   #observe(): void {
     const { observers } = this.#engine.keyspace;
     observers.add(this.catalog);
@@ -344,7 +352,10 @@ function isCurrent({ content, purge, scan }: IndexEntry): boolean {
   return content !== undefined && scan === undefined && purge === undefined && !content.hasExpired;
 }
 
-/** Leaves room for a scan to give every document another ID. */
+/**
+ * True if the index has used 3/4 of its document IDs. The remaining IDs leave room for a scan to
+ * give every document a new one.
+ */
 function hasUsedItsIds({ content }: IndexEntry): boolean {
   return content !== undefined && content.documents.lastId > endId - endId / 4;
 }

@@ -21,7 +21,10 @@ import { includesKey, mayRead } from './permissions.ts';
  * numbers are integers.
  */
 export type Item = string | number | readonly Item[] | Pairs;
-/** A map, whose undefined values are omitted; or a `$double` or a `$bulk` string. */
+/**
+ * A map, whose undefined values are omitted from the reply. An object with the key `$double` or
+ * `$bulk` stands for a double or a bulk string instead.
+ */
 export interface Pairs {
   readonly [name: string]: Item | undefined;
 }
@@ -60,7 +63,7 @@ export function failuresOf(ctx: QueryContext, { failures }: SearchIndex): Item[]
     }));
 }
 
-/** Redis replies with simple strings, which cannot hold line breaks. */
+/** Writes a simple string, as Redis does, or a bulk string if the name contains a line break. */
 export function replyName(reply: ReplyWriter, name: string): void {
   if (/[\r\n]/.test(name)) reply.bulkText(name);
   else reply.simple(name);
@@ -229,7 +232,7 @@ function reclaimingOf({ sweeper }: SearchIndex): Pairs {
 }
 
 function errorsOf(ctx: QueryContext, { count, last }: FailureCount): Pairs {
-  // The reason can quote the value.
+  // The reason can quote the key's value, so it is shown only to users who may read the key.
   const shown = last !== undefined && mayRead(ctx, last.key) ? last : undefined;
   return {
     'indexing failures': count,

@@ -9,7 +9,10 @@ export function mayRead({ db, session: { user } }: QueryContext, key: string): b
   return user === undefined || user.isFree || user.mayRead(latin1Bytes(key), db.index);
 }
 
-/** In a cluster a query covers only some of the keys that the user may read. */
+/**
+ * True if the query covers the key. In a cluster, a query may cover only some of the keys that the
+ * user may read.
+ */
 export function includesKey(ctx: QueryContext, key: string): boolean {
   return ctx.includes?.(latin1Bytes(key), 0, key.length) ?? mayRead(ctx, key);
 }
@@ -35,7 +38,10 @@ export function writeTest({
   };
 }
 
-/** A TEMPORARY index deletes its documents later, whichever keys they have by then. */
+/**
+ * Requires write access to all keys. A TEMPORARY index deletes its documents when it expires, and
+ * their keys are not known in advance.
+ */
 export function checkMayWriteAll({ session: { user } }: Context): void {
   if (user === undefined || user.selectors.some((one) => one.hasFullAccess(access.write))) return;
   fail('NOPERM A TEMPORARY index deletes keys, so it needs write access to all keys');

@@ -1,11 +1,11 @@
 /**
- * A resumable walk over the documents of an index that is being dropped with them.
+ * A resumable walk that deletes the documents of an index before the index is dropped.
  *
  *   checking (if the user is restricted) ──▶ deleting ──▶ the index is dropped
  *
- * (1) The definition is dropped last. A restart, failover or backup in between finds an index that
- *     agrees with the remaining keys, and repeating the command finishes the work.
- * (2) Nothing is deleted unless everything may be.
+ * (1) The definition is dropped last. After a restart, failover or backup during the purge, the
+ *     index is consistent with the remaining keys, and repeating the command finishes the work.
+ * (2) No document is deleted unless the user may delete all of them.
  * (3) A key that is written meanwhile has a higher ID or is no longer a document, so it is kept.
  */
 import { endId, type IdCursor } from '../index/reader.ts';
@@ -15,7 +15,8 @@ export interface PurgeOptions {
   /** The test of a restricted user's permissions. */
   readonly mayDelete?: ((key: string) => boolean) | undefined;
   /**
-   * The index stays usable. In a cluster, it is dropped when all shards have deleted their keys.
+   * Deletes only the documents, and the index stays usable. A cluster uses this, and drops the
+   * index after all shards have deleted their keys.
    */
   readonly keepsIndex?: boolean;
   ended?(error: string | undefined): void;

@@ -32,7 +32,10 @@ import type { IndexDefinition } from '../schema/definition.ts';
 import { type Knn, knnOf, nearest } from './nearest.ts';
 import { queryShards, type Shard, sumOf, warningsOf } from './query.ts';
 
-/** It has what the plan depends on, because a coordinator without slots may lack the index. */
+/**
+ * One shard's result. It includes the definition and the other inputs of the plan, because a
+ * coordinator without slots may not have the index.
+ */
 interface AggregatePart extends Result {
   readonly definition: IndexDefinition;
   readonly yields: readonly string[];
@@ -72,7 +75,10 @@ export function aggregate(running: Context, profiling?: ProfileRequest): void {
   });
 }
 
-/** A KNN query has no steps on the shards, because they do not know which of their rows match. */
+/**
+ * Divides the stages between the shards and the coordinator. For a KNN query the shards run no
+ * stages, because a shard does not know which of its rows are among the K nearest overall.
+ */
 function split({ stages }: Plan, knn: Knn | undefined): Record<'shard' | 'merge', Stage[]> {
   const blocking = stages.findIndex(({ kind }) => kind !== 'expression');
   const at = knn ? 0 : blocking < 0 ? stages.length : blocking;
@@ -119,7 +125,7 @@ function mergeRows(
     countsAll,
     feed: (emit) => rows.every((row) => emit(row)),
   });
-  // The total is the input of the last SORTBY or LIMIT, which the shards may have reduced.
+  // The total counts the rows before the last SORTBY or LIMIT, and shards may have dropped some.
   const last = shard.at(-1);
   const isReduced =
     last?.kind === 'arrange' &&
@@ -164,7 +170,10 @@ export function hybrid(running: Context, profiling?: ProfileRequest): void {
   });
 }
 
-/** The engine reuses its context, and the reply is written after the handler has returned. */
+/**
+ * Copies the context. The reply is written after the handler has returned, when the engine may
+ * already have reused the original.
+ */
 function detached({ args, command, db, engine, reply, session }: Context): Context {
   const { bounds, bytes, count } = keepArgs(command, args);
   const ctx = new Context(engine, new Args());

@@ -4,9 +4,10 @@
  *   synchronize ──▶ delete the documents (DD) ──▶ run it on the leader ──▶ synchronize ──▶ reply
  *
  * (1) The leader is the owner of slot 0. It orders concurrent changes and decides the reply.
- * (2) Nothing changes unless all shards are reachable at the start, and the reply is not a success
- *     unless all of them have the change.
- * (3) An index is dropped after its documents, so that repeating a failed command finishes it.
+ * (2) Nothing changes unless all shards are reachable at the start. The command reports success
+ *     only if all shards have the change.
+ * (3) An index is dropped after its documents, so that repeating a failed command finishes the
+ *     work.
  */
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
@@ -39,7 +40,7 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     const { dirty } = engine.stats;
     local(ctx);
     if (engine.stats.dirty === dirty) return;
-    // The dictionary commands rely on being propagated unchanged, which the version would prevent.
+    // Propagating the version disables the default propagation, which dictionary commands use.
     if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
     advanceVersion(ctx);
     if (role === 'alone') synchronizerOf(engine).suspect();
@@ -102,7 +103,7 @@ class Change {
       }
       const deletes = deletesDocuments(entry, command, this.#words.slice(2));
       if (typeof deletes === 'string') return this.#end({ is: 'error', text: deletes });
-      // The second pass finds the keys that moved to a shard after its first one.
+      // The second PURGE deletes keys that migrated to a shard after that shard's first PURGE.
       const passes = [...(this.#user.length > 0 ? ['CHECK'] : []), 'PURGE', 'PURGE'];
       this.#purge(deletes ? passes : [], entry.definition.name, () => {
         this.#runOn(leaders[0], [command, entry.definition.name, '_FORCEKEEPDOCS']);
@@ -139,7 +140,10 @@ class Change {
     });
   }
 
-  /** READONLY comes from a primary that has just become a replica. */
+  /**
+   * Retries after TRYAGAIN and READONLY, and replies with any other error. READONLY comes from a
+   * primary that has just become a replica.
+   */
   #fail(text: string, again: () => void): void {
     // As on one server, a client waits for a build however long it takes.
     if (!text.startsWith(building)) this.#attempts++;

@@ -17,7 +17,10 @@ import { queryShards, type Shard, sumOf } from './query.ts';
 interface Part {
   readonly definition: IndexDefinition;
   readonly documentCount: number;
-  /** Undefined in a node's second part, whose sizes its first one has counted. */
+  /**
+   * Undefined in the extra part that a node sends for the keys it is importing, because the node's
+   * main part already includes those sizes.
+   */
   readonly description: Pairs | undefined;
 }
 
@@ -62,7 +65,9 @@ function collect({ ctx, entry, index, scope }: Shard): Part {
   return { definition: entry.definition, documentCount, description };
 }
 
-/** Combines items of one shape. Of texts, it takes the first that reports something. */
+/**
+ * Combines items that have the same structure. For strings, it takes the first that is not 'N/A'.
+ */
 function combine(name: string, items: readonly Item[]): Item {
   const [first] = items;
   if (typeof first === 'number') {

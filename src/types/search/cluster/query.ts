@@ -2,7 +2,8 @@
  * Runs a query on one index in all shards.
  *
  * (1) Results are merged only if all shards have the same definitions. Otherwise the coordinator
- *     repairs them and repeats the query, so a shard that lacks an index is never an empty part.
+ *     synchronizes the definitions and repeats the query, so a shard that lacks the index is never
+ *     mistaken for a shard without matches.
  * (2) The query waits while a shard is building the index.
  */
 import type { Context } from '../../../engine/context.ts';
@@ -32,7 +33,10 @@ export interface IndexQuery<Result> {
   finish(results: readonly Result[], reply: ReplyWriter): void;
 }
 
-/** An error counts only if the stamps agree, because an outdated schema can be its cause. */
+/**
+ * One shard's response. Its error is reported only if all shards have the same stamp, because an
+ * outdated schema could have caused the error.
+ */
 interface Part<Result> {
   readonly stamp: Stamp;
   readonly result?: Result;

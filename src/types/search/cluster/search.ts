@@ -52,7 +52,7 @@ function collect({ ctx, index }: Shard, request: SearchRequest): Part {
   return { ...result, rows, knn, divisor: query.divisor, profile };
 }
 
-/** The sort is stable, so that the pages of equal matches do not overlap. */
+/** The sort is stable, so that matches with equal rank do not appear on more than one page. */
 function merge(parts: readonly Part[], { count, offset, sortBy }: SearchRequest): SearchResult {
   const { knn } = parts[0];
   const highest = Math.max(...parts.map(({ divisor, total }) => (total > 0 ? divisor : 0)));

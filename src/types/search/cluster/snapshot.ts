@@ -1,7 +1,7 @@
 /**
- * All definitions of a node as JSON, and how another node adopts them. Adopting changes only what
- * differs, through the ordinary commands, so unchanged indexes keep their content and replicas and
- * the AOF receive the changes as usual.
+ * Exports all definitions of a node as JSON, and applies them on another node. `adopt` changes only
+ * what differs, and uses the ordinary commands to do so. Unchanged indexes therefore keep their
+ * content, and replicas and the AOF receive the changes as usual.
  */
 import { asciiLower } from '../../../base/ascii.ts';
 import { latin1Bytes } from '../../../base/bytes.ts';

@@ -1,6 +1,7 @@
 /**
- * Identifies the state of a node's definitions (indexes, aliases, synonyms and dictionaries), and
- * orders the states of different nodes. docs/internals/search-cluster.md has the reasons.
+ * A stamp identifies the state of a node's definitions (indexes, aliases, synonyms and
+ * dictionaries). Comparing stamps shows which node has the newer state.
+ * docs/internals/search-cluster.md explains the design.
  */
 import type { Context } from '../../../engine/context.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
@@ -10,8 +11,8 @@ import { creationCommands } from '../storage/rewrite.ts';
 import { dictionariesOf } from '../suggest/dictionary-commands.ts';
 
 /**
- * FLUSHDB removes definitions from one node without a new version, so the other two parts are
- * needed to notice it.
+ * FLUSHDB removes definitions from one node without changing the version, so `count` and `digest`
+ * are needed to detect that.
  */
 export type Stamp = readonly [version: number, count: number, digest: number];
 
@@ -29,7 +30,7 @@ export function stampOf(keyspace: Keyspace): Stamp {
   return [version, entries.length + names.length, digest];
 }
 
-/** Positive if `a` replaces `b`. */
+/** Positive if the definitions with stamp `a` should replace those with stamp `b`. */
 export function compareStamps(a: Stamp, b: Stamp): number {
   return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 }
@@ -40,8 +41,8 @@ export function isStamp(value: unknown): value is Stamp {
 }
 
 /**
- * Gives the definitions a new version. It follows the clock, so that it also exceeds the versions
- * from before a FLUSHALL.
+ * Gives the definitions a new version. The version is derived from the clock, so that it also
+ * exceeds the versions from before a FLUSHALL.
  */
 export function advanceVersion(ctx: Context): void {
   const { keyspace, nowMs } = ctx;

@@ -1,4 +1,4 @@
-/** FT._SYNC, with which the nodes of a cluster compare and copy their definitions. */
+/** FT._SYNC, which the nodes of a cluster use to compare and copy their definitions. */
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { immediateKeysMax } from '../catalog/access.ts';
@@ -28,7 +28,7 @@ export function syncCommand(ctx: Context): void {
   } else if (action === 'ADOPT' && args.count >= 3) {
     const snapshot = parseSnapshot(args.text(2), keyspace);
     const order = compareStamps(snapshot.stamp, stampOf(keyspace));
-    // The definitions of a node without slots may come from another cluster.
+    // A node without slots also adopts older definitions: its own may be from another cluster.
     if (order > 0 || (order < 0 && shards.firstSlot === undefined)) {
       adopt(ctx, snapshot, keywordAt(args, 3) === 'SKIPINITIALSCAN');
     }
@@ -55,8 +55,8 @@ function repeat(ctx: Context, action: string): void {
 }
 
 /**
- * FT._SYNC CHECK|PURGE index [user]: checks that the user may delete this shard's documents, and
- * with PURGE deletes them. `index` may be missing, which the command that drops it reports.
+ * FT._SYNC CHECK|PURGE index [user]: checks that the user may delete this shard's documents. PURGE
+ * also deletes them. A missing index is not an error here; the command that drops it reports that.
  */
 function purge(ctx: Context, deletes: boolean): void {
   const { args, db, engine } = ctx;

@@ -1,8 +1,10 @@
 /**
- * Copies the newest definitions in the cluster to all primaries: around each change, when a query
- * finds that shards differ, and in the background when the set of primaries changes.
+ * Copies the newest definitions in the cluster to all primaries. This happens before and after each
+ * change, when a query finds that shards differ, and in the background when the set of primaries
+ * changes.
  *
- * (1) Only a node that owns slots is a source of definitions, and only its failure is an error.
+ * (1) Definitions are copied only from nodes that own slots. A failure of a node without slots is
+ *     not an error.
  * (2) Copying is idempotent, so any number of nodes may do it at once.
  */
 import { latin1 } from '../../../base/bytes.ts';
@@ -36,7 +38,7 @@ export class Synchronizer {
   problem: string | undefined;
   readonly #engine: Engine;
   readonly #shards: Shards;
-  /** The primaries when they last all had the same definitions, as far as this node knows. */
+  /** The set of primaries at the last time that this node knew them to be in sync. */
   #members: string | undefined;
   #isRepairing = false;
   #nextCheckMs = 0;
@@ -46,7 +48,7 @@ export class Synchronizer {
     this.#shards = engine.cluster!.shards();
   }
 
-  /** Some primary may lack the current definitions. */
+  /** Records that some primary may lack the current definitions, so that `watch` checks them. */
   suspect(): void {
     this.#members = undefined;
   }

@@ -27,7 +27,7 @@ export function tagValues(ctx: Context): void {
 }
 
 export function spellcheck(ctx: Context): void {
-  // Each list holds a dictionary's name, which is resolved once the shard's stamp is known.
+  // Each set holds only a dictionary's name. A shard looks it up after computing its stamp.
   const request = parseSpelling(ctx, new QueryOptions(searchSettings(ctx)), (n) => new Set([n]));
   queryShards<SpellingResult>(ctx, {
     collect(shard) {
@@ -40,7 +40,10 @@ export function spellcheck(ctx: Context): void {
   });
 }
 
-/** A word is misspelled only if no shard has it. Without the others, all lists have one order. */
+/**
+ * A word is misspelled only if no shard has it. After the other words are removed, the lists of all
+ * shards have the same words in the same order.
+ */
 function mergeSpelling(parts: readonly SpellingResult[]): SpellingResult {
   const unknown = parts.map(({ corrections }) => new Set(corrections.map(({ word }) => word)));
   const lists = parts.map(({ corrections }) =>

@@ -1,6 +1,6 @@
 /**
- * The second step of FT.SEARCH: runs the request on one index and returns plain rows, which refer
- * to nothing in the index. The rows of several shards can be merged by score or sort key.
+ * The second step of FT.SEARCH: runs the request on one index and returns rows of plain data,
+ * without references into the index. The rows of several shards can be merged by score or sort key.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { numberText } from '../expression/value.ts';
@@ -32,12 +32,12 @@ export interface SearchResult {
   readonly warnings: readonly string[];
 }
 
-/** A selected match, with what only the matchers know about it. */
+/** A selected match, with the details that are available only from the matchers. */
 interface Match {
   readonly id: number;
   score: number;
   explanation?: Explanation;
-  /** The rarity of each term that matched. */
+  /** The rarity (inverse document frequency) of each term that matched. */
   terms?: ReadonlyMap<string, number>;
 }
 
@@ -76,7 +76,7 @@ class Collector {
     const matches = this.#select().slice(this.#request.offset);
     const total = query.count;
     const rows: ResultRow[] = [];
-    // A partial result is of no use without its rows, so reading them gets the same time again.
+    // A partial result is useless without its rows, so reading them gets a new full timeout.
     if (query.deadline.allowsPartial) query.deadline.restart();
     try {
       this.#describe(matches);
@@ -171,7 +171,10 @@ class Collector {
     return (id) => this.#query.distance(number, id);
   }
 
-  /** Adds what was not needed for ranking, and is cheaper to compute for the selected matches. */
+  /**
+   * Adds the scores, explanations and terms that ranking did not need. It is cheaper to compute
+   * them only for the selected matches.
+   */
   #describe(matches: Match[]): void {
     const query = this.#query;
     const { explainsScores, hasContent, sortBy, withScores } = this.#request;
@@ -250,7 +253,7 @@ class Collector {
     const field =
       this.#index.field(source) ?? definition.fields.find(({ path }) => path === source);
     const request = this.#request;
-    // An option without FIELDS applies to the fields of the other one.
+    // If only one of HIGHLIGHT and SUMMARIZE has FIELDS, the other uses the same fields.
     const listed = request.highlighting?.fields ?? request.summarizing?.fields;
     const pick = <Option extends { fields?: readonly string[] }>(option: Option | undefined) =>
       ((option?.fields ?? listed)?.includes(field?.name ?? source) ?? true) ? option : undefined;

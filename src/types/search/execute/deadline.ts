@@ -20,7 +20,7 @@ export class Deadline {
   #endUs = 0;
   #units = unitsPerCheck;
 
-  /** A `timeoutMs` of 0 stands for the longest time. */
+  /** A `timeoutMs` of 0 selects the maximum, `timeoutMsMax`. */
   constructor(monotonicUs: () => number, timeoutMs: number, allowsPartial: boolean) {
     this.allowsPartial = allowsPartial;
     this.#monotonicUs = monotonicUs;

@@ -92,7 +92,7 @@ function marked(text: string, { hits, start, end }: Span, tags: Highlighting | u
   return result + text.slice(at, end);
 }
 
-/** A fragment scores the rarity of each different term in it. */
+/** Groups hits into fragments. A fragment's score is the sum of its distinct terms' rarities. */
 function fragmentsOf(hits: readonly Hit[]): Fragment[] {
   const fragments: Fragment[] = [];
   const seen = new Set<string>();

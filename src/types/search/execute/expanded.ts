@@ -50,7 +50,10 @@ function replyScalar(reply: ReplyWriter, text: string, start: number): number {
   return start + word.length;
 }
 
-/** A shard's result is not a reply, so there the protocol does not matter. */
+/**
+ * Fails if FORMAT EXPAND is used without RESP3. A shard skips the check, because its result goes to
+ * the coordinator and not to the client.
+ */
 export function checkFormat(
   { engine, reply, session }: Context,
   options: { format: string },

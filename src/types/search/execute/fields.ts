@@ -22,7 +22,7 @@ export class FieldReader {
     this.#isExpanded = format === 'EXPAND';
   }
 
-  /** The whole document. A hash field has its name from the schema if it has one there. */
+  /** All fields of the document, except its language, payload and score fields. */
   entries(document: StoredDocument): [string, FieldValue][] {
     const entries = document.entries();
     if (this.#isJson) return this.#listsMatches ? [['$', `[${entries[0][1]}]`]] : entries;

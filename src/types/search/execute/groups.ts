@@ -10,7 +10,7 @@ const scannedChildrenMax = 12;
 
 abstract class Group extends Matcher {
   protected readonly deadline: Deadline;
-  /** Starts with the children that match the current document, after `gather`. */
+  /** After `gather`, the first entries are the children that match the current document. */
   protected readonly hits: Matcher[];
   #merged = new Int32Array(0);
 
@@ -44,7 +44,7 @@ abstract class Group extends Matcher {
     return total;
   }
 
-  /** Merges a child's positions into the first `total` ones, from the back. */
+  /** Merges a child's positions into the first `total` entries of `#merged`, working backwards. */
   #merge(child: Matcher, total: number): number {
     const count = child.readPositions();
     if (total + count > this.#merged.length) {
@@ -144,8 +144,8 @@ export class Intersection extends Group {
 }
 
 /**
- * With `scoresFirst`, only the first matching child scores. That is how the expansions of a pattern
- * count as one term.
+ * With `scoresFirst`, only the first matching child contributes to the score. This makes the
+ * expansions of a pattern count as one term.
  */
 export function unionOf(
   children: readonly Matcher[],

@@ -103,8 +103,8 @@ export class TermMatcher extends Matcher {
 }
 
 /**
- * How a condition without terms scores: like a term that occurs once, like that but not in BM25STD,
- * or not at all.
+ * How a condition without terms contributes to the score. 'term' scores like a term that occurs
+ * once. 'range' does the same, except that it scores 0 with BM25STD. 'none' always scores 0.
  */
 export type Contribution = 'term' | 'range' | 'none';
 
@@ -171,7 +171,7 @@ export class NotMatcher extends Matcher {
   }
 }
 
-/** Yields the IDs of a cursor. The child adds to the score of those that it matches too. */
+/** Yields the IDs of a cursor. If the child also matches an ID, it adds to that ID's score. */
 export class OptionalMatcher extends Matcher {
   readonly #ids: IdCursor;
   readonly #child: Matcher;

@@ -15,7 +15,7 @@ import type { QueryContext } from './query-context.ts';
 
 export interface ProfileRequest {
   readonly kind: 'SEARCH' | 'AGGREGATE' | 'HYBRID';
-  /** LIMITED: the children of unions are only counted. */
+  /** LIMITED: the profile shows the number of a union's children instead of listing them. */
   readonly isLimited: boolean;
   /** The position of the first argument after QUERY. */
   readonly queryAt: number;
@@ -26,7 +26,10 @@ export interface QueryProfile {
   readonly parsingUs: number;
   readonly planningUs: number;
   readonly warning: string | undefined;
-  /** The tree in pre-order, because it can be deeper than a shard's result may be. */
+  /**
+   * The tree as a flat list in pre-order, because it could exceed the nesting limit of a shard's
+   * result.
+   */
   readonly iterators: readonly IteratorProfile[];
   readonly stages: readonly StageProfile[];
 }

@@ -30,7 +30,7 @@ export class Proximity {
     this.#ats = new Int32Array(children.length);
   }
 
-  /** All children must stand at the same document. */
+  /** True if the parts are close enough. All children must be positioned at the same document. */
   holds(): boolean {
     const children = this.#children;
     let parts = 0;
@@ -91,7 +91,7 @@ export class Proximity {
   }
 }
 
-/** The smallest distance between two lists of positions. The search ends at adjacent words. */
+/** The smallest distance between two lists of positions. It stops early at a distance of 1 or 0. */
 export function closestDistance(
   left: Int32Array,
   leftCount: number,

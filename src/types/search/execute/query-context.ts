@@ -5,6 +5,6 @@ import type { KeyScope } from '../../../engine/fan-out.ts';
 
 export interface QueryContext extends Pick<Context, 'db' | 'engine' | 'keyspace'> {
   readonly session: { readonly user: User | undefined };
-  /** The keys that the query covers. It includes the test of the user's key patterns. */
+  /** Tests whether the query covers a key. The test includes the user's ACL key patterns. */
   readonly includes?: KeyScope['includes'];
 }

@@ -4,8 +4,8 @@
  *
  * (1) Only live documents that the user may read are yielded.
  * (2) A query is valid until the command returns.
- * (3) A result is complete, or there is an error, or the caller allowed partial results and
- *     `warnings` says why it is not.
+ * (3) A query that cannot produce a complete result fails, unless the caller allowed partial
+ *     results. In that case `warnings` says why the result is incomplete.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { access } from '../../../engine/acl/selector.ts';
@@ -35,7 +35,7 @@ export class Query {
   readonly yields: readonly string[];
   readonly deadline: Deadline;
   readonly profiler: Profiler | undefined;
-  /** What scores are divided by: the highest one with BM25STD.NORM. */
+  /** Scores are divided by this number. It is the highest score with BM25STD.NORM, otherwise 1. */
   readonly divisor: number = 1;
   readonly #documents: Documents;
   readonly #planner: Planner;
@@ -51,7 +51,7 @@ export class Query {
     this.tree = expandQuery(index, text, { options, deadline });
     this.profiler?.parsed();
     index.countDialect(options.dialect);
-    // Expansion may have loaded a stemmer, which is not the query's fault.
+    // Expansion may have loaded a stemmer, and that time should not count towards the timeout.
     deadline.restart();
     const scoring = new Scoring(index, options);
     const isReadable = readableSlots(ctx, index, deadline);

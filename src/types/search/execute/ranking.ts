@@ -16,7 +16,10 @@ export function compareSortKeys(a: SortKey, b: SortKey, isDescending: boolean): 
 export class TopByNumber {
   /** A binary heap with the worst entry first. */
   #ranks = new Float64Array(16);
-  /** The IDs, negated if the lower one wins a tie, so that the higher value always does. */
+  /**
+   * The IDs, for breaking ties. They are negated if the lower ID should win, so that the higher
+   * stored value always wins.
+   */
   #ties = new Int32Array(16);
   #size = 0;
   readonly #capacity: number;
@@ -91,7 +94,10 @@ interface TextEntry {
   readonly key: SortKey;
 }
 
-/** Keeps the IDs with the first keys. It collects candidates and drops the worse half at once. */
+/**
+ * Keeps the IDs whose keys sort first. It collects twice as many candidates as it needs, and then
+ * drops the worse half in one step.
+ */
 export class TopByText {
   /** The bytes of the keys that are kept. */
   bytes = 0;

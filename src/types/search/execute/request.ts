@@ -151,7 +151,7 @@ function parseSort(request: SearchRequest, args: Args, at: number): number {
   return direction === 'ASC' || direction === 'DESC' ? at + 2 : at + 1;
 }
 
-/** Of several fields with one name, the first is returned. */
+/** If several fields have the same name, only the first is returned. */
 function returnedFields(list: readonly string[]): ReturnedField[] {
   const fields = new Map<string, ReturnedField>();
   for (let i = 0; i < list.length; i++) {
@@ -178,7 +178,7 @@ function geoFilter(args: Args, at: number): QueryNode {
   return checkedCircle({ kind: 'geo', field: args.text(at), longitude, latitude, radius, unit });
 }
 
-/** Parses `FIELDS count field...` if it stands at `at`, and returns the position after it. */
+/** Parses `FIELDS count field...` if it starts at `at`, and returns the position after it. */
 function parseFields(target: Highlighting | Summarizing, args: Args, at: number): number {
   if (keywordAt(args, at) !== 'FIELDS') return at;
   const count = integerAt(args, at + 1);

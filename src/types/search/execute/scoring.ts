@@ -49,7 +49,10 @@ const legacyB = 0.5;
 const two = (value: number) => fixedText(value, 2);
 
 export class Scoring {
-  /** The last score. V8 would allocate a number that a call returns, but not one in a field. */
+  /**
+   * The last score. It is passed in a field, because V8 would allocate a heap number for a return
+   * value.
+   */
   points = 0.5;
   readonly formula: Formula;
   readonly #index: IndexReader;
@@ -93,7 +96,7 @@ export class Scoring {
     return formula === formulas.bm25 ? frequency / (frequency + this.#saturation) : frequency;
   }
 
-  /** Sets `points` to the score of the document at which `root` stands. */
+  /** Sets `points` to the score of the current document of `root`. */
   finish(root: Scored, slot: number): void {
     if (this.formula !== formulas.bm25std) {
       this.points = this.#olderScore(root, slot);

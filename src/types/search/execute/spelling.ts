@@ -1,7 +1,7 @@
 /**
- * FT.SPELLCHECK: suggests indexed terms and dictionary entries for the words of a query that no
- * document contains. Only live documents that the user may read count, so a suggestion never
- * reveals a word of another document.
+ * FT.SPELLCHECK: suggests indexed terms and dictionary entries for those words of a query that no
+ * document contains. Only live documents that the user may read are considered, so a suggestion
+ * never reveals a word from any other document.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { Context } from '../../../engine/context.ts';
@@ -34,7 +34,7 @@ export interface SpellingRequest {
 
 interface Correction {
   readonly word: string;
-  /** With the number of documents that contain each one, the most frequent first. */
+  /** Each term with the number of documents that contain it, the most frequent first. */
   readonly suggestions: readonly (readonly [term: string, count: number])[];
 }
 
@@ -146,7 +146,7 @@ export function checkSpelling(
   return { corrections, documentCount: isReadable ? countOf(documents.all()) : documents.count };
 }
 
-/** Dictionaries keep the case of their entries, and are searched without it. */
+/** Dictionaries preserve the case of their entries, but this search is case-insensitive. */
 function entriesNear(
   dictionary: Dictionary,
   { word, distance }: { word: string; distance: number },

@@ -16,7 +16,7 @@ export const resultBytesMax = 16 * 1024 * 1024;
 const timeFormatBytesMax = 1024;
 const splitPartsMax = 1024;
 const termsMax = 100;
-/** Longer needles are counted in linear time, which `indexOf` does not guarantee. */
+/** Longer needles use a linear-time algorithm, because `indexOf` does not guarantee linear time. */
 const shortNeedleMax = 16;
 
 export interface ExpressionFunction {
@@ -137,7 +137,10 @@ function substring(values: readonly Value[], name: string): Value {
   return copyOf(text, start, length < 0 ? Math.max(0, text.length + length) : start + length);
 }
 
-/** A slice would keep the whole string alive, unnoticed by the memory limit of an aggregation. */
+/**
+ * Copies a substring. A slice would keep the whole string alive, and the memory limit of an
+ * aggregation would not account for that.
+ */
 function copyOf(text: string, start: number, end: number): string {
   const bytes = latin1Bytes(text.slice(start, end));
   return latin1(bytes, 0, bytes.length);

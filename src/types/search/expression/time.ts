@@ -114,7 +114,7 @@ export function formatTime(moment: Moment, pattern: string): string {
   });
 }
 
-/** The most digits, the minimum and the maximum of each numeric conversion. */
+/** For each numeric conversion: the maximum number of digits, the minimum and the maximum value. */
 const ranges: Readonly<Record<string, readonly [number, number, number]>> = {
   C: [2, 0, 99],
   d: [2, 1, 31],

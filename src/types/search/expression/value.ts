@@ -1,6 +1,6 @@
 /**
  * The values of expressions and aggregation rows, with their conversions and their order. Strings
- * are byte strings. A missing field is `undefined`, which is not a value: `null` is one.
+ * are byte strings. `null` is a value, but `undefined` is not: it marks a missing field.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { formatGeneral, placePoint } from '../../../base/decimal.ts';

@@ -26,7 +26,7 @@ const [nCount, nChildren, nFirst, nodeWords] = [0, 1, 2, 3];
 const single = new Float32Array(1);
 const singleBits = new Int32Array(single.buffer);
 
-/** Never decreases as the coordinate increases. */
+/** Maps a coordinate to a 32-bit key that never decreases as the coordinate increases. */
 function keyOf(coordinate: number): number {
   single[0] = Math.fround(coordinate) + 0;
   const bits = singleBits[0];

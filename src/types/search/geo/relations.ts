@@ -46,7 +46,10 @@ function conflict(shape: Shape, a: Edge, b: Edge): boolean {
   return shape.cross(a, b) || shared.some((vertex) => !isSame(vertex, shared[0]));
 }
 
-/** A point of a ring that is on no other ring, if one of its vertices or midpoints is. */
+/**
+ * Returns a vertex of the ring that lies on no other ring. If there is none, it returns the
+ * midpoint of the ring's last edge.
+ */
 function innerPoint(shape: Shape, ring: number, spend: Spend): Vertex {
   const vertices = shape.rings[ring];
   const isFree = (vertex: Vertex): boolean =>
@@ -83,9 +86,10 @@ interface Avoidance {
 }
 
 /**
- * True if the boundary of `shape` stays away from one side of `other`, and if the interiors are on
- * the same side wherever the boundaries coincide. A boundary can change sides only where it meets
- * the other one, so only the start of each ring and the edges with a contact are located.
+ * True if no part of the boundary of `shape` lies on the given `side` of `other`, and if both
+ * interiors are on the same side wherever the boundaries coincide. A boundary can change sides only
+ * where it meets the other boundary, so only the first edge of each ring and the edges that touch
+ * `other` are tested.
  */
 function avoids(shape: Shape, other: Shape, { side, spend }: Avoidance): boolean {
   for (const edge of shape.edges) {

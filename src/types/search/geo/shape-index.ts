@@ -1,6 +1,6 @@
 /**
- * The index of a GEOSHAPE field. A tree of bounding boxes selects the candidates, and their stored
- * rings decide.
+ * The index of a GEOSHAPE field. A tree of bounding boxes selects the candidates, and an exact test
+ * on their stored rings decides which ones match.
  */
 import { latin1 } from '../../../base/bytes.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';

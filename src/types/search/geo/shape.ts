@@ -29,7 +29,10 @@ export class Shape {
   readonly edges: Edge[] = [];
   readonly #project: Projection;
   readonly #projected: Position[][];
-  /** A heap-ordered tree whose leaves, from `edges.length` on, are the boxes of the edges. */
+  /**
+   * A binary tree in an array, laid out like a heap. Its leaves start at index `edges.length`, and
+   * are the bounding boxes of the edges.
+   */
   readonly #boxes: Box[] = [];
 
   constructor(surface: Surface, positions: Rings) {
@@ -87,7 +90,7 @@ export class Shape {
     return alignment(vertex, from, to) <= 0 && this.surface.side(from, to, vertex) === 0;
   }
 
-  /** True if the edges intersect at a point that is an end of neither. */
+  /** True if the edges intersect at a point that is not an endpoint of either. */
   cross(a: Edge, b: Edge): boolean {
     const { side } = this.surface;
     const turn = side(a.from, a.to, b.from);
@@ -118,7 +121,7 @@ export class Shape {
     return isInside ? 'inside' : 'outside';
   }
 
-  /** True if one of the shape's vertices lies in the area of a ring, and not on the ring. */
+  /** True if `vertex`, which belongs to this shape, lies strictly inside the given ring. */
   ringEncloses(ring: number, vertex: Vertex, spend: Spend): boolean {
     spend(this.#projected[ring].length / 16);
     return pointInPolygon(this.#project(vertex)!, [this.#projected[ring]]) === true;

@@ -8,7 +8,10 @@ import { InvalidShape, type Position } from './wkt.ts';
 
 export type Vertex = readonly [x: number, y: number, z: number];
 
-/** Maps a vertex to a plane in which edges are straight. Undefined if it is out of sight. */
+/**
+ * Maps a vertex to a plane in which edges are straight. Returns undefined if the vertex is outside
+ * the projected hemisphere.
+ */
 export type Projection = (vertex: Vertex) => Position | undefined;
 
 export interface Surface {
@@ -17,10 +20,13 @@ export interface Surface {
   /** The points at which a coordinate can be extreme inside a polygon, away from its edges. */
   readonly extremes: readonly Vertex[];
   vertex(position: Position): Vertex;
-  /** 1 or -1 for the side of the line from `a` to `b` on which `c` lies, and 0 on the line. */
+  /**
+   * Returns 1 or -1, depending on which side of the line from `a` to `b` the vertex `c` lies.
+   * Returns 0 if `c` is on the line.
+   */
   side(a: Vertex, b: Vertex, c: Vertex): number;
   middle(a: Vertex, b: Vertex): Vertex;
-  /** How far an edge can leave the box of its ends. */
+  /** How far an edge can extend beyond the bounding box of its endpoints. */
   bulge(a: Vertex, b: Vertex): number;
   /** A projection that shows all the vertices. */
   projection(vertices: readonly Vertex[]): Projection;

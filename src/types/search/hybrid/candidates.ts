@@ -72,7 +72,7 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
     };
   });
   const vectorProfile = profile(vectorQuery, vectors);
-  // Partial matches still have to be loaded, so that gets the same time again.
+  // The matches of a partial result still have to be loaded, so loading gets a new full timeout.
   if (options.allowsPartial) budget.deadline = deadlineFor(ctx, options);
   for (const warning of [...textQuery.warnings, ...vectorQuery.warnings])
     budget.deadline.warn(warning);

@@ -6,7 +6,7 @@ import type { IndexDefinition } from '../schema/definition.ts';
 import { byScore, type Candidate, type Candidates } from './candidates.ts';
 import type { HybridRequest } from './request.ts';
 
-/** The slots of the given properties, in the order of `planHybrid`. */
+/** The slots of the properties that `planHybrid` lists in `given`, in the same order. */
 const givenSlots = {
   key: firstGivenSlot,
   score: firstGivenSlot + 1,
@@ -15,7 +15,10 @@ const givenSlots = {
   vector: firstGivenSlot + 4,
 } as const;
 
-/** A row shows its key and score unless there is a LOAD, and always the scores that were named. */
+/**
+ * A row shows its key and score unless there is a LOAD. It always shows the scores that were named
+ * with YIELD_SCORE_AS.
+ */
 export function planHybrid(definition: IndexDefinition, request: HybridRequest): Plan {
   const { aliases, options, steps } = request;
   const hasLoad = steps.some(({ kind }) => kind === 'load');

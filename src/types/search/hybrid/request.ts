@@ -168,7 +168,10 @@ class HybridParser {
     this.#at += 2;
   }
 
-  /** Reads an option with a count, and that many names and values. A filter's query comes first. */
+  /**
+   * Reads an option that is followed by a count and that many words, which are names and values.
+   * For FILTER, the first word is the filter's query.
+   */
   #listed(clause: Clause): void {
     const option = this.#keyword();
     const words = listArgument(this.#args, this.#at + 1, option);
@@ -217,7 +220,10 @@ function fusionOf(clause: Clause): Fusion {
   };
 }
 
-/** Early clients send the vector itself, which can start with `$` by chance. */
+/**
+ * Returns the vector that a parameter names. Older clients send the vector itself instead, and its
+ * first byte can happen to be `$`.
+ */
 function vectorOf(word: string, parameters: ReadonlyMap<string, string>): string {
   const value = word.startsWith('$') ? parameters.get(word.slice(1)) : undefined;
   if (value !== undefined || !/^\$\w+$/.test(word)) return value ?? word;

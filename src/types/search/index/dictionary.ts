@@ -1,6 +1,6 @@
 /**
- * Maps terms to posting lists: the words of all TEXT fields, or the values of one TAG field. A
- * hash table finds a term, and an ordered list expands patterns.
+ * Maps terms to posting lists. The terms are the words of all TEXT fields, or the values of one TAG
+ * field. A hash table is used to find a term, and an ordered list to expand patterns.
  *
  * (1) Every term has at least one posting, which may belong to a deleted document.
  * (2) A term that only occurs as a derived term (text/analysis.ts) is not in the ordered list.
@@ -50,7 +50,9 @@ export class Dictionary implements Terms {
     return this.#table.bytes + this.#order.bytes + 4 * listWords * this.termCount;
   }
 
-  /** `isListed` says whether to add the term to the ordered list. Default: if it is new. */
+  /**
+   * `isListed` says whether to add the term to the ordered list. By default, new terms are added.
+   */
   add(term: string, id: number, payload: Payload, isListed?: boolean): void {
     const count = this.termCount;
     const number = this.#table.intern(term);
@@ -89,7 +91,7 @@ export class Dictionary implements Terms {
     return terms;
   }
 
-  /** Removes some postings of deleted documents. Returns true when it has passed all terms. */
+  /** Removes some postings of deleted documents. Returns true after it has visited all terms. */
   reclaim(documents: Documents): boolean {
     const table = this.#table;
     const number = this.#nextTerm;

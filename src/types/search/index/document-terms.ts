@@ -8,7 +8,10 @@ import type { Dictionary } from './dictionary.ts';
 import { writeVarint } from './varints.ts';
 
 const termsMax = 1_000_000;
-/** Synonym groups and fields with the same path multiply the positions that a value produces. */
+/**
+ * Limits the term occurrences of a document. One word can produce many, through synonym groups and
+ * through several fields with the same path.
+ */
 const occurrencesMax = 10_000_000;
 /** A stem counts less than the word itself. */
 const stemWeight = 0.2;
@@ -73,7 +76,7 @@ export class DocumentTerms {
       }
       payload.bytes = bytes;
       payload.end = at;
-      // A word can start with an escaped marker, and may already exist as a derived term.
+      // A real word can start with an escaped marker, and so equal an existing derived term.
       dictionary.add(term, id, payload, markers.includes(term[0]) ? isWord : undefined);
     }
   }
@@ -119,7 +122,7 @@ export class DocumentTerms {
   }
 }
 
-/** Frequencies are integers, so a weight counts in whole units, and at least once. */
+/** Frequencies are integers, so a weight is rounded down to an integer, but at least 1. */
 function countOf(weight: number): number {
   return Math.max(1, Math.floor(Math.fround(weight)));
 }

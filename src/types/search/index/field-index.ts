@@ -46,7 +46,10 @@ export interface FieldIndex<Value = unknown> {
   maintain?(): boolean;
   /** State that is expensive to rebuild, as strings, for RDB files and `fork()`. */
   save?(): readonly Uint8Array[];
-  /** Keeps that state readable for another thread until `thaw`, without encoding it. */
+  /**
+   * Keeps the state that `save` would return readable for another thread, without encoding it,
+   * until `thaw` is called.
+   */
   freeze?(): FrozenGraph;
   thaw?(): void;
   /**
@@ -54,7 +57,10 @@ export interface FieldIndex<Value = unknown> {
    * that may differ, and `built` is called. State that is invalid or outdated must be ignored.
    */
   restore?(pieces: readonly Uint8Array[]): void;
-  /** Does a small part of the work that precedes the documents. Returns true if there is more. */
+  /**
+   * Does a small part of the work that must be done before documents are added. Returns true if
+   * there is more.
+   */
   prepare?(): boolean;
   /** All existing keys have been added. */
   built?(): void;

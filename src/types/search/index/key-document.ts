@@ -51,7 +51,7 @@ export class KeyDocument implements StoredDocument {
       const atMs = values.hashes.timeOf(this.#ref, latin1Bytes(path), 0, path.length);
       if (atMs >= 0) deadline = Math.min(deadline, atMs);
     }
-    // The key disappears with its last field. A few fields give a time to check again.
+    // The key disappears with its last field. Sampling a few fields gives a time to check again.
     let lastMs = 0;
     this.#cursor.begin(this.#ref);
     for (let i = 0; i < 16 && this.#cursor.next(); i++) {

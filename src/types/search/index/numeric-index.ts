@@ -1,8 +1,8 @@
 /**
  * The index of a NUMERIC field: the values of each slot, and all values in order.
  *
- * A narrow range is read from the ordered list and sorted by ID. A wide range tests the documents
- * in ID order instead, so that an intersection pays only for the IDs that it asks about.
+ * A narrow range is read from the ordered list and sorted by ID. For a wide range, the documents
+ * are tested in ID order instead, so that an intersection tests only the IDs that it needs.
  */
 import type { BytePool } from './byte-pool.ts';
 import { DoubleColumn, IntColumn } from './columns.ts';

@@ -26,7 +26,10 @@ export class OrderedItems {
     return this.#blocks.length * blockItemsMax * 12;
   }
 
-  /** The position of the first pair that is not below the wanted one. A change invalidates it. */
+  /**
+   * The position of the first pair that is not below the wanted one. The position is valid until
+   * the list changes.
+   */
   seek(key: number, tieBreak: TieBreak): number {
     const blocks = this.#blocks;
     let low = 0;

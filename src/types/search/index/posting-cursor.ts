@@ -33,7 +33,7 @@ export class ListCursor implements PostingCursor {
   readonly #sealed: number;
   readonly #tail: number;
   readonly #tailLength: number;
-  /** The current block. Number `#sealed` is the tail. */
+  /** The number of the current block. It equals `#sealed` for the tail block. */
   #block = -1;
   #bytes: Uint8Array;
   /** The current entry's payload is [#payloadAt, #at). */

@@ -1,21 +1,24 @@
 /**
  * The posting lists of a dictionary, by term number.
  *
- *   list       directory of sealed blocks, and the tail block, which takes new entries
+ *   list       directory of sealed (full) blocks, and the tail block, which takes new entries
  *   directory  for each block: last ID, address, length
  *   entry      varint ID minus the previous ID in the block, varint payload length, payload
  *
  * A cursor skips blocks by searching the directory. Most terms are rare and have only a tail.
  *
  * (1) IDs increase within a list.
- * (2) No sealed block is empty. A list without a tail has address and length 0 in its place.
+ * (2) No sealed block is empty. If a list has no tail, the tail's address and length are 0.
  */
 import type { BytePool } from './byte-pool.ts';
 import { extended } from './columns.ts';
 import type { Documents } from './reader.ts';
 import { afterVarint, readVarint, varintLength, writeVarint } from './varints.ts';
 
-/** The words of a list. The first three describe the tail, as a directory describes a block. */
+/**
+ * The 32-bit words that describe a list. The first three describe the tail, in the same layout as a
+ * directory entry.
+ */
 const lastIdWord = 0;
 export const addressWord = 1;
 export const lengthWord = 2;
@@ -120,7 +123,10 @@ export class PostingLists {
     return pages[number];
   }
 
-  /** Copies the live entries into new blocks, frees the old ones and describes the new ones. */
+  /**
+   * Copies the live entries into new blocks and frees the old blocks. Returns the directory entries
+   * of the new blocks.
+   */
   #rewrite(old: readonly number[], documents: Documents): number[] {
     const kept: number[] = [];
     this.#eachEntry(old, (id, payload) => {

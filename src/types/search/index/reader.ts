@@ -82,7 +82,7 @@ export interface Documents {
   all(): IdCursor;
 }
 
-/** Iterates over IDs in increasing order. A new cursor is before its first ID. */
+/** Iterates over IDs in increasing order. A new cursor is positioned before its first ID. */
 export interface IdCursor {
   /** 0 before the first call, and `endId` after the last ID. */
   readonly id: number;
@@ -94,11 +94,14 @@ export interface IdCursor {
   skipTo(target: number): number;
 }
 
-/** `estimate` is the term's document frequency, over all fields and with unreclaimed entries. */
+/**
+ * `estimate` is the term's document frequency over all fields. It includes deleted documents whose
+ * postings have not been reclaimed yet.
+ */
 export interface PostingCursor extends IdCursor {
   /** The occurrences in the current document, multiplied by field weights; 1 with NOFREQS. */
   readonly frequency: number;
-  /** After `readPositions`, starts with the term's positions in increasing order. */
+  /** After `readPositions`, the first elements are the term's positions in increasing order. */
   readonly positions: Int32Array;
   /**
    * Decodes the positions in the current document and returns their number, which is 0 with

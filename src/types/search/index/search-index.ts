@@ -1,9 +1,10 @@
 /**
- * The content of one index. `update` makes it agree with the current state of a key; queries read
- * it through `IndexReader`.
+ * The content of one index. `update` brings it in sync with the current state of a key; queries
+ * read it through `IndexReader`.
  *
- * Changing or deleting a document removes its numbers, shapes and vectors at once. Its postings
- * stay until `reclaim` passes them, and are recognized by their ID, which is no longer live.
+ * Changing or deleting a document removes its numbers, shapes and vectors immediately. Its postings
+ * stay until `reclaim` reaches them. Until then they are recognized as stale because their ID is no
+ * longer live.
  */
 import { assert } from '../../../base/assert.ts';
 import { latin1Bytes } from '../../../base/bytes.ts';
@@ -119,7 +120,7 @@ export class SearchIndex implements IndexReader {
 
   /** Afterwards, only the table of documents is still usable. */
   close(): void {
-    // The server starts an incremental garbage collection if this is much.
+    // The server starts an incremental garbage collection if this counter is large.
     this.#keyspace.arena.droppedBytes += this.pool.usedBytes + this.documents.bytes;
     this.isClosed = true;
     for (const { index } of this.stores) index?.close?.();

@@ -8,7 +8,9 @@ import type { Hasher } from '../../../structures/hasher.ts';
 import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
 
-/** The words of an entry. `next` links a bucket or the free list, as a number plus 1. */
+/**
+ * The words of an entry. `next` is the number of the next entry in the bucket or free list, plus 1.
+ */
 const addressWord = 0;
 const lengthWord = 1;
 const hashWord = 2;

@@ -17,7 +17,7 @@ export class Sweeper {
   readonly #dictionaries: Dictionary[];
   /** The dictionary being swept, or -1 between sweeps. */
   #next = -1;
-  /** The number of retired IDs when the last sweep started. */
+  /** The number of IDs that were no longer live when the last sweep started. */
   #swept = 0;
   /** When the current garbage was first seen. */
   #sinceMs: number | undefined;

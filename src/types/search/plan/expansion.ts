@@ -131,7 +131,10 @@ class Expander {
     return children.length === 1 ? node : { kind: 'union', children, ...scope };
   }
 
-  /** The planner has the same limit, but the tree could fill the heap before it is planned. */
+  /**
+   * Enforces `postingListsMax` early. The planner checks the same limit, but the expanded tree
+   * could fill the heap before planning starts.
+   */
   #synonymGroups(text: string): readonly string[] {
     const groups = this.#index.analyzer.synonymGroups(text);
     this.#synonymCount += groups.length;

@@ -215,7 +215,7 @@ export class Planner {
     return this.#union(matchers);
   }
 
-  /** `identity` stands for the pattern in later builds. */
+  /** `identity` is the key under which the pattern's expansion is cached for later builds. */
   #pattern(source: Source, pattern: TermPattern, identity: object): Matcher {
     const terms = this.#expansions.get(identity) ?? this.#expand(source.terms, pattern);
     this.#expansions.set(identity, terms);

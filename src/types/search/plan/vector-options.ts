@@ -14,7 +14,7 @@ export interface VectorOptions {
   isExact?: boolean;
 }
 
-/** Options of SVS-VAMANA, which is served by HNSW. */
+/** Options of SVS-VAMANA. They have no effect, because such fields use HNSW instead. */
 const ignoredOptions = new Set(['USE_SEARCH_HISTORY', 'SEARCH_BUFFER_CAPACITY']);
 
 /** The vector clauses that yield their distance, in the order of the query. */

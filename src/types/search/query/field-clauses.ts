@@ -25,7 +25,7 @@ const relations = ['within', 'contains', 'intersects', 'disjoint'];
 interface Bound {
   readonly value: number;
   readonly isExcluded: boolean;
-  /** The value of the parameter, if the bound is one. */
+  /** If the bound comes from a parameter or a command argument, the text that was given. */
   readonly given?: string;
 }
 

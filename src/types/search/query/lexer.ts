@@ -74,7 +74,10 @@ class Lexer {
   readonly #query: string;
   readonly #isOld: boolean;
   readonly #tokens: Token[] = [];
-  /** Quotation marks that do not occur again, so that the rest is searched only once for each. */
+  /**
+   * The quotation marks for which no closing mark was found. Remembering them avoids searching the
+   * rest of the query again.
+   */
   readonly #unpaired = new Set<string>();
 
   constructor(query: string, dialect: number) {

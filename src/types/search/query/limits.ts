@@ -9,10 +9,13 @@ export const substitutedBytesMax = 16 * 1024 * 1024;
 /** Words, numbers and operators in one query. */
 export const queryTokensMax = 131_072;
 
-/** Parentheses, negations and field prefixes inside each other. It bounds every recursion. */
+/** The nesting depth of parentheses, negations and field prefixes. It bounds every recursion. */
 export const nestingMax = 256;
 
-/** A pattern other than a prefix. Matching can take its length times that of a term. */
+/**
+ * The length of any pattern other than a prefix. Matching can take time proportional to the
+ * pattern's length times the term's length.
+ */
 export const patternBytesMax = 512;
 
 /** Vector clauses that yield their distance. */
@@ -25,7 +28,7 @@ export const listBytesMax = 64 * 1024 * 1024;
 /** Posting lists that one query reads at the same time, after all expansions. */
 export const postingListsMax = 131_072;
 
-/** The keys, sort keys and fields of one result. */
+/** The total size of the keys, sort keys and fields in one result. */
 const resultBytesMax = 256 * 1024 * 1024;
 
 /** The longest time that a query may run, also with `TIMEOUT 0`. */

@@ -1,4 +1,4 @@
-/** Numbers as queries and their options write them. */
+/** Parses and formats the numbers in queries and their options. */
 
 const decimal = /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i;
 const infinite = /^[-+]?inf(?:inity)?$/i;

@@ -23,8 +23,9 @@ import { childrenOf, type QueryNode, type TermNode } from './tree.ts';
 type Expression = QueryNode | undefined;
 
 /**
- * The operand of an operator continues while the next token's power exceeds the operator's. The
- * power of a token that begins an operand is that of the implied AND before it.
+ * Binding powers. An operator's operand extends as long as the next token has a higher power than
+ * the operator. For a token that begins an operand, the power is that of the implied AND before the
+ * token.
  */
 interface Precedence {
   readonly tokens: Partial<Record<TokenKind, number>>;
@@ -309,7 +310,10 @@ function intersectionOf(children: QueryNode[], isPhrase = false): QueryNode {
   return { kind: 'intersection', children, isPhrase };
 }
 
-/** Operators can also nest to the left, which the parser's own depth does not show. */
+/**
+ * Checks the depth of the finished tree. Operators can also nest to the left, which deepens the
+ * tree without deepening the parser's recursion.
+ */
 function checkDepth(root: QueryNode): void {
   let level: readonly QueryNode[] = [root];
   for (let depth = 0; level.length > 0; depth++) {

@@ -98,7 +98,10 @@ export class TokenStream {
     return value;
   }
 
-  /** Dialect 1 treats a field of another type as one without matches, and returns false. */
+  /**
+   * Checks that a field has the given type. If it does not, dialect 1 returns false, so that the
+   * clause matches nothing, and later dialects fail.
+   */
   checkField(token: Token, type: FieldType): boolean {
     const field = this.context.field(token.text);
     if (field?.type === type) return true;

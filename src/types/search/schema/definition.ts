@@ -7,7 +7,7 @@ import type { Language } from '../text/languages.ts';
 
 export const fieldsMax = 1024;
 export const textFieldsMax = 128;
-/** An index with more TEXT fields is wide. */
+/** An index with more TEXT fields than this has `isWide` set. */
 export const narrowTextFieldsMax = 32;
 export const dimensionsMax = 65_536;
 

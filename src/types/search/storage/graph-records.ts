@@ -1,6 +1,7 @@
 /**
- * The records of own-state.ts that hold HNSW graphs. A snapshot's thread encodes them from a
- * copy-on-write view of the vector arena, so it needs this file but no other part of search.
+ * The records of own-state.ts that hold HNSW graphs. The snapshot thread encodes them from a
+ * copy-on-write view of the vector arena, so that thread needs this file but no other part of
+ * search.
  */
 import { joinBytes, latin1Bytes } from '../../../base/bytes.ts';
 import { SnapshotView } from '../../../memory/snapshot-view.ts';

@@ -241,8 +241,8 @@ function readVector(input: Input, common: FieldBase): VectorField {
     isMulti: version >= versions.multiVectors && input.flag(),
   } as const;
   if (isVamana) {
-    // The layout is not documented, so the size confirms that it starts like the others. The tuning
-    // parameters end at the next string, which is the name of a field or the key type.
+    // The layout is not documented, so the size is used to check that it starts like the others.
+    // The tuning parameters end at the next string, which is a field name or the key type.
     if (bytes !== field.dimensions * elementBytes[field.elementType]) {
       fail(`field '${common.name}' has an unknown layout of SVS-VAMANA`);
     }

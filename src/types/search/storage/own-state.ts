@@ -1,5 +1,5 @@
 /**
- * The state of search that Redis's format has no place for: indexes in databases other than 0, the
+ * The state of search that Redis's format cannot represent: indexes in databases other than 0, the
  * EPSILON of vector fields, HNSW graphs, and a cluster's version of the definitions. Each record is
  * an RDB aux field, which Redis ignores.
  *
@@ -18,7 +18,7 @@ import { writeIndexes } from './index-writer.ts';
 interface VectorState {
   readonly address: FieldAddress;
   readonly epsilon: number;
-  /** Until a build has finished, the graph that it started from is the better one. */
+  /** The graph that was loaded. Until the index is built, it is saved instead of the new graph. */
   readonly saved: readonly Uint8Array[] | undefined;
   readonly index: FieldIndex | undefined;
 }
@@ -95,7 +95,7 @@ export class OwnState implements AuxiliaryState {
     return [];
   }
 
-  /** The state is part of the catalog, which is cleared too. */
+  /** Does nothing, because the state is part of the catalog, which is cleared at the same time. */
   clear(): void {}
 
   #load(record: Uint8Array): string | undefined {

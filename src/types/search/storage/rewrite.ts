@@ -3,7 +3,10 @@ import { formatDouble } from '../../../base/number.ts';
 import type { Field, IndexDefinition, VectorField } from '../schema/definition.ts';
 import type { StoredIndex } from './index-writer.ts';
 
-/** A keyword with its value; a keyword alone for true; nothing for false and undefined. */
+/**
+ * Options by keyword. Each is written as the keyword and its value. For true, only the keyword is
+ * written. For false and undefined, nothing is written.
+ */
 type Options = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
 
 const fieldOption =
@@ -24,7 +27,7 @@ export function creationCommands(definition: IndexDefinition): string[][] {
   const { fields, name } = definition;
   const commands = [['FT._CREATEIFNX', name, ...optionWords(definition), 'SCHEMA']];
   for (const field of fields) {
-    // Such a path would be taken for an option of the previous field.
+    // A path that looks like a field option would be parsed as part of the previous field.
     if (field.number > 0 && fieldOption.test(field.path)) {
       commands.push(['FT._ALTERIFNX', name, 'SCHEMA', 'ADD']);
     }

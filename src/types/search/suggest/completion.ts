@@ -1,6 +1,7 @@
 /**
- * Finds the best completions of a prefix. The candidates are ranges of the sorted entries: one for
- * the prefix itself and, with FUZZY, one for each edit of it that some entry continues.
+ * Finds the best completions of a prefix. The candidates are ranges of the sorted entries. There is
+ * one range for the prefix itself. With FUZZY, there is also one for each single-character edit of
+ * the prefix that some entry starts with.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { View } from '../../../memory/view.ts';
@@ -43,7 +44,7 @@ export function complete(view: View, root: number, request: CompletionRequest): 
       const isExact = length === characters && textOf(view, record) === folded;
       let score = isExact ? exactMatchScore : scoreOf(view, record);
       if (rank < own[0] || rank >= own[1]) score = Math.fround(score * editPenalty);
-      // Redis compares the entry's characters with the prefix's bytes.
+      // As in Redis, the entry's length is in characters but the prefix's length is in bytes.
       score = Math.fround(score / Math.sqrt(1 + Math.abs(length - prefix.length)));
       if (threshold !== undefined && score <= threshold) continue;
       if (best.push({ record, score }) < 2 * max) continue;

@@ -12,7 +12,7 @@ export function foldCase(text: string): string {
   return byteText(unicodeText(text).replaceAll('Σ', 'σ').toLowerCase());
 }
 
-/** Like `foldCase`, but also expands letters such as ß to ss, so that they sort as those do. */
+/** Like `foldCase`, but also expands some letters, so that ß, for example, sorts like ss. */
 export function foldForSorting(text: string): string {
   if (!nonAscii.test(text) || !isUnicode(text)) return foldCase(text);
   return foldCase(byteText(unicodeText(text).replace(/[^ı]+/g, (part) => part.toUpperCase())));

@@ -10,7 +10,7 @@ export class Synonyms {
   /** The group IDs of each case-folded term. */
   readonly groups = new Map<string, string[]>();
   bytes = 0;
-  /** The same IDs for terms that have many, so that loading them takes linear time. */
+  /** The same IDs as sets, for terms with many groups, so that loading them takes linear time. */
   readonly #sets = new Map<string, Set<string>>();
 
   groupsOf(term: string): readonly string[] {

@@ -1,6 +1,6 @@
 /**
- * KNN and range queries on a vector field: chooses between the graph and a scan, and reduces nodes
- * to documents.
+ * KNN and range queries on a vector field. They choose between a graph search and a scan, and map
+ * the nodes that were found to their documents.
  *
  * (1) A scan is used whenever it is expected to cost less, so small indexes and selective filters
  *     give exact results.
@@ -27,7 +27,7 @@ export interface NearestOptions {
   readonly isExact?: boolean | undefined;
 }
 
-/** A field's nodes, with the query already given to `search`. */
+/** The nodes of a field. The query vector has already been set on `search`. */
 export interface QueryTarget {
   readonly arena: Arena;
   readonly search: GraphSearch;
@@ -43,7 +43,7 @@ export interface QueryTarget {
 const scannedMax = 512;
 /** Expanding one node of the graph costs as much as scanning this many. */
 const expansionCost = 20;
-/** The least `ef` with which a range query looks for its first result. */
+/** The minimum `ef` that a range query uses to find its first result. */
 const rangeBreadthMin = 32;
 
 export function nearest(target: QueryTarget, k: number, options: NearestOptions): Neighbors {
@@ -58,7 +58,7 @@ export function nearest(target: QueryTarget, k: number, options: NearestOptions)
     const scanCost = candidates * nodesEach;
     const effort = scanCost / expansionCost;
     const first = Math.max(least, options.efRuntime ?? target.efRuntime);
-    // With a filter, the search passes `documentCount / candidates` nodes for each that it keeps.
+    // With a filter, the search visits `documentCount / candidates` nodes for each one it keeps.
     const breadthMax = scanCost > scannedMax ? (effort * candidates) / documentCount : 0;
     const accepts = first <= breadthMax ? nodeFilter(target, options) : undefined;
     for (let breadth = first; breadth <= breadthMax; breadth *= 4) {

@@ -15,7 +15,10 @@ import { ownWords } from './node-words.ts';
 import { headerOf, recordWords, StoredGraph } from './stored-graph.ts';
 import type { VectorMemory } from './vector-memory.ts';
 
-/** If fewer of the records are claimed, their links are worth less than new ones. */
+/**
+ * If a smaller share of the records is claimed, the stored links are discarded, because new links
+ * give a better graph.
+ */
 const claimedShareMin = 0.75;
 const linkedPerSlice = 64;
 const checkedPerSlice = 1024;
@@ -62,7 +65,7 @@ export class Restoration {
     return this.#phase === 'repairing';
   }
 
-  /** The stored form, which is better than that of an incomplete graph. */
+  /** Returns the stored form that was loaded, which is better to save than the incomplete graph. */
   save(): readonly Uint8Array[] {
     return this.#input?.pieces ?? this.stored.pieces();
   }
@@ -90,7 +93,7 @@ export class Restoration {
     this.#claimed++;
   }
 
-  /** Unlinks a node without repairs. Requires that the graph is not editable. */
+  /** Unlinks a node without repairing its neighbors. `isEditable` must be false. */
   removing(node: number): void {
     const { links } = this.#memory.editor.of(this.#root);
     const record = this.#recordOf(node);
@@ -183,7 +186,7 @@ export class Restoration {
     this.#left = Number.POSITIVE_INFINITY;
   }
 
-  /** Visits the nodes from the last one, so that a removal cannot make it miss one. */
+  /** Visits the nodes in reverse order, so that a removal cannot cause a node to be skipped. */
   #repairSlice(): boolean {
     const { arena, editor } = this.#memory;
     const { links } = editor.of(this.#root);

@@ -1,12 +1,13 @@
 /**
  * The stored form of an HNSW graph (docs/formats/vector-graph.md). It holds only links. A node is
- * identified by a hash of its vector, because the links depend on nothing else, so the form stays
- * useful when keys have been renamed, added or deleted.
+ * identified by a hash of its vector, because the links depend only on the vectors. The stored form
+ * therefore stays useful when keys have been renamed, added or deleted.
  *
  *   first piece   version | format | dimension | M
  *   other pieces  records: ID | hash (2 words) | highest layer | for each layer: count | IDs
  *
- * Words are little-endian 32-bit integers. A link is listed once, at the end with the higher ID.
+ * Words are little-endian 32-bit integers. Each link is listed once, in the record of the node with
+ * the higher ID.
  */
 import type { SnapshotMemory } from '../../../memory/pages.ts';
 import type { View } from '../../../memory/view.ts';
@@ -14,14 +15,20 @@ import { graphWords, layersMax, nodeAt, nodeWords } from '../../../structures/ve
 import type { NodeImage } from '../../../structures/vectors/node-image.ts';
 import { ownWords } from './node-words.ts';
 
-/** A graph as of the start of a snapshot, in shared memory: in the arena, or still stored. */
+/**
+ * A graph as it was at the start of a snapshot, in shared memory. It is either in the arena or
+ * still in its stored form.
+ */
 export type FrozenGraph =
   | { readonly memory: SnapshotMemory; readonly root: number }
   | { readonly pieces: readonly Uint8Array[] };
 
 const version = 1;
 const pieceWords = 1 << 16;
-/** At first, each record that enters the hash tables causes two page faults. */
+/**
+ * Steps are small, because each of the first records added to the hash tables causes two page
+ * faults.
+ */
 const recordsPerStep = 64;
 export const recordWords = { id: 0, hashLow: 1, hashHigh: 2, top: 3, layers: 4 } as const;
 /** A lookup gives up after this many records, so that no file can make loading slow. */
@@ -119,7 +126,7 @@ export class StoredGraph {
     return graph;
   }
 
-  /** The stored form again. */
+  /** Returns the graph in its stored form. */
   pieces(): Uint8Array[] {
     const bytes = new Uint8Array(this.words.buffer);
     const pieceBytes = 4 * pieceWords;
@@ -177,8 +184,8 @@ function* joined(pieces: readonly Uint8Array[]): Generator<void, Int32Array> {
 class Chains {
   readonly #keys: Int32Array;
   /**
-   * The next position in the chain of each position, then the first one of each bucket. They are
-   * stored plus 1, so that the array needs no initialization.
+   * For each position, the next position in its chain. After those comes the first position of each
+   * bucket. All are stored plus 1, so that the array needs no initialization.
    */
   readonly #next: Int32Array;
   readonly #shift: number;
@@ -208,7 +215,7 @@ class Chains {
     return -1;
   }
 
-  /** Removes and returns a position with this key that `accepts` agrees to, or returns -1. */
+  /** Removes and returns a position that has this key and passes `accepts`, or returns -1. */
   take(key: number, accepts: (position: number) => boolean): number {
     const next = this.#next;
     let before = this.#bucket(key);

@@ -96,7 +96,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     return nearest(this.#target(blob), k, options);
   }
 
-  /** Returns the documents up to a distance. */
+  /** Returns the documents whose distance is at most `radius`. */
   within(
     blob: Uint8Array,
     radius: number,
@@ -243,7 +243,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     return this.#memory.arena.i32(node, this.#ownAt + ownWords.next);
   }
 
-  /** Makes `node` follow `previous`, or come first if that is 0. */
+  /** Links `node` after `previous`, or makes it the slot's first node if `previous` is 0. */
   #setNext(slot: number, previous: number, node: number): void {
     if (previous === 0) this.#firstNodes.set(slot, node);
     else this.#memory.arena.setI32(previous, this.#ownAt + ownWords.next, node);

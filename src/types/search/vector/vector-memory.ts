@@ -1,12 +1,14 @@
 /**
- * The memory of all vector fields of one keyspace. It is an arena of its own, because `fork()`
- * copies the keyspace's arena but recreates indexes. The fields share it, because each kernel chunk
- * reserves much address space (memory/kernel-memory.ts).
+ * The memory of all vector fields of one keyspace. It is a separate arena, because `fork()` copies
+ * the keyspace's arena but recreates indexes. The fields share this arena, because each kernel
+ * chunk reserves a lot of address space (memory/kernel-memory.ts).
  *
- * (1) The nodes of a closed field are freed in slices. With the last field, the arena is dropped.
+ * (1) The nodes of a closed field are freed in slices. When the last field is closed, the whole
+ *     arena is dropped.
  * (2) Freed nodes are reused by new ones. If much memory stays unused, the nodes of sparse chunks
  *     are moved, in slices, so that those chunks can be released.
- * (3) Neither happens during a snapshot, because it would only cause pages to be copied.
+ * (3) Nodes of closed fields are not freed and no nodes are moved during a snapshot, because that
+ *     would only cause pages to be copied.
  */
 import { Arena } from '../../../memory/arena.ts';
 import { PageCopies, type SnapshotMemory } from '../../../memory/pages.ts';
@@ -15,7 +17,10 @@ import { GraphSearch } from '../../../structures/vectors/graph-search.ts';
 import { graphWords, nodeAt } from '../../../structures/vectors/layout.ts';
 import { Nodes } from '../../../structures/vectors/nodes.ts';
 
-/** The keyspace. Released memory is reported to its arena, which has it garbage collected. */
+/**
+ * The keyspace. Released memory is added to its arena's `droppedBytes`, which the server uses to
+ * schedule garbage collection.
+ */
 export interface VectorHost {
   readonly arena: { droppedBytes: number };
 }
@@ -139,7 +144,7 @@ export class VectorMemory {
     this.#wasteLeft = compaction.wastedBytes;
   }
 
-  /** Visits the nodes from the last one, so that a removal cannot make it miss one. */
+  /** Visits the nodes in reverse order, so that a removal cannot cause a node to be skipped. */
   *#evacuate(owner: NodeOwner): Generator<void, void> {
     const { arena } = this;
     const { root } = owner;
