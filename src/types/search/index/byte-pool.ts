@@ -119,8 +119,10 @@ export class BytePool {
   #addPage(size: number): number {
     const page = this.#releasedPages.pop() ?? this.#bytes.length;
     assert(page < pagesMax, 'search: an index has at most 16 GiB of postings');
-    this.#bytes[page] = new Uint8Array(size);
-    this.#words[page] = new Int32Array(this.#bytes[page].buffer);
+    // V8 starts a full garbage collection whenever ordinary buffers have grown by a few megabytes.
+    const memory = size === pageBytesMax ? new SharedArrayBuffer(size) : new ArrayBuffer(size);
+    this.#bytes[page] = new Uint8Array(memory);
+    this.#words[page] = new Int32Array(memory);
     return page;
   }
 }
