@@ -4,14 +4,16 @@
  *   I45  a Sentinel votes once per primary and epoch, even across restarts
  *   I46  an epoch has at most one leader, elected by the quorum and a majority of the Sentinels
  *        it knows; a second leader is possible only if a voter has lost its file
- *   I47  a Sentinel's config epoch never decreases; the address changes only when the epoch rises,
- *        or from a primary that is down to one that another Sentinel has with the same epoch
+ *   I47  a Sentinel's config epoch never decreases; the primary's address changes only when the
+ *        epoch rises, except that a Sentinel whose primary is down may adopt the address that
+ *        another Sentinel has for the same epoch
  *   I49  a failover starts only on ODOWN or on request; the next attempt is delayed, unless the
  *        last one found no replica; a silent primary is detected in time
  *   I50  in TILT mode, a Sentinel takes no action and reports no primary as down
  *   I51  a Sentinel can start from the file that it wrote; no primary is its own replica
  *   I52  the best of the clearly eligible replicas is promoted, and never one with priority 0;
- *        one that lacks its primary's data is promoted only if no server in the shard has a key
+ *        the exception is a replica that reports priority 0 only because it lacks its primary's
+ *        data, which may be promoted if no server in the shard has any keys
  */
 import type { Sentinel } from '../../sentinel/sentinel.ts';
 import type { Primary, Replica } from '../../sentinel/watched.ts';
@@ -239,8 +241,8 @@ export class Observer {
       const { commands, messages } = contact.openedMs;
       const isThere = !isDown && commands !== 0 && messages !== 0 && isFresh(contact.availableMs);
       const { isLinkUp, primary, primaryHost, primaryPort, role } = other;
-      // A handover needs a replica that is in sync. A replica that is already a primary has just
-      // taken over.
+      // During a handover, `other` is an alternative only if it is connected to the primary. If it
+      // reports the primary role instead, it has just taken over.
       const isOwn =
         primary.handover === 'none' ||
         (role === 'slave' && isLinkUp && state.isAt(primary.address, primaryHost, primaryPort));

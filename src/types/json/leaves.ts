@@ -43,8 +43,9 @@ export function addToWord(arena: Arena, ref: number, word: number, amount: numbe
 }
 
 /**
- * Divides entries among new leaves, which are inserted at `position`. The element counts of later
- * leaves must already include the entries. Returns the number of entries.
+ * Divides the entries in `text` among new leaves, which are inserted at `position`. Returns the
+ * number of entries. In an array, the directory holds a cumulative element count for each leaf. The
+ * caller must already have added the new entries to the counts of the leaves that follow them.
  */
 export function insertLeaves(arena: Arena, tree: number, position: number, text: JsonText): number {
   const { bytes, end } = text;
@@ -84,7 +85,10 @@ export function takeLeaves(arena: Arena, tree: number, position: number, count: 
   return out.take();
 }
 
-/** Moves the directory's entries from `position` on by `change` places. Returns the directory. */
+/**
+ * Makes room for `change` directory entries at `position`. A negative `change` removes that many
+ * entries before `position` instead. Returns the directory.
+ */
 function spliceDirectory(arena: Arena, tree: number, position: number, change: number): number {
   let directory = arena.i32(tree, treeWords.directory);
   const used = directoryEntryBytes * arena.i32(tree, treeWords.leaves);

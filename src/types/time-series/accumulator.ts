@@ -5,13 +5,14 @@
  *   aggregator               primary                 secondary
  *   min, max, range          maximum                 minimum
  *   sum, first, last         the result
- *   avg                      sum, or the mean        1 once the sum overflowed
+ *   avg                      sum (3)                 1 if the sum overflowed
  *   std.*, var.*             sum                     sum of squares
  *   count*                   the result
  *   twa                      area under the curve    latest value
  *
  * (1) NaN samples count only for `countnan` and `countall`.
  * (2) "First" and "last" refer to the order in which the samples are added, as in Redis.
+ * (3) Once the sum has overflowed, `primary` holds the running mean instead.
  */
 import { aggregatorNames } from '../../engine/config/compaction-policy.ts';
 import type { Sample, Samples } from './samples.ts';
@@ -34,7 +35,7 @@ export class Accumulator {
   firstTime: Time = 0;
   lastTime: Time = 0;
   hasPrevious = false;
-  /** The boundary at which the samples enter the bucket. */
+  /** For `twa`: the start of the bucket, or its end if samples are added in reverse order. */
   entry: Time = 0;
 
   constructor(aggregator: Aggregator) {

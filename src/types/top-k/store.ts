@@ -55,7 +55,11 @@ export class TopKStore extends PartStore {
     return displaced;
   }
 
-  /** Returns the highest count among the buckets that the item holds afterwards. */
+  /**
+   * Counts the item in one bucket of each row. A bucket that belongs to another item decays
+   * instead, and is taken over if its count reaches 0. Returns the highest count among the buckets
+   * that now belong to this item.
+   */
   #addToBuckets(root: number, item: Uint8Array, fingerprint: number, increment: number): number {
     const { arena } = this;
     const buckets = this.cursor.open(root, bucketsPart);
