@@ -110,7 +110,7 @@ export async function runDeleteNode(context: ToolContext): Promise<boolean> {
   for (const other of others) {
     if (other.primaryId === node.id && !(await replicateAnother(other, others))) return false;
     const error = errorOf(await other.link.ask('CLUSTER', 'FORGET', node.id));
-    // The node may not know yet about one that has only just joined.
+    // If the removed node has only just joined, `other` may not know it yet.
     if (error?.includes('Unknown node') !== true && !succeeded(other, error)) return false;
   }
   printLine('info', '>>> Sending CLUSTER RESET SOFT to the deleted node.');

@@ -61,7 +61,10 @@ export class MemberNames {
     return false;
   }
 
-  /** Rewrites the members from `first` on, which end where `text` ends. */
+  /**
+   * Rewrites an object's members in `text` so that no name is repeated. They start at the name with
+   * index `first` and extend to the end of `text`.
+   */
   removeRepeats(text: TextBuffer, first: number): void {
     const bounds = this.#bounds;
     const start = bounds[2 * first];
@@ -76,7 +79,10 @@ export class MemberNames {
     }
   }
 
-  /** For each name: the number of its last occurrence, or -1 if it has occurred before. */
+  /**
+   * Returns one number for each name from `first` on. The first occurrence of a name gets the index
+   * of its last occurrence, and every later occurrence gets -1.
+   */
   #lastOccurrences(bytes: Uint8Array, first: number): Int32Array {
     const bounds = this.#bounds;
     const last = new Int32Array(this.count - first).fill(-1);

@@ -4,7 +4,8 @@
  * A document is indexed in two phases, so that an invalid field leaves no partial entries: all its
  * fields are parsed, and only then is each one added.
  *
- * (1) A field index keeps its data in typed arrays, not in the arena, which `fork()` copies.
+ * (1) A field index keeps its data outside the keyspace's arena. `fork()` copies that whole arena
+ *     but recreates the indexes, so a copy of their data would be wasted.
  */
 import type { FrozenGraph } from '../vector/stored-graph.ts';
 
@@ -47,8 +48,8 @@ export interface FieldIndex<Value = unknown> {
   /** State that is expensive to rebuild, as strings, for RDB files and `fork()`. */
   save?(): readonly Uint8Array[];
   /**
-   * Keeps the state that `save` would return readable for another thread, without encoding it,
-   * until `thaw` is called.
+   * Makes the index's state available to another thread until `thaw` is called. It is the same
+   * state that `save` returns, but it is not yet encoded.
    */
   freeze?(): FrozenGraph;
   thaw?(): void;
