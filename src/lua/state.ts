@@ -3,7 +3,10 @@ import type { Heap } from './heap.ts';
 import type { LuaTable } from './table.ts';
 import type { LuaFunction, LuaObject, Steps } from './value.ts';
 
-/** Returned by an operator if a function must run first. Its steps are in `State.steps`. */
+/**
+ * Returned by an operator whose result depends on a function that may suspend, such as a
+ * metamethod. `State.steps` then holds the steps that compute the result.
+ */
 export const pending: LuaObject = { address: 0 };
 
 /** Returned by a function for a tail call. The callee's steps are in `State.steps`. */

@@ -10,9 +10,9 @@
  *     writer until the link has drained.
  * (3) A blocked, held or closing session runs nothing. Input that arrives meanwhile stays in the
  *     query buffer, subject to client-query-buffer-limit.
- * (4) A session is freed and removed from the engine immediately when something else closes it, and
- *     after the request when its own request does. Nothing is run, written or counted for it
- *     afterwards.
+ * (4) If a session is closed by its own request, it is freed and removed from the engine when that
+ *     request ends. If anything else closes it, this happens immediately. Nothing is run, written
+ *     or counted for it afterwards.
  */
 
 import { Counted } from '../../engine/clients/client-memory.ts';
@@ -355,7 +355,10 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
 
   // Requests.
 
-  /** Runs request `i` of a batch. The request ends at `end` and is one whole deferred read. */
+  /**
+   * Runs request `i` of a batch, which ends at offset `end`. The request is the entire content of
+   * one short read, which turn-requests.ts has deferred.
+   */
   runKept(batch: RequestBatch, i: number, end: number): void {
     const { session } = this;
     if (session.isClosing) return;

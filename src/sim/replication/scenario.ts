@@ -2,8 +2,8 @@
  * A replication scenario: the topology, the clients and the schedule of faults. It is generated
  * from a seed before the run, as data, so that a failing scenario can be printed and shrunk.
  *
- * (1) Each seed first chooses which kinds of fault are enabled, then how many occur. Limits are
- *     small, so that they are reached.
+ * (1) Each seed first chooses which kinds of fault are enabled, then how many occur. The servers'
+ *     limits, such as timeouts and the backlog size, are often set low so that runs reach them.
  * (2) After `troubleMs` all faults are healed: stopped servers restart, partitions end, and the
  *     operator arranges the servers in one tree. They must then converge.
  */

@@ -17,7 +17,7 @@ import type { View } from '../../memory/view.ts';
 const pageShift = 16;
 const pageMask = 0xffff;
 export const pageBytes = 65_536;
-/** The index of the first part. The doubles from 1 up to it are the type's fields. */
+/** The index of the first part, in doubles from the root. Doubles 1 to 8 are the type's fields. */
 export const firstPart = 9;
 /** The type's fields for a part start at this offset. */
 export const partHeadDoubles = 2;

@@ -24,7 +24,7 @@ export interface Analyzer {
   /** Splits text as indexing does, omitting stop words. */
   tokens(text: string, language: Language): Token[];
   isStopWord(term: string): boolean;
-  /** The stem without its marker. It may equal the term. The minimum length is not applied. */
+  /** The stem without its marker. It may equal the term. Ignores `search-min-stem-len`. */
   stem(term: string, language: Language): string;
   /** The primary phonetic code without its marker, or '' if the term has none. */
   phoneticCode(term: string): string;
