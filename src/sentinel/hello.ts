@@ -189,7 +189,8 @@ function adoptConfiguration(state: State, primary: Primary, peer: Peer, hello: H
   if (to === undefined || to.ip === '') return;
   primary.configEpoch = configEpoch;
   state.isChanged = true;
-  // During our own failover, `from` is the replica that we promoted. A later failover overrides it.
+  // During our own failover, `from` may be the replica that we promoted. The sender's newer
+  // configuration supersedes that failover, so we switch even if it names the same replica.
   const from = primary.currentAddress;
   if (state.isAt(from, host, port) && from === primary.address) return;
   state.event('warning', '+config-update-from', peer);

@@ -23,7 +23,10 @@ export function refuseArity(ctx: Context): never {
   return fail(wrongArity(ctx.command.name));
 }
 
-/** What a query needs of a context. In a cluster, queries also run after their handler returned. */
+/**
+ * The part of a `Context` that a query uses. A query cannot rely on the rest, because in a cluster
+ * it may run after its command handler has returned.
+ */
 export type QueryContext = Pick<Context, 'db' | 'keyspace'>;
 
 export function storeOf({ keyspace }: QueryContext): TimeSeriesStore {
