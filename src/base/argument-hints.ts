@@ -223,7 +223,8 @@ class Description {
     if (argument.token !== undefined && !slot.hasToken) this.#addToken(argument);
     this.#addBody(slot);
     if (argument.multiple) this.#addRepetition(slot);
-    // The count may have been reset to 0 above, which leaves an extra bracket, as in redis-cli.
+    // `#addRepetition` may have reset the count to 0. The hint then gets a closing bracket without
+    // an opening one, as in redis-cli.
     if (argument.optional && slot.count === 0) this.text += ']';
   }
 

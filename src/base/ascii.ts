@@ -26,7 +26,7 @@ export function isWhitespace(letter: string): boolean {
   return letter === ' ' || (letter >= '\t' && letter <= '\r');
 }
 
-/** Trims the characters in `letters` from both ends. The default is that of `isspace`. */
+/** Trims the characters in `letters` from both ends. By default it trims white space. */
 export function trimEnds(text: string, letters: string = whitespace): string {
   let from = 0;
   let end = text.length;
@@ -35,7 +35,7 @@ export function trimEnds(text: string, letters: string = whitespace): string {
   return text.slice(from, end);
 }
 
-/** Splits at white space. Returns an empty array if there is nothing else. */
+/** Splits at white space. Returns an empty array if the text contains only white space. */
 export function splitOnWhitespace(text: string): string[] {
   return text.split(/[ \t-\r]+/).filter((word) => word !== '');
 }

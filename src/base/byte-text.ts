@@ -71,9 +71,9 @@ function utf16(bytes: string, low: 0 | 1): string {
 }
 
 /**
- * Returns the bytes of the program's last arguments, which Node has decoded as Unicode. If one was
- * not valid UTF-8, they are taken from `commandLine`, which returns the kernel's NUL-terminated
- * arguments, or '' if they are unavailable.
+ * Returns the bytes of the program's last arguments, which Node has decoded into `words`. If any of
+ * them was not valid UTF-8, decoding has lost bytes, so all are taken from `commandLine` instead.
+ * That function returns the kernel's NUL-terminated arguments, or '' if they are unavailable.
  */
 export function argumentBytes(words: readonly string[], commandLine: () => string): string[] {
   if (words.some((word) => word.includes(replacement))) {

@@ -95,11 +95,11 @@ export const blockBytes = 32;
 export const blockCopyBytesMax = 1536;
 
 /**
- * Copies a range of at least `blockBytes`: 64 bytes in 18 ns, against 27 by 32-bit words.
+ * Copies a range of at least `blockBytes`: 64 bytes take 18 ns, against 27 ns by 32-bit words.
  *
- * It copies 8 bytes at a time as doubles, because BigInts would be allocated. NaN bit patterns may
- * not be preserved, so a block that contains one is copied by words. Source and target may overlap
- * if the target starts before the source.
+ * It copies 8 bytes at a time as doubles, because BigInts would be allocated. A double may not
+ * preserve the bit pattern of a NaN, so a block that contains a NaN is copied by words. Source and
+ * target may overlap if the target starts before the source.
  * @hot bench/bytes.ts
  */
 export function copyBlocks(
@@ -197,7 +197,10 @@ function wordsEqual(
   return a.getInt32(wordsEnd, true) === b.getInt32(wordsEnd + shift, true);
 }
 
-/** memcmp order, then the shorter first: negative, 0 or positive. */
+/**
+ * Compares two ranges like memcmp and returns a negative number, 0 or a positive number. If one
+ * range is a prefix of the other, the shorter range sorts first.
+ */
 export function compareBytes(
   a: Uint8Array,
   aStart: number,

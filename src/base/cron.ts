@@ -54,7 +54,7 @@ const bounds = [
   [1, 12],
   [0, 7],
 ] as const;
-/** The 29th of February may be eight years away. */
+/** How far ahead `nextTime` searches. The next 29th of February may be eight years away. */
 const daysMax = 8 * 366;
 
 /** Returns undefined if the schedule is invalid or never matches. */

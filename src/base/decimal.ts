@@ -13,7 +13,7 @@ interface Decimal {
 const doubles = new Float64Array(1);
 const words = new Uint32Array(doubles.buffer);
 
-/** Returns the exact decimal expansion of a positive double, which is always finite. */
+/** Returns the exact decimal expansion of a positive double. It always has a finite length. */
 function exactDecimal(value: number): Decimal {
   doubles[0] = value;
   const biased = (words[1] >>> 20) & 0x7ff;

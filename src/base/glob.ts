@@ -14,7 +14,7 @@
  *     match everything must handle it themselves.
  * (4) The bytes of a range are compared as signed chars, so [a-\xff] is \xff … a, not a … \xff.
  * (5) When case is ignored, only A-Z are folded. The ends of a range are ordered before folding.
- * (6) Matching fails after 1000 separate stars.
+ * (6) Matching fails after 1000 stars. Consecutive stars count as one.
  *
  * Every token except '*' consumes exactly one byte. After a mismatch, only the latest star
  * therefore needs to be retried, one byte further on. There is no recursion, and matching takes at
@@ -58,8 +58,8 @@ function inRange(from: number, to: number, byte: number, ignoreCase: boolean): b
 }
 
 /**
- * Matches one byte against the bracket that opens at `at`. Returns the position after the
- * bracket, negated (as ~) when the byte is not in it.
+ * Matches one byte against the bracket expression that starts at `open`. Returns the position after
+ * the expression, or `~position` if the byte does not match.
  */
 function matchBracket(
   pattern: Uint8Array,

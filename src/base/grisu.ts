@@ -7,9 +7,9 @@
  * must be identical:
  *
  * (1) The cached powers of ten are 10^-348, 10^-340, … 10^340, rounded to 64 bits. If two of them
- *     fit, the estimate in `cachedPowerFor` determines the choice.
+ *     are suitable for a value, the estimate in `cachedPowerFor` determines the choice.
  * (2) The interval of acceptable values is narrowed by one unit at each end, to allow for the
- *     rounding error of the product.
+ *     rounding error of multiplying by the cached power.
  * (3) The last digit is then moved towards the exact value for as long as that reduces the error.
  *
  * The 64-bit arithmetic uses registers: pairs of doubles in one Float64Array, each an integer below

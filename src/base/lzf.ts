@@ -16,8 +16,9 @@ const copyMax = 264;
 const hashSlots = 0x1_0000;
 
 /**
- * The last position of each 3-byte sequence, offset by the call's epoch. Values below the epoch are
- * left over from earlier calls, which avoids clearing 256 KiB for each short string.
+ * The last position of each 3-byte sequence, plus the call's epoch. The epoch is a base that
+ * exceeds every value stored by earlier calls. Stale entries can therefore be recognised, and the
+ * 256 KiB table need not be cleared for each short string.
  */
 const seen = new Int32Array(hashSlots);
 let nextEpoch = 1;

@@ -228,7 +228,7 @@ export function writeInt64(lo: number, hi: number, target: Uint8Array, at: numbe
   if (isSafeInt64(lo, hi)) return writeInteger(joinInt64(lo, hi), target, at);
   const negative = hi < 0;
   if (negative) target[at] = minus;
-  // The magnitude as unsigned halves; negating -2^63 gives 2^63, which they hold.
+  // The magnitude as unsigned halves. They can also hold 2^63, the magnitude of -2^63.
   const low = (negative ? -lo : lo) >>> 0;
   const high = (negative ? (low === 0 ? -hi : ~hi) : hi) >>> 0;
   // Long division by 10^9 in steps of 16 bits, so that each partial dividend stays below 2^53.
@@ -287,7 +287,7 @@ function parseUnsignedDecimal(bytes: Uint8Array, start: number, end: number): nu
     if (Number.isNaN(power)) return Number.NaN;
   }
   power -= fractionDigits;
-  // Both operands are exact, so that one operation rounds once.
+  // Both operands are exact, so the multiplication or division is the only rounding step.
   if (significant <= 15) {
     if (power >= 0 && power <= 22) return mantissa * exactTens[power];
     if (power < 0 && power >= -22) return mantissa / exactTens[-power];
@@ -433,8 +433,8 @@ export function writeDouble(value: number, target: Uint8Array, at: number): numb
 }
 
 /**
- * Writes a double with just enough digits to identify it, using scientific notation even for large
- * integers. `writeDouble` uses it for fractions, and DEBUG DIGEST for all scores.
+ * Writes a double with just enough digits to identify it, and may use scientific notation even for
+ * an integer. `writeDouble` uses it for fractions, and DEBUG DIGEST for all scores.
  */
 export function writeShortDouble(value: number, target: Uint8Array, at: number): number {
   if (value === 0) return writeLatin1(Object.is(value, -0) ? '-0' : '0', target, at);

@@ -5,7 +5,10 @@ export function isWindowsPath(directory: string): boolean {
   return directory !== '' && !directory.startsWith('/');
 }
 
-/** Resolves `path` against a directory. Leading `../` segments are removed, up to the root. */
+/**
+ * Resolves `path` against a directory. Each leading `../` removes the last segment of the
+ * directory, until the root is reached.
+ */
 export function absolutePath(directory: string, path: string): string {
   if (path === '' || path.startsWith('/')) return path;
   if (!isWindowsPath(directory)) return below(directory, path);

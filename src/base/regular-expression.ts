@@ -9,7 +9,8 @@
  *     Matching therefore takes O(input length × steps) for any expression.
  * (2) The cost of walks is counted across all inputs and expressions that share a `Budget`. Once
  *     the budget is exhausted, nothing matches.
- * (3) A state holds the steps that wait for the next byte, because assertions depend on that byte.
+ * (3) A state holds the steps reached directly after a byte. Their branches and assertions are
+ *     followed only when the next byte is known, because assertions depend on that byte.
  */
 import {
   type Assertion,

@@ -14,8 +14,8 @@ const constants = Int32Array.from([
 
 const blockBytes = 64;
 /**
- * The size of the last field of the padding, which is a 1 bit, zeros, and the message length in
- * bits.
+ * The size of the length field. The padding consists of a 1 bit, then zeros, then this field, which
+ * holds the message length in bits.
  */
 const lengthBytes = 8;
 

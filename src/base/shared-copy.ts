@@ -68,8 +68,9 @@ export function moveShared(bytes: Uint8Array, to: number, from: number, length: 
 export const copySlackBytes = wordBytes;
 
 /**
- * Copies source[start, end) to private memory: first to the next position with the same alignment,
- * then down to `at`. 1000 bytes take 150 ns instead of 700 (bench/reply-writer.ts).
+ * Copies source[start, end) to private memory. The bytes are first copied to the first position
+ * from `at` on that has the source's alignment, and are then moved down to `at`. 1000 bytes take
+ * 150 ns instead of 700 (bench/reply-writer.ts).
  */
 export function copyFromShared(
   source: Uint8Array,

@@ -66,8 +66,8 @@ const fine = 1;
 const kernel = 2;
 /**
  * Initial capacity of the slab arrays. It is small so that the arrays are replaced early: V8 treats
- * a field that was never reassigned as constant, and deoptimises all allocating code when it
- * changes.
+ * a field that was never reassigned as constant, and the first reassignment deoptimises all code
+ * that allocates blocks.
  */
 const slabsFirst = 8;
 /**

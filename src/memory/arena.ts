@@ -61,8 +61,8 @@ const fullFrom = 31 / 32;
 /** Words per CPU cache line. */
 const lineWords = 16;
 /**
- * Moves by an odd number of words use a loop up to this length, because the native path needs three
- * copies and takes 250 ns (base/shared-copy.ts).
+ * Up to this length, a move over a distance of an odd number of words uses a loop, because the
+ * native path needs three copies and takes 250 ns (base/shared-copy.ts).
  */
 const wordMoveBytesMax = 512;
 
@@ -129,7 +129,7 @@ export class Arena implements View {
     return this.#allocator.alloc(length);
   }
 
-  /** Like `alloc`, but in a kernel chunk (kernel-memory.ts) unless the block needs its own. */
+  /** Like `alloc`, but in a kernel chunk (kernel-memory.ts) unless it needs a dedicated chunk. */
   allocForKernels(length: number): number {
     return this.#allocator.allocForKernels(length);
   }
@@ -145,7 +145,7 @@ export class Arena implements View {
 
   /**
    * Announces a block of `length` bytes whose content is still being received; `arrived` bytes are
-   * there so far. Only blocks that get a dedicated chunk are prepared.
+   * there so far. If the block will get a dedicated chunk, its memory is pre-faulted.
    */
   expect(length: number, arrived: number): void {
     if (length > ownChunkBytes) this.#ready.expect(this.sizeFor(length), arrived);
@@ -407,7 +407,7 @@ export class Arena implements View {
   /**
    * Copies source[start, end) into the block at byte `at`.
    *
-   * By words: 18 ns for 64 bytes, against 60 byte by byte and 80 through `subarray`
+   * Copying 64 bytes by words takes 18 ns, against 60 ns byte by byte and 80 ns through `subarray`
    * (bench/bytes.ts).
    */
   copyIn(ref: number, at: number, source: Uint8Array, start: number, end: number): void {
@@ -476,7 +476,7 @@ export class Arena implements View {
 
   // Chunks, for the allocator.
 
-  /** Like `setBarrier`, but for a renewal. It has no effect while a snapshot is active. */
+  /** Like `setBarrier`, but for renewals.ts. It has no effect while a snapshot is active. */
   watchWrites(barrier: WriteBarrier | null): void {
     if (!this.#hasSnapshot) this.#barrier = barrier;
   }

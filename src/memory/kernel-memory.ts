@@ -27,7 +27,10 @@ const wasmPageBytes = 65_536;
 const reservedBytes = 10 * 2 ** 30;
 /** Kernel memories take at most this share of a limited address space. */
 const addressShareMax = 1 / 4;
-/** A failed reservation costs several garbage collections, so this many attempts are skipped. */
+/**
+ * After a failed reservation, this many attempts are skipped, because each failure costs several
+ * garbage collections.
+ */
 const skipsAfterFailure = 256;
 
 const memories = new WeakMap<SharedArrayBuffer, KernelMemory>();
@@ -65,8 +68,8 @@ export function kernelMemoryOf(chunk: SharedArrayBuffer): KernelMemory | undefin
 }
 
 /**
- * Sets the function that returns the process's address space limit in bytes (`ulimit -v`). Without
- * it, reservations could succeed and leave too little for the data.
+ * Sets the function that returns the process's address space limit in bytes (`ulimit -v`). If the
+ * limit is unknown, reservations could succeed and leave too little address space for the data.
  */
 export function setAddressSpaceLimit(limit: () => number): void {
   addressSpace = limit;

@@ -6,8 +6,8 @@
  * (1) Free runs are never adjacent: a freed run is merged with its free neighbours.
  * (2) A free run's length is stored at its first and last page.
  * (3) Free runs are linked in bins, indexed by the highest set bit of their length.
- * (4) A page that was allocated once counts as touched until the chunk is renewed, because freeing
- *     it does not return its memory to the system.
+ * (4) A page that was allocated once counts as touched until the chunk is renewed (copied to new
+ *     memory; see renewals.ts), because freeing a page does not return it to the system.
  */
 import { assert } from '../base/assert.ts';
 

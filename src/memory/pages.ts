@@ -13,9 +13,10 @@
  *     stays readable through the snapshot until the snapshot ends.
  * (3) Starting a snapshot takes constant time per chunk. Copy numbers keep increasing across
  *     snapshots, so a number below the snapshot's first means "no copy" and nothing needs clearing.
- * (4) Areas become resident only as they are filled, so a snapshot costs only the pages it copies.
- *     Afterwards they are left to the garbage collector. The next snapshot reuses those that have
- *     not been collected, so they never accumulate.
+ * (4) Areas, the buffers that hold the copies, become resident only as they are filled, so a
+ *     snapshot costs only the pages it copies. When it ends, its areas are left to the garbage
+ *     collector. The next snapshot reuses any that have not been collected, so areas never
+ *     accumulate.
  */
 import { assert } from '../base/assert.ts';
 import type { Arena, WriteBarrier } from './arena.ts';

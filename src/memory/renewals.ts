@@ -135,7 +135,10 @@ export class Renewals {
     runs.renewed(by.isTouched, by.touchedPages - tablePages);
   }
 
-  /** Newly allocated pages count as touched, so they must be touched in the new memory too. */
+  /**
+   * Called when pages are allocated. They count as touched from then on, so an incremental renewal
+   * marks them as dirty, which makes it touch them in the new memory too.
+   */
   taken(chunk: number, page: number, pages: number): void {
     const renewal = this.#current;
     if (renewal?.chunk !== chunk || !renewal.isIncremental) return;

@@ -6,8 +6,8 @@
  *   bytes(ref)    ──▶ copies the whole block ──┴─▶ into a slot, which serves later reads
  *   i32(ref)      ──▶ reads in place if the block is not in a slot (pages.ts)
  *
- * (1) The array that `bytes` returns stays valid until `slotCount - 1` other blocks have been
- *     requested since the last use of this one.
+ * (1) The array that `bytes` returns for a block stays valid until `slotCount - 1` other blocks
+ *     have been requested since that block was last used.
  * (2) The size of a block comes from its chunk's page table (allocator.ts), which is part of the
  *     snapshot.
  * (3) The memory for a block above `keptBytesMax` is held only while the block is in its slot.

@@ -22,7 +22,10 @@ export class SpareChunks {
     return this.#bytes;
   }
 
-  /** Removes and returns the chunk with the most touched pages, with or without kernel memory. */
+  /**
+   * Removes and returns the chunk with the most touched pages. It is a kernel chunk
+   * (kernel-memory.ts) if and only if `isForKernels` is true.
+   */
   take(isForKernels = false): SpareChunk | undefined {
     const index = this.#chunks.findLastIndex(
       ({ memory }) => (kernelMemoryOf(memory) !== undefined) === isForKernels,

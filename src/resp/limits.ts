@@ -53,10 +53,16 @@ export const replyBacklogBytes = 4 * 1024 * 1024;
 /** Idle output buffers that the pool keeps, per size. */
 export const replyBuffersKept = 64;
 
-/** Small buffers kept under load. A message to 1,000 subscribers needs one for each. */
+/**
+ * The most idle small buffers kept under load. A message to 1,000 subscribers needs one buffer per
+ * subscriber.
+ */
 export const replyBuffersBusy = 1024;
 
-/** Only source arrays of at least this size, which are long-lived, are copied by words. */
+/**
+ * Replies are copied by words only from source arrays of at least this size. Such arrays are
+ * long-lived, so creating a DataView for them is worthwhile.
+ */
 export const viewedSourceBytesMin = 4096;
 
 /** Longest status, error or number that a peer may send, in bytes. */

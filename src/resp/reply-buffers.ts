@@ -3,9 +3,9 @@
  * it has output pending, so idle connections hold none. The pool is LIFO, because the most recently
  * returned buffer is still in the CPU cache.
  *
- * (1) The network may read written bytes until the whole batch of writes has been sent. A buffer
- *     returned between `rest` and `wake` is therefore reused only after `wake`, and never if the
- *     network keeps it.
+ * (1) The network may read written bytes until the whole batch of writes has been sent. The batch
+ *     is enclosed in calls of `rest` and `wake`. A buffer returned between them is reused only
+ *     after `wake`, and is never reused if the network keeps it.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -21,7 +21,10 @@ import {
 } from './limits.ts';
 import { type ReplyRegion, ReplyRegions } from './reply-regions.ts';
 
-/** Size of a buffer's view cache. It is a power of two, indexed by the low bits of the length. */
+/**
+ * Size of a buffer's view cache, which is indexed by the low bits of a view's length. It must be a
+ * power of two.
+ */
 const viewsKept = 512;
 /**
  * Views of longer replies are not cached. Their lengths vary too much for hits, and they would live
@@ -29,7 +32,10 @@ const viewsKept = 512;
  */
 const viewedBytesMax = 1536;
 
-/** Fitted buffers grow in these steps, so that values of similar lengths can share one. */
+/**
+ * A fitted buffer is sized for one long element. Its size is rounded up to these steps, so that
+ * values of similar lengths can reuse the same buffer.
+ */
 const fittedStepBytes = 16 * 1024;
 /**
  * A fitted buffer starts this far into its allocation, because long values and fresh allocations
@@ -186,7 +192,7 @@ export class ReplyBuffers {
   /** Makes the deferred buffers available again, except those passed to `lose`. */
   wake(): void {
     this.#isIdle = false;
-    // Setting the length of an array takes 100 ns.
+    // Pop the buffers one by one, because clearing an array by setting its length takes 100 ns.
     for (let buffer = this.#resting.pop(); buffer !== undefined; buffer = this.#resting.pop()) {
       this.give(buffer);
     }

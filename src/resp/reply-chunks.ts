@@ -140,7 +140,7 @@ export class ReplyChunks {
     const full = this.#full;
     this.#isLong = this.length > replyBufferBytes;
     this.#isStalled = false;
-    // Setting the length of an array takes 100 ns, even if it does not change.
+    // Return early to avoid clearing the arrays: setting a length takes 100 ns, even if it is 0.
     if (full.length === 0) return this.#sendCurrent(sink);
     for (let i = 0; i < full.length; i++) {
       const buffer = full[i];

@@ -2,9 +2,9 @@
  * Memory for the output backlog of slow clients, which can reach gigabytes.
  *
  * The C library allocates small buffers from a heap that can shrink only at its end, so freeing
- * them returns almost nothing to the system. It maps allocations above 32 MiB separately and unmaps
- * them when they are freed. Blocks are therefore cut from regions of that size, and a region is
- * dropped as a whole.
+ * them returns almost nothing to the system. Only allocations above 32 MiB are mapped separately
+ * and unmapped when they are freed. Output buffers (blocks) are therefore cut from regions just
+ * above that size, and a region is dropped as a whole.
  *
  * (1) A block is in use, free, or abandoned to the network. An abandoned block is never reused.
  * (2) Blocks come from the oldest region with room, so that newer regions drain.

@@ -42,7 +42,7 @@ const gapCountMax = 9_999_999_999;
 /** Bulk strings up to this length are written together with their header. */
 const shortBytesMax = 160;
 
-/** What a longer bulk string needs besides its data. */
+/** The room that a longer bulk string needs in addition to its data. */
 const longSlackBytes = headerBytesMax + copySlackBytes;
 
 /** Pieces of at least this many bytes are copied by words. */

@@ -8,7 +8,8 @@
  *
  * The *start* is the first byte of the request. An *offset* is relative to the start, and a
  * *position* is relative to the buffer. A *plain* header is a well-formed one of up to nine digits.
- * The fast path handles only those and passes any other header to the exact rules.
+ * The fast path handles only plain headers. Any other header is parsed by slower code that follows
+ * Redis's rules exactly.
  *
  * (1) The result does not depend on how the input is split: the arguments or the error are the
  *     same.
@@ -16,8 +17,8 @@
  *     Parsing resumes at the last checkpoint, at most `rereadArgumentsMax` arguments back, so the
  *     total time is linear.
  * (3) Memory grows with the arguments received, never with what a header announces.
- * (4) An idle parser holds no array. `bounds` and `source` belong to the scratch that a server's
- *     parsers share, and are valid until the next call of `next` on any of them.
+ * (4) An idle parser holds no array. `bounds` and `source` belong to the `RequestScratch` that a
+ *     server's parsers share, and are valid until `next` is called on any of those parsers.
  * (5) Redis searches for the end of a line as in a C string, so a zero byte hides what follows.
  *     Such a line never ends and is rejected when it grows too long. Only the CR of a line
  *     terminator is checked, and the two bytes after an argument are skipped unchecked.
@@ -297,8 +298,9 @@ export class RequestParser {
   }
 
   /**
-   * Records where to resume. A request with few complete arguments is parsed again instead. Most
-   * reads end within such a request, and this saves allocating an array for them.
+   * Records where to resume. A request with few complete arguments gets no checkpoint and is parsed
+   * again from its start. Most incomplete requests are of this kind, so an array for their offsets
+   * rarely has to be allocated.
    */
   #checkpoint(at: number, position: number, complete: number): void {
     if (this.#complete === 0) {

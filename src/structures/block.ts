@@ -1,8 +1,9 @@
 /**
- * The growth policy for structures that live in one block. A block grows to the next step when it
- * is full, and shrinks when it is more than one step too large. This slack keeps alternating
- * insertions and removals from copying the block each time. Up to 512 bytes the steps are the size
- * classes; above that there are 8 per doubling.
+ * The growth policy for structures that live in one block. Block sizes follow a fixed series of
+ * steps. A block grows to the next step when it is full, and shrinks when it is more than one step
+ * too large. This slack keeps alternating insertions and removals from copying the block each time.
+ * Up to 512 bytes the steps are the allocator's size classes; above that there are 8 steps per
+ * doubling.
  */
 import type { Arena } from '../memory/arena.ts';
 

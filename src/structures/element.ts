@@ -23,7 +23,10 @@ export class Element {
   bytes: Uint8Array;
   start = 0;
   end = 0;
-  /** True if the container stores it as an integer. A string may also represent an integer. */
+  /**
+   * True if the container stores the element as an integer. If false, the stored string may still
+   * be a decimal integer.
+   */
   isInteger = false;
   /** The integer value, or NaN for a string or an unsafe integer. */
   value = Number.NaN;

@@ -126,7 +126,10 @@ export class EntryBuffer {
     this.count++;
   }
 
-  /** Writes the length of an encoded part, to be read from its last byte backwards. */
+  /**
+   * Writes the back-length: the length of the entry's encoding and data, in a form that is read
+   * from its last byte backwards.
+   */
   #backLength(at: number, encoded: number): number {
     const { bytes } = this;
     const size = backLengthBytes(encoded);

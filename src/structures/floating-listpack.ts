@@ -1,7 +1,7 @@
 /**
  * A floating listpack starts at an offset within its block, so that elements can be added and
- * removed at the front without moving the others, which takes 1 µs for 8 KiB of shared memory. The
- * listpack's own bytes are unchanged.
+ * removed at the front without moving the others. Moving 8 KiB of shared memory would take 1 µs.
+ * The listpack's own bytes are unchanged.
  *
  *   0 (4) | start (4) | free space | listpack | free space
  *
@@ -11,8 +11,9 @@
  * (1) `start` leaves room for the two header words.
  * (2) Only changes at either end keep a listpack floating. Any other change first settles it, which
  *     turns it into an ordinary listpack (`listpack-editor.ts`).
- * (3) A listpack starts to float only at `floatingBytesMin`; moving fewer bytes is just as fast.
- *     From that size on, its block is over-allocated and shrinks late, so that it rarely moves.
+ * (3) A listpack starts to float only when it reaches `floatingBytesMin`, because moving a smaller
+ *     one is as fast as floating it. From that size on, its block is over-allocated and shrinks
+ *     late, so that it rarely moves.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';

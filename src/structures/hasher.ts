@@ -38,7 +38,10 @@ export class Hasher {
     this.#memberStart = -1;
   }
 
-  /** Caches the hash of a second range of the same bytes: a member to look up in the value. */
+  /**
+   * Caches the hash of a second range in the array that was passed to `know`. The range holds a
+   * member that the command will look up in the key's value.
+   */
   knowMember(start: number, end: number, hash: number): void {
     this.#memberStart = start;
     this.#memberEnd = end;

@@ -390,7 +390,10 @@ export class IdTrees {
     this.#drop(root, second, depth, left + 1);
   }
 
-  /** Sets the id of the node's first child to the node's lower bound, which a merge needs. */
+  /**
+   * Copies the node's lower bound from its parent into the id of its first child. That id is
+   * normally unused, but a merge moves the child to an index where it must be valid.
+   */
   #boundFirst(node: number, parent: number, place: number): void {
     const at = nodeHeadWords + place * innerStride;
     this.#arena.copyBlock(parent, 4 * at, node, 4 * nodeHeadWords, 4 * idWords);

@@ -86,7 +86,7 @@ function widthFor(lo: number, hi: number): number {
 export function search(view: View, ref: number, lo: number, hi: number): number {
   let from = 0;
   let to = count(view, ref);
-  // Most sets of numbers are filled in order.
+  // Check the last integer first, because most sets of numbers are filled in ascending order.
   if (to > 0 && compareAt(view, ref, to - 1, lo, hi) < 0) return -1 - to;
   while (from < to) {
     const middle = (from + to) >>> 1;

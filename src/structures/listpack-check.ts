@@ -57,7 +57,7 @@ function checkedEntryBytes(bytes: Uint8Array, at: number, last: number): number 
   return backLengthIs(bytes, at + encoded, encoded) ? encoded + backBytes : 0;
 }
 
-/** Returns true if the back-length at `at` is the canonical encoding of `encoded`. */
+/** Returns true if the back-length at `at` is the canonical form of the length `encoded`. */
 function backLengthIs(bytes: Uint8Array, at: number, encoded: number): boolean {
   let left = encoded;
   for (let i = backLengthBytes(encoded) - 1; i > 0; i--) {

@@ -45,7 +45,10 @@ const bytesMax = 512 * 1024 * 1024;
 /** The maximum space preallocated for the first entries of a new listpack. */
 export const roomBytesMax = 8192;
 
-/** Returns the size of the shortest encoded part for the integer with halves `lo` and `hi`. */
+/**
+ * Returns the size of the shortest entry, without its back-length, for the integer with halves `lo`
+ * and `hi`.
+ */
 function integerBytes(lo: number, hi: number): number {
   if (lo >> 31 !== hi) return 9;
   if (lo >= -0x1000 && lo <= 0xfff) return lo >= 0 && lo <= 127 ? 1 : 2;
@@ -430,7 +433,10 @@ export class Listpacks {
     }
   }
 
-  /** Writes the length of an encoded part so that it is read from its last byte backwards. */
+  /**
+   * Writes the back-length: the length of the entry's encoding and data, in a form that is read
+   * from its last byte backwards.
+   */
   #writeBackLength(ref: number, at: number, encoded: number): void {
     const arena = this.#arena;
     if (encoded <= 127) {

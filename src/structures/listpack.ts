@@ -213,7 +213,7 @@ function isWanted(bytes: Uint8Array, at: number): boolean {
 
 /**
  * Returns the position of the first element from `at` on that equals the bytes, or 0. It skips
- * `skip` elements after each comparison. `at` may be 0 for an empty range. @hot
+ * `skip` elements after each comparison. If `at` is 0, there is nothing to search. @hot
  *
  * Short strings, the most common case, have a fast path: 6 ns instead of 10 per skipped pair
  * (bench/listpack.ts).

@@ -1,6 +1,6 @@
 /**
- * The path of the latest search in an ordered tree (ordered-tree.ts), and the updates that a change
- * to its leaf needs along it.
+ * The path of the latest search in an ordered tree (ordered-tree.ts). When the leaf at its end
+ * changes, the methods here update the inner nodes along the path.
  */
 import type { Arena } from '../memory/arena.ts';
 import {

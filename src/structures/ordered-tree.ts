@@ -12,8 +12,9 @@
  *            scores (f64 * capacity), records, children, entries below (i32 * capacity each)
  *
  * The entries of the first leaf need not start at index 0, so the lowest one can be removed without
- * moving the others. The low half of word 0 is the end index and the high half is the start index.
- * All other nodes start at 0, which can be assumed without waiting for a load.
+ * moving the others. The low half of a node's word 0 is its end index and the high half is its
+ * start index. All other nodes start at index 0, so a reader can use them without waiting for the
+ * start index to load.
  *
  * (1) The score and record of child i > 0 of an inner node are exactly those of the first entry
  *     under that child. Those of child 0 are undefined.
@@ -293,7 +294,7 @@ export class TreeCursor {
    * Copies up to `wanted` entries, starting with the current one, into `records` and `scores`, and
    * moves past them. It stops at the end of the leaf or of the arrays, and returns the number
    * copied. The records are prefetched so that their cache misses overlap: 100 members take 19 µs
-   * instead of 46 (bench/reply-elements.ts).
+   * instead of 46 µs (bench/reply-elements.ts).
    */
   take(wanted: number, isForward: boolean, records: Int32Array, scores: Float64Array): number {
     const view = this.#view;

@@ -51,7 +51,10 @@ import {
 
 /** Merging two listpacks saves one header and one terminator. */
 const mergeSavedBytes = listpack.emptyBytes;
-/** The initial block size of a new end node with a byte limit, and its growth factor. */
+/**
+ * For nodes that are limited by bytes: the initial block size of a new head or tail node.
+ * `roomShare` is the free space added when a node grows, as a multiple of the bytes needed.
+ */
 const nodeFirstBytes = 1024;
 const roomShare = 3;
 /** The largest packed threshold: a little below 4 GiB. */
@@ -75,7 +78,10 @@ export class Quicklists {
     this.#cursor = new QuicklistCursor(arena);
   }
 
-  /** Sets the size from which elements get plain nodes (0: default). Returns false if too large. */
+  /**
+   * Sets the minimum size of an element that gets a plain node; 0 restores the default. Returns
+   * false if `bytes` is too large.
+   */
   setPackedThreshold(bytes: number): boolean {
     if (bytes > packedThresholdMax) return false;
     this.#packedThreshold = bytes === 0 ? packedThresholdDefault : bytes;
@@ -242,7 +248,7 @@ export class Quicklists {
     this.#removedOne(ref, node);
   }
 
-  // Edits in the middle. These settle a floating listpack first.
+  // Edits in the middle. These first convert a floating listpack to an ordinary one.
 
   insertBefore(cursor: QuicklistCursor, bytes: Uint8Array, start: number, end: number): void {
     this.#insert(cursor, bytes, start, end, false);
@@ -574,7 +580,7 @@ export class Quicklists {
     this.#setData(node, data, this.#floating.fit(data));
   }
 
-  /** Settles the packed node's listpack and returns it. */
+  /** Converts the packed node's listpack to an ordinary one if it floats, and returns it. */
   #settled(node: number): number {
     const data = nodeData(this.#arena, node);
     const settled = this.#floating.settle(data);

@@ -19,7 +19,7 @@ export const packedBytesMax = 256 * 1024 * 1024;
 /** The estimated overhead of an element in a listpack. */
 export const entryOverheadBytes = 8;
 
-/** Returns the fill for a list that is a single listpack, which has no upper bound. */
+/** Returns the fill for a list that is a single listpack. This fill has no upper bound. */
 export function flooredFill(fill: number): number {
   return Math.max(fill, fillMin);
 }

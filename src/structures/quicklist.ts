@@ -17,7 +17,7 @@
  * (3) The root stores the total number of elements.
  *
  * Redis can compress nodes far from both ends (list-compress-depth). Starling does not: every node
- * has `encodingRaw`, and the two encoding bits are reserved for that purpose.
+ * has `encodingRaw`, and the two encoding bits are reserved for compression.
  */
 import type { View } from '../memory/view.ts';
 import type { Element } from './element.ts';

@@ -17,7 +17,7 @@ import type { Element } from './element.ts';
 
 /** Marks a record whose key length is stored in its last header word. */
 export const longKey = 255;
-/** The tail is above this bit of the first word. */
+/** The tail occupies the bits of the first word from this one up. */
 export const tailShift = 16;
 
 /** Returns the number of extra header words that a key of this length needs: 0 or 1. */

@@ -1,6 +1,7 @@
 /**
  * Defragmentation of tables, trees and quicklists: walks that move their blocks and repair every
- * reference to them. `memory/relocator.ts` has the rules. The locator moves a structure's root.
+ * reference to them. `memory/relocator.ts` has the rules. A structure's root is moved by its
+ * `Locator`, not by the walk.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../memory/relocator.ts';

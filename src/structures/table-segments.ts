@@ -41,8 +41,8 @@ const sWidth = 3;
 /** The number of adjacent segments (sharers) that are redistributed when one of them is full. */
 const sharersMax = 3;
 /**
- * New segment boundaries are multiples of a step: about the narrowest sharer's width divided by
- * this number.
+ * New segment boundaries are multiples of a step, which is about the narrowest sharer's width (its
+ * number of prefixes) divided by this number. The range of one step is called a part.
  */
 const cutsPerSegment = 4;
 const partsUsual = 256;
@@ -54,8 +54,8 @@ const joinedMax = (5 * fullSlots) >>> 3;
 
 export class TableSegments {
   readonly #arena: Arena;
-  // Scratch for `#share`: the sharers, the start prefixes of the new segments, the record count and
-  // target segment of each part of the hash range, and the contents of the new segments.
+  // Scratch space for `#share`. In order: the sharers, the start prefixes of the new segments, the
+  // record count of each part, the new segment that gets each part, and the new segments' contents.
   readonly #sharers: number[] = [];
   readonly #starts: number[] = [];
   #parts = new Int32Array(partsUsual);
@@ -246,8 +246,9 @@ export class TableSegments {
     let segments = wanted;
     for (let part = 0; (firstPart + part) << shift < end; part++) {
       const more = parts[part];
-      // A new segment may be full only if it consists of a single part. Otherwise it might cover as
-      // large a range as the full segment that it replaces.
+      // A new segment may be full only if it consists of a single part. A full segment with several
+      // parts might cover as large a range as the one it replaces, so the split would make no
+      // progress.
       const isFull = taken + more >= recordsMax(fullSlots);
       const isEnough = segments > 1 && taken + more / 2 > left / segments;
       if (part > 0 && (isFull || isEnough)) {

@@ -69,8 +69,9 @@ const reservedEntries = 16;
 const reservedSegmentsMax = 8192;
 
 /**
- * Returns true if all segments have the standard size, which saves a dependent load per search. A
- * table's only segment may be smaller, and a segment at the maximum depth may be larger.
+ * Returns true if all segments of a table with this depth have the standard size. A search then
+ * need not load the segment's slot count. At depth 0 the only segment may be smaller, and at the
+ * maximum depth a segment may be larger.
  */
 function isFullSize(depth: number): boolean {
   return depth !== 0 && depth !== depthMax;
@@ -148,8 +149,8 @@ export class Tables {
   }
 
   /**
-   * Returns the first record with this hash, or 0, without reading any record. It is very likely
-   * the one that `find` will return. The loads of consecutive calls overlap, unlike those of
+   * Returns the first record with this hash, or 0, without reading any record. That record is very
+   * likely the one that `find` will return. The loads of consecutive calls overlap, unlike those of
    * `find`.
    */
   candidate(root: number, hash: number): number {
@@ -220,7 +221,8 @@ export class Tables {
     for (;;) {
       const entry = depth === 0 ? 0 : prng.next32() >>> (32 - depth);
       const segment = depth === 0 ? arena.i32(root, rDirectory) : this.#entry(root, entry);
-      // A segment may have several entries. Accept only the first, so that all are equally likely.
+      // A segment may have several directory entries. Accept only its first entry, so that all
+      // segments are equally likely.
       if (entry > 0 && this.#entry(root, entry - 1) === segment) continue;
       const words = arena.words(segment);
       const base = arena.base(segment) >>> 2;

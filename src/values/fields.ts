@@ -5,7 +5,7 @@
  *   0          field length, flags, number of header words (structures/record.ts)
  *   1          length of the embedded value, or the block that holds the value
  *   2, 3       only if the field has or once had a TTL: expiry time, low and high half
- *   last       only for a field of 16 MiB or more: its length
+ *   last       only for a field name of 255 bytes or more: its length
  *
  *   block      word 0 length, then the value
  *

@@ -29,7 +29,7 @@ import { formWords } from './form.ts';
 const formBytes = 16;
 /** Number of hashes with the same names that triggers the creation of a form. */
 const seenMin = 4;
-/** Shorter names are not worth a form, because each hash has to store the form's reference. */
+/** Names with a smaller total size get no form, because each hash must store a form reference. */
 const namesBytesMin = 12;
 /** Maximum total size of a form's names. */
 const namesBytesMax = 16_384;
@@ -234,7 +234,7 @@ export class Forms {
 
 /**
  * Mixes one name into a signature, 4 bytes at a time; the last two words may overlap. A collision
- * only costs memory.
+ * is harmless, except that a hash may then get no form and use more memory.
  */
 function signed(signature: number, bytes: Uint8Array, start: number, end: number): number {
   let hash = Math.imul(signature ^ (end - start), 0x85ebca6b);

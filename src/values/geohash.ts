@@ -4,8 +4,8 @@
  *
  * A *cell* is the area left after `step` bisections: one column and row of a 2^step by 2^step grid.
  *
- * (1) Floating-point operations run in the same order as in Redis. Another order changes the
- *     digits.
+ * (1) Floating-point operations run in the same order as in Redis. A different order would change
+ *     the last digits of the results.
  */
 export const longitudeMax = 180;
 export const latitudeMax = 85.05112878;

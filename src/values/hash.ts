@@ -53,7 +53,7 @@ const listpackBytesMax = 128 * 1024 * 1024;
  * each time its field count doubles.
  */
 const formFieldsMin = 8;
-/** After drawing this many hidden fields, `random` falls back to iteration. */
+/** After `random` has drawn this many hidden (expired) fields, it falls back to iteration. */
 const randomTriesMax = 100;
 
 /** Results of `timeOf` for a field without a TTL and for a missing field. */
@@ -160,7 +160,10 @@ export class Hashes {
 
   // Reading.
 
-  /** Returns the number of fields, including hidden ones. */
+  /**
+   * Returns the number of fields, including hidden ones: those that have expired but are not
+   * deleted yet (timed-fields.ts).
+   */
   count(ref: number): number {
     if (encodingOf(this.#arena, ref) === encodings.listpack) {
       return entryCount(this.#arena, rootOf(this.#arena, ref)) >>> 1;

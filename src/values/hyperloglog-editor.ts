@@ -3,7 +3,7 @@
  * registers, and stores the first `length` bytes of `bytes`.
  *
  * (1) The runs of a sparse value depend on the order of updates. They are built as in Redis: the
- *     run is split around the register, then nearby equal runs are merged.
+ *     run that contains the updated register is split around it, then nearby equal runs are merged.
  * (2) A sparse value becomes dense when a register exceeds 32 or the value would grow beyond
  *     `sparseBytesMax`.
  */

@@ -38,7 +38,8 @@ import {
 import { encodingOf, encodings, rootOf, setEncoding, setRoot } from './value.ts';
 
 /**
- * Maximum spare capacity of a listpack list, as a fraction. It is small: the list may never grow.
+ * Maximum spare capacity of a list that is a single listpack, as a fraction of its size. The
+ * fraction is small because the list may never grow.
  */
 const roomShare = 0.25;
 

@@ -3,8 +3,8 @@
  *
  *   from(image) or fromNode(node) ──▶ measure(nodes) ──▶ results
  *
- * A kernel can address only its own chunk, so the nodes are grouped by chunk, and the query is
- * copied to each chunk when it is first needed there.
+ * A WebAssembly kernel (kernels.ts) can address only one chunk of the arena, so the nodes are
+ * grouped by chunk, and the query is copied to each chunk when it is first needed there.
  *
  * (1) The query must not change or be freed while it is in use.
  */

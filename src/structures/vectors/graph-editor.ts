@@ -4,8 +4,8 @@
  * remain to be skipped or collected.
  *
  * A link from A to B is covered if another neighbour of A is nearer to B than A is, so that a
- * search can do without it. Uncovered links are preferred, which spreads them over different
- * directions and keeps the long ones that connect clusters (HNSW's selection heuristic).
+ * search can do without it. Uncovered links are preferred, which spreads a node's links over
+ * different directions and keeps the long links that connect clusters (HNSW's selection heuristic).
  *
  * (1) A full node may drop a link for a new one, but never a neighbour's last link.
  */
@@ -16,7 +16,10 @@ import { Links } from './links.ts';
 
 /** `ef` of the search that finds new links for a node after a deletion. */
 const repairBreadth = 100;
-/** A node with more links than this needs no search, however large `M` is. */
+/**
+ * After a deletion, a node with more links than this does not search for new neighbours, however
+ * large `M` is.
+ */
 const repairedLinksMax = 24;
 /** Limits the links considered at once, so that the work stays bounded if `M` is large. */
 const comparedMax = 64;

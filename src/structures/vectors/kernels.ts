@@ -42,7 +42,9 @@ export class Kernels {
   /** The input and the output of a call. */
   readonly refs: Int32Array;
   readonly distances: Float64Array;
-  /** For the caller: the number of nodes in `refs`, and the position of each in its own list. */
+  /**
+   * Set by the caller: the number of nodes in `refs`, and each node's index in the caller's list.
+   */
   count = 0;
   readonly places = new Int32Array(batchMax);
   /** For the caller: identifies the loaded query. */
@@ -70,7 +72,7 @@ export class Kernels {
 /** These are `null` until first use, and undefined if they are unavailable. */
 let module: object | undefined | null = null;
 let copying: Kernels | undefined | null = null;
-/** A chunk's memory can outlive its arena (memory/spare-chunks.ts). */
+/** The kernels of each memory, which can outlive its arena (memory/spare-chunks.ts). */
 const bound = new WeakMap<KernelMemory, Kernels>();
 
 /** Returns the kernels that read a chunk in place, if there can be any. */

@@ -1,6 +1,6 @@
 /**
- * Memory layout of a graph of vectors. Its owner, a vector set or a search index, embeds the words
- * of the root in a block of its own, and may keep words in each node.
+ * Memory layout of a graph of vectors. The graph's owner is a vector set or a search index. The
+ * owner embeds the root's words in one of its own blocks, and may store extra words in each node.
  *
  *   root    see `graphWords`
  *   pages   a reference to each page; a page has references to 1024 nodes
@@ -22,7 +22,10 @@ export const graphWords = {
   dimension: 2,
   /** The position in `formats`. */
   format: 3,
-  /** HNSW's `M`: the maximum links of a new node per layer. Layer 0 has twice the capacity. */
+  /**
+   * HNSW's `M`: the maximum number of links that a new node gets per layer. In layer 0, a node has
+   * room for twice as many.
+   */
   degree: 4,
   /** The entry point of searches, and its layer. */
   entry: 5,

@@ -1,6 +1,7 @@
 /**
- * The set of nodes that a search has visited. It is a bitmap over node addresses, so a test reads
- * neither the node nor a table with an entry for each node, and mostly stays in the CPU's cache.
+ * The set of nodes that a search has visited. It is a bitmap over node addresses, so a membership
+ * test reads neither the node nor a table with an entry for each node. The bitmap mostly stays in
+ * the CPU's cache.
  */
 import type { Arena } from '../../memory/arena.ts';
 
@@ -14,7 +15,7 @@ export class Visited {
   #bits = new Int32Array(0);
   #shift = 0;
 
-  /** Empties the set, for nodes of at least `nodeBytes` in the arena. */
+  /** Empties the set and sizes it for nodes that each take at least `nodeBytes` in the arena. */
   clear(arena: Arena, nodeBytes: number): void {
     const { count, nodes } = this;
     const bits = this.#bits;
