@@ -78,10 +78,7 @@ export class Quicklists {
     this.#cursor = new QuicklistCursor(arena);
   }
 
-  /**
-   * Sets the minimum size of an element that gets a plain node; 0 restores the default. Returns
-   * false if `bytes` is too large.
-   */
+  /** Sets the minimum element size for a plain node (0: default). Returns false if too large. */
   setPackedThreshold(bytes: number): boolean {
     if (bytes > packedThresholdMax) return false;
     this.#packedThreshold = bytes === 0 ? packedThresholdDefault : bytes;

@@ -343,7 +343,8 @@ export class Lists {
 
   /**
    * Records that the caller consumed `elements` elements of the current listpack. `at` is the
-   * position of the next element or of the terminator; in reverse, it is 0 after the first element.
+   * position of the next element or of the terminator. When iterating in reverse, `at` is 0 once
+   * the listpack's first element has been consumed.
    */
   passed(elements: number, at: number): void {
     if (this.#isQuicklist) {

@@ -7,8 +7,8 @@
  *
  * (1) A record owns its string block. It also owns a collection's root, but the collection's type
  *     frees that (values.ts).
- * (2) A string of up to `embeddedBytesMax` bytes is stored after the key. A string that was
- *     modified in place may remain in its block.
+ * (2) A string of up to `embeddedBytesMax` bytes is stored after the key. The exception is a string
+ *     that already has a block and is shortened in place: it stays in that block.
  */
 import {
   bigintOf,

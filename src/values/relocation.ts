@@ -1,7 +1,7 @@
 /**
  * Defragmentation of values of every type. `memory/relocator.ts` has the rules.
  *
- * (1) The caller ends a walk when the value's type or encoding has changed during a yield.
+ * (1) The caller must abandon a walk if the value's type or encoding changed during a yield.
  */
 import type { Locator, Relocator, Walk } from '../memory/relocator.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';

@@ -8,7 +8,8 @@
  *
  * (1) Limits are checked when a member is added. Changing them does not affect a set until then.
  * (2) A set is never converted back automatically. A command that builds a new set from existing
- *     members (SINTERSTORE, SPOP of nearly all members) chooses again with `becomeIntset`.
+ *     members (SINTERSTORE, SPOP of nearly all members) may call `becomeIntset` if all members of
+ *     the new set are integers.
  * (3) Input bytes may be in the arena, but not in this set.
  */
 import { assert } from '../base/assert.ts';
@@ -163,7 +164,7 @@ export class Sets {
     return this.#tables.find(root, this.#hasher.hash(bytes, start, end), bytes, start, end) !== 0;
   }
 
-  /** Whether the element of another set is a member. */
+  /** Returns true if `element`, which comes from another set, is a member of this set. */
   hasElement(ref: number, element: Element): boolean {
     if (element.isInteger && encodingOf(this.#arena, ref) === encodings.intset) {
       return containsInt64(this.#arena, rootOf(this.#arena, ref), element.lo, element.hi);

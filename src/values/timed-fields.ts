@@ -88,7 +88,8 @@ export class TimedFields {
     keepsTime: boolean,
   ): void {
     const atMs = fieldTime(this.#arena, record);
-    // The tree reads the record, which may be about to move.
+    // Remove the record from the tree first: the removal reads the record, which `setValue` may
+    // move.
     this.clearTime(ref, record);
     const moved = this.#fields.setValue(record, value, from, to);
     if (moved !== record) {

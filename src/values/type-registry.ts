@@ -1,7 +1,8 @@
 /**
- * The registered value types, as far as storage is concerned. The core types (string, list, set,
- * sorted set, hash, stream) are dispatched by switches on the hot path; every other type provides a
- * descriptor in `src/types/`, which is entered here when the process or thread starts.
+ * The registry of value types, limited to what storage needs to know about them. The core types
+ * (string, list, set, sorted set, hash, stream) are dispatched by switches on the hot path. Every
+ * other type has a descriptor in `src/types/`, which is registered here when the process or thread
+ * starts.
  */
 import { assert } from '../base/assert.ts';
 import type { Digest } from '../base/digest.ts';
@@ -32,7 +33,8 @@ export interface TypeStore {
   digest(ref: number, digest: Digest): void;
   /**
    * Moves the value's blocks for active defragmentation, by the rules of `memory/relocator.ts`.
-   * `root` moves the root block and returns it. `structures/relocation.ts` has the common walks.
+   * Calling `root` moves the root block and returns its reference. `structures/relocation.ts` has
+   * the common walks.
    */
   defragment(root: Locator, mover: Relocator): Walk;
   /** Called when RENAME, MOVE, COPY or RESTORE adds the record to a database, but not on load. */

@@ -11,8 +11,8 @@
  *   last            only for a key of 255 bytes or more: its length
  *
  * The key is followed by `tail` bytes of the value: a small string, or the high half of an integer
- * that needs more than 32 bits. A collection stores nothing there; its tail field holds its bucket
- * in keyspace/key-sizes.ts.
+ * that needs more than 32 bits. A collection stores nothing there; its tail field instead holds the
+ * collection's bucket in the size histogram (keyspace/key-sizes.ts).
  *
  * (1) Type and encoding numbers are stored in snapshot memory, so they are explicit and never
  *     renumbered.
@@ -73,7 +73,10 @@ export const encodings = {
   timedListpack: 11,
   /** A small hash that shares its field names with others: a listpack of values (form.ts). */
   form: 13,
-  /** Any value of a registered type. A type with several encodings numbers them in its root. */
+  /**
+   * Any value of a registered type. If such a type has several encodings, it records the current
+   * one in the value's root block.
+   */
   registered: 15,
 } as const;
 export type Encoding = (typeof encodings)[keyof typeof encodings];
@@ -170,8 +173,8 @@ export function setFreeingCursor(arena: Arena, ref: number, place: number): void
 }
 
 /**
- * Root of a collection, block of a string or low half of an integer: only for a record with the
- * flag `hasRoot`.
+ * Returns the root word: a collection's root, a string's block, or the low half of an integer. The
+ * record must have the flag `hasRoot`.
  */
 export function rootOf(view: View, ref: number): number {
   return view.i32(ref, rootWord);

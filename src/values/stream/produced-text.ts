@@ -6,8 +6,8 @@
  *   settings   key, seconds, message limit; optionally the counts of added and duplicate messages
  *   deleted    key, `max-deleted-entry-id` after a trim that was propagated as XDEL
  *
- * A leading character identifies the kind. Each part is its length, a colon and one character per
- * byte.
+ * A leading character identifies the kind. Each part is written as its length, a colon, and its
+ * content with one character per byte.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { parseInt64 } from '../../base/number.ts';

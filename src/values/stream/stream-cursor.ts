@@ -12,7 +12,8 @@
  *   entry   flags | ID minus the node's ID, two numbers | (number of fields) | data | pieces
  *
  * If an entry has the node's master fields (`sameFields`), its data is only the values. Otherwise
- * it is field-value pairs. `pieces` counts the entry's preceding elements, for reverse iteration.
+ * it is field-value pairs. `pieces` is the number of listpack elements in the entry, excluding
+ * `pieces` itself. Reverse iteration uses it to find the start of the entry.
  *
  * (1) A deleted entry is flagged and stays in its node until the whole node is removed.
  */
@@ -97,7 +98,10 @@ export class StreamCursor {
   #fields = 0;
   /** Position of the next master field, or 0 if the entry has its own fields. */
   #fieldAt = 0;
-  /** Position of the next element, and the entry's remaining elements including `pieces`. */
+  /**
+   * The position of the next listpack element, and the number of elements left in the entry,
+   * including `pieces`.
+   */
   #at = 0;
   #left = 0;
 

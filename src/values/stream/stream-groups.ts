@@ -8,10 +8,13 @@
  *
  * Groups and consumers are named blocks (named-blocks.ts). Times are Unix milliseconds.
  *
- * (1) An ID appears once in a group's PEL, and only in the consumer that its PEL entry names.
+ * (1) A pending ID appears once in the group's PEL. It also appears in the pending IDs of exactly
+ *     one consumer: the one that its PEL entry names.
  * (2) Entries released by XNACK belong to the *keeper*, a hidden consumer that has an empty name
- *     and was never seen. The entries' delivery times are queue positions: 1, 2, … Every Redis
- *     version can store this, and the entries appear to have been idle longest.
+ *     and a last-seen time of 0. Instead of a delivery time, each such entry stores its position in
+ *     the queue of released entries: 1, 2, and so on. Every Redis version can store this
+ *     representation, and the small times make these entries look as if they have been idle
+ *     longest.
  */
 import { hiOf, joinInt64, loOf } from '../../base/number.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -91,7 +94,10 @@ export function isReleased(view: View, owner: number, deliveredMs: number): bool
 }
 
 export class StreamGroups {
-  /** The number of consumers with an empty name in all streams. If 0, none has released entries. */
+  /**
+   * The number of consumers with an empty name in all streams. If it is 0, no stream has released
+   * entries.
+   */
   namelessConsumers = 0;
   readonly #arena: Arena;
   readonly #trees: IdTrees;

@@ -130,7 +130,10 @@ export class StreamProducers {
     return findIn(this.#arena, this.#arena.i32(known, producerWords.messages), message);
   }
 
-  /** Records the entry ID of a message, replacing any earlier message with the same ID. */
+  /**
+   * Records the entry ID of a message. If the producer has an earlier message with the same message
+   * ID, that message is replaced.
+   */
   remember(memory: number, producer: Name, message: Name, entry: Id): void {
     const arena = this.#arena;
     const trees = this.#trees;

@@ -41,7 +41,8 @@ export function readsUpTo(view: View, root: number, id: Id): bigint {
 
 /**
  * Returns the number of entries that the group has not read, or undefined if it is unknown. XSETID
- * and ENTRIESREAD accept any numbers, so the result wraps to the 64 bits that clients expect.
+ * and ENTRIESREAD can set the counters to any value, so the difference may overflow. It wraps
+ * around to a signed 64-bit integer, which clients expect.
  */
 export function lagOf(view: View, root: number, group: number): bigint | undefined {
   const added = int64At(view, root, streamWords.entriesAdded);

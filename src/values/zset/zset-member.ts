@@ -4,7 +4,7 @@
  *   member's record (structures/record.ts)
  *   WORD            CONTENT
  *   1, 2            score: low and high half of the double
- *   last            only for a member of 16 MiB or more: its length
+ *   last            only for a member of 255 bytes or more: its length
  *
  * A listpack holds member, score, member, score, ... in sort order. An integral score up to 2^62 is
  * stored as an integer (-0 as 0). Any other score is stored as the shortest string that

@@ -115,7 +115,7 @@ export class Zsets {
     return this.#listpacks.createFor(pairs, scores, bytes, bounds, first);
   }
 
-  /** Creates a large sorted set around an empty table and returns its root. */
+  /** Creates a large sorted set that uses the given empty table, and returns its root. */
   createLarge(table: number): number {
     return this.#rootOfTable(table);
   }
