@@ -21,7 +21,10 @@ import { searchRows } from './rows.ts';
 import { suggestionHandlers } from './suggest/commands.ts';
 import { dictionaryHandlers } from './suggest/dictionary-commands.ts';
 
-/** The arity of each command, by its name without `ft.`, underscores and `ifx` or `ifnx`. */
+/**
+ * The arity of each command. The keys are command names without the prefix `ft.`, underscores, or
+ * the suffix `ifx` or `ifnx`.
+ */
 const arities: Readonly<Record<string, number>> = {
   create: -5,
   restore: -4,

@@ -15,7 +15,10 @@ export class ColumnLoader {
   readonly #budget: Budget;
   readonly #isJson: boolean;
 
-  /** Loaders for the columns that the pipeline reads, and for those that only the reply needs. */
+  /**
+   * Returns two loaders: `early` for the columns that the pipeline reads, and `late` for those that
+   * only the reply needs.
+   */
   static split(
     index: IndexReader,
     { columns }: Plan,

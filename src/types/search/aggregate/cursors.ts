@@ -35,7 +35,10 @@ const idMax = 2 ** 31 - 1;
 const cursorOverheadBytes = 16 * 1024;
 /** The largest factor by which the size of a request grows when it is parsed. */
 const parsedGrowth = 64;
-/** Cursors count towards `maxmemory`, so without this limit a reader could evict every key. */
+/**
+ * The share of `maxmemory` that cursors may use. They count towards it, so without this limit a
+ * read-only client could cause every key to be evicted.
+ */
 const maxmemoryShare = 1 / 4;
 
 const tables = new WeakMap<Keyspace, Cursors>();

@@ -1,6 +1,7 @@
 /**
- * GROUPBY. A missing key is null. A row whose key is a list belongs to one group per element, and
- * to every combination if there are several lists. Groups are emitted in order of appearance.
+ * GROUPBY. A missing key is null. A row whose key is a list belongs to one group per element. If
+ * several of its keys are lists, it belongs to one group per combination of their elements. Groups
+ * are emitted in order of appearance.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { isList, type Row, type Value, valueBytes } from '../expression/value.ts';

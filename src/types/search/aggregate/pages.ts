@@ -21,7 +21,10 @@ import { deadlineFor, type Result, tolerating } from './result.ts';
 
 export interface Pages {
   readonly bytes: number;
-  /** As in Redis, only a page with fewer than `count` rows is the last one. */
+  /**
+   * As in Redis, a full page is never the last one: the cursor ends with a page of fewer than
+   * `count` rows.
+   */
   read(ctx: Context, count: number): Result;
 }
 
@@ -135,7 +138,10 @@ export class StreamedPages implements Pages {
     }
   }
 
-  /** Updates the IDs of the next matches. A document keeps its slot when it is changed. */
+  /**
+   * Updates the IDs of the next matches whose documents have changed. A changed document has a new
+   * ID, but can be found by its slot, which stays the same.
+   */
   #recheck(ctx: Context): void {
     const { documents } = this.#index;
     const { options, text } = this.#request;

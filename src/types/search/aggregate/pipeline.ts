@@ -88,7 +88,8 @@ function processorOf(stage: Stage, options: PipelineOptions, emit: Emit): Proces
   return {
     push(row) {
       row[target] = evaluate(row);
-      // Count the value's memory while later steps process the row, because they can add more.
+      // Count the value's memory while later steps process the row, because they can add more
+      // values to the same row.
       const bytes = valueBytes(row[target]);
       budget.hold(bytes);
       const isNeeded = emit(row);

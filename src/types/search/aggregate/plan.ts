@@ -58,7 +58,9 @@ export type Stage =
 export interface GroupStage {
   readonly kind: 'group';
   readonly keys: readonly number[];
-  /** The JSON texts of the keys, which a group copies from its first row. */
+  /**
+   * The slots of the keys' JSON texts (see `Column.kind`). A group copies them from its first row.
+   */
   readonly carried: readonly number[];
   readonly reducers: readonly { readonly reducer: Reducer; readonly slots: readonly number[] }[];
 }
@@ -73,7 +75,10 @@ export interface ArrangeStage {
 export interface Output {
   readonly name: string;
   readonly slot: number;
-  /** The slot of the JSON text that the reply shows instead, unless the value is missing. */
+  /**
+   * The slot of the JSON text that the reply shows instead of the value, unless the value is
+   * missing.
+   */
   readonly jsonSlot?: number | undefined;
 }
 

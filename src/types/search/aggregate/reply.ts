@@ -67,7 +67,10 @@ export function replyRow(
   for (const text of others) reply.bulkText(text);
 }
 
-/** The names and values of `LOAD *` that no property has replaced. */
+/**
+ * The names and values that `LOAD *` loaded, except those whose name is also a property in
+ * `present`.
+ */
 function othersOf(all: readonly string[], present: readonly { name: string }[]): readonly string[] {
   if (present.length === 0) return all;
   const names = new Set(present.map(({ name }) => name));

@@ -80,7 +80,8 @@ export class StepParser {
   }
 
   addLimit(offset: number, limit: number): void {
-    // Clients send FT.HYBRID's FILTER between SORTBY and LIMIT, and it must see every row.
+    // In FT.HYBRID, LIMIT is merged with an earlier SORTBY only if no step lies between them.
+    // Clients send FILTER between the two, and that filter must see every row.
     const earlier = this.lastArrangement;
     if (earlier === undefined || (this.#isHybrid && earlier !== this.steps.at(-1))) {
       this.steps.push({ kind: 'arrange', keys: [], offset, limit });

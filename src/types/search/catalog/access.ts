@@ -7,7 +7,10 @@ import { indexerOf } from './indexer.ts';
 
 /** In a database with at most this many keys, a command builds an index at once. */
 export const immediateKeysMax = 200;
-/** The same limit for a command that cannot block, as in a transaction or script. */
+/**
+ * The limit that replaces `immediateKeysMax` if the command cannot block, as in a transaction or
+ * script.
+ */
 const unblockableKeysMax = 10_000;
 
 /**
@@ -30,7 +33,8 @@ export function entryOf(ctx: Context, name: string): IndexEntry {
 export function contentOf(ctx: Context, entry: IndexEntry): SearchIndex | undefined {
   const indexer = indexerOf(ctx.engine);
   const { deniesBlocking } = ctx.session;
-  // Removing expired documents is no more work than the deletions that will follow anyway.
+  // A built index only has to remove its expired documents. No limit applies then, because that is
+  // no more work than deleting the expired keys, which will happen anyway.
   const unblockableMax =
     entry.content !== undefined && entry.scan === undefined ? Infinity : unblockableKeysMax;
   const content = indexer.complete(entry, deniesBlocking ? unblockableMax : immediateKeysMax);

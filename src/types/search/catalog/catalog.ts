@@ -30,12 +30,18 @@ export interface IndexEntry extends StoredIndex {
   content: SearchIndex | undefined;
   /** The walk over existing keys. The content is incomplete while there is one. */
   scan: Scan | undefined;
-  /** The deletion of the documents, which ends by dropping the index. Queries wait for it. */
+  /**
+   * A background deletion of the index's documents, after which the index is dropped. Queries wait
+   * for it to end.
+   */
   purge: Purge | undefined;
   /** The saved state of field indexes by field number, kept until the build has finished. */
   readonly saved: Map<number, Uint8Array[]>;
   uses: number;
-  /** The time of the last use, for TEMPORARY; undefined until the server has seen the index. */
+  /**
+   * The time of the last use, from which a TEMPORARY index expires. For a loaded index, it is
+   * undefined until the indexer or a command first sets it.
+   */
   usedMs: number | undefined;
   indexingUs: number;
 }
@@ -55,7 +61,10 @@ export function catalogOf({ auxiliary }: Keyspace): Catalog {
 export class Catalog implements AuxiliaryState, KeyObserver {
   /** The indexes of all databases. The array is replaced when it changes. */
   entries: readonly IndexEntry[] = [];
-  /** Orders the definitions of a cluster's nodes (cluster/stamp.ts). It is 0 elsewhere. */
+  /**
+   * In a cluster, shows which node has the newer definitions (cluster/stamp.ts). It is 0 on a
+   * standalone server.
+   */
   version = 0;
   readonly #keyspace: Keyspace;
   readonly #cursors: Cursors;
@@ -127,7 +136,9 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     if (this.entries.length === 0) this.#keyspace.observers.remove(this);
   }
 
-  /** Redis's format has only database 0. The rest is saved by storage/own-state.ts. */
+  /**
+   * Redis's format can hold only the indexes of database 0. storage/own-state.ts saves the others.
+   */
   save(): ModuleItem[] {
     const entries = this.in(0);
     return entries.length === 0 ? [] : writeIndexes(entries);
@@ -159,7 +170,7 @@ export class Catalog implements AuxiliaryState, KeyObserver {
     this.version = 0;
   }
 
-  /** Changes of keys are the indexer's concern. */
+  /** Does nothing, because the indexer handles changed keys. */
   changed(): void {}
 
   flushing(database: number): void {
@@ -200,7 +211,10 @@ export function discardContent(entry: IndexEntry): void {
   entry.purge = undefined;
 }
 
-/** Returns true if the key has a prefix of the index. Very long keys are never indexed. */
+/**
+ * Returns true if the key starts with one of the index's prefixes. Very long keys are never
+ * indexed.
+ */
 export function covers(entry: IndexEntry, key: Uint8Array, start: number, end: number): boolean {
   if (end - start > textBytesMax) return false;
   for (const prefix of entry.definition.prefixes) {

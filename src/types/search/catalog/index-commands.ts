@@ -109,7 +109,8 @@ function restore(ctx: Context): void {
     }
     addIndex(ctx, stored);
     ctx.dirty(1);
-    // The schema can be longer than an argument that is read as text.
+    // Propagate the arguments as bytes, because the schema can exceed the length limit of
+    // `args.text`.
     const rest = Array.from({ length: args.count - 1 }, (_, i) => args.slice(i + 1));
     ctx.propagateAs('FT._RESTOREIFNX', ...rest);
   }
@@ -189,7 +190,8 @@ function purge(ctx: Context, entry: IndexEntry): boolean {
   const { engine, reply, session } = ctx;
   const indexer = indexerOf(engine);
   const mayDelete = writeTest(ctx);
-  // A cluster records a change of its definitions during the command, so that must run again.
+  // In a cluster, a change of the definitions is recorded only while its command runs. So only the
+  // documents are deleted in the background, and the command then runs again to drop the index.
   if (engine.cluster !== undefined) {
     if (mayDelete !== undefined) checkMayWrite(ctx, keysOf(entry.content!));
     if (!indexer.empty(entry)) return false;

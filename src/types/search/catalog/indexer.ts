@@ -19,7 +19,10 @@ import { keyRefused } from './permissions.ts';
 import { Purge, type PurgeOptions } from './purge.ts';
 import { Scan } from './scan.ts';
 
-/** A request can wait for two slices: one before it is read, and one before it is executed. */
+/**
+ * The length of a slice. A request may have to wait for two slices: one before it is read, and one
+ * before it is executed.
+ */
 const sliceUs = 1000;
 /** Ends a slice when the clock is simulated and does not advance. */
 const sliceStepsMax = 2000;
@@ -122,8 +125,8 @@ class Indexer implements KeyObserver {
   }
 
   /**
-   * Brings an index up to date, for at most one slice unless the database has at most `keysMax`
-   * keys. Returns the content if it is complete and current.
+   * Brings an index up to date. If the database has more than `keysMax` keys, it stops after one
+   * slice. Returns the content if it is complete and current.
    */
   complete(entry: IndexEntry, keysMax: number): SearchIndex | undefined {
     const { keyspace } = this.#engine;
@@ -132,7 +135,8 @@ class Indexer implements KeyObserver {
     if (isCurrent(entry)) return content;
     if (entry.purge !== undefined) return undefined;
     if (keyspace.databases[entry.database].size <= keysMax) this.#catchUp(entry, () => false);
-    // Only the first waiting client runs a slice. Otherwise each would lengthen the turn.
+    // Only the first waiting client runs a slice. Otherwise each waiting client would add a slice
+    // to this turn of the event loop.
     else if (!this.#awaited.has(entry)) this.#catchUp(entry, this.#slice());
     return isCurrent(entry) ? content : undefined;
   }
@@ -212,8 +216,8 @@ class Indexer implements KeyObserver {
   }
 
   /**
-   * Registers the observers again. After the script debugger has run FT.CREATE, it restores the
-   * earlier list of observers, which may lack them.
+   * Registers the catalog and the indexer as key observers again. After the script debugger has run
+   * FT.CREATE, it restores the earlier list of observers, which may lack both.
    */
   #observe(): void {
     const { observers } = this.#engine.keyspace;
@@ -225,7 +229,8 @@ class Indexer implements KeyObserver {
   #maintain(entry: IndexEntry, isOver: () => boolean): boolean {
     const engine = this.#engine;
     const { nowMs } = engine.keyspace;
-    // A replica does not see its primary's queries, so it measures idle time from its promotion.
+    // A replica does not see its primary's queries, so it treats the index as in use. Idle time
+    // starts to count only when the replica is promoted.
     const isReplica = engine.keyspace.settings.expiry !== 'delete';
     if (isReplica || this.#awaited.has(entry)) entry.usedMs = nowMs;
     if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, isOver);
@@ -243,7 +248,7 @@ class Indexer implements KeyObserver {
     return false;
   }
 
-  /** A replica waits for its primary to drop a TEMPORARY index. */
+  /** Drops an idle TEMPORARY index with its documents. A replica waits for its primary to do so. */
   #expire(entry: IndexEntry, content: SearchIndex): void {
     if (this.#engine.keyspace.expiryMode !== 'delete') return;
     if (this.mayPurge(entry)) this.purge(entry);
@@ -262,13 +267,15 @@ class Indexer implements KeyObserver {
   /** Returns true if there is more to do in the next turn. */
   #continuePurge(entry: IndexEntry, purge: Purge, isOver: () => boolean): boolean {
     const { deletesExpired, settings } = this.#engine.keyspace;
-    // The server has become a replica, and must keep what its primary has.
+    // If the server has become a replica, abort the purge: it must keep the keys that its primary
+    // has.
     if (settings.expiry !== 'delete') discardContent(entry);
     // While writes are paused, as during a failover, the replication offset must not advance.
     if (entry.purge === undefined || !deletesExpired) return false;
     const remove = (key: string): void => {
       this.deleteKeys(entry.database, [key]);
-      // Other indexes may have the document too, and their work belongs to this slice.
+      // Other indexes may contain the key too. Update them now, so that the time counts towards
+      // this slice.
       this.settle();
     };
     let state = purge.step(remove);

@@ -88,7 +88,9 @@ function flattened(pairs: Pairs): Item[] {
   return Object.entries(pairs).flatMap(([name, item]) => (item === undefined ? [] : [name, item]));
 }
 
-/** The form of `attributes` depends on the protocol, so the caller fills them in. */
+/**
+ * Leaves `attributes` empty for the caller to fill in, because its form depends on the protocol.
+ */
 export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchIndex): Pairs {
   const { definition, scan } = entry;
   const { dialects, failures } = index;

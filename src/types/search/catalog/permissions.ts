@@ -26,7 +26,7 @@ export function checkMayWrite(writer: Writer, keys: readonly string[]): void {
   if (mayWrite !== undefined && !keys.every(mayWrite)) fail(keyRefused);
 }
 
-/** Returns undefined if the user is unrestricted. */
+/** Returns a test of whether the user may write a key, or undefined if the user is unrestricted. */
 export function writeTest({
   db,
   session: { user },

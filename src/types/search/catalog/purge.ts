@@ -12,7 +12,7 @@ import { endId, type IdCursor } from '../index/reader.ts';
 import type { SearchIndex } from '../index/search-index.ts';
 
 export interface PurgeOptions {
-  /** The test of a restricted user's permissions. */
+  /** Tests whether the user may delete a key. Undefined if the user is unrestricted. */
   readonly mayDelete?: ((key: string) => boolean) | undefined;
   /**
    * Deletes only the documents, and the index stays usable. A cluster uses this, and drops the
@@ -51,7 +51,8 @@ export class Purge {
     if (key !== undefined) return mayDelete!(key);
     this.#isChecking = false;
     this.#cursor = this.#content.documents.all();
-    // Removing each vector from its graph would take far longer than deleting the keys.
+    // Close the index first. Otherwise each deletion would remove a vector from its graph, which
+    // takes far longer than deleting the key.
     if (keepsIndex !== true) this.#content.close();
     return true;
   }

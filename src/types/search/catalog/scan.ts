@@ -15,7 +15,10 @@ export class Scan {
   readonly lastOldId: number;
   /** -1 after the last keys were fetched. */
   #cursor = 0;
-  /** Names rather than records, because a slice can end after any key. */
+  /**
+   * The keys still to be returned. They are kept as names, because a slice can end after any key
+   * and a reference to a key's record may be invalid by the next slice.
+   */
   readonly #fetched: string[] = [];
 
   constructor(lastOldId: number) {
@@ -26,7 +29,9 @@ export class Scan {
     return this.#cursor < 0 && this.#fetched.length === 0;
   }
 
-  /** The next key that has a prefix of the index. Undefined if this step found none. */
+  /**
+   * The next key that starts with one of the index's prefixes. Undefined if this step found none.
+   */
   step({ arena, databases }: Keyspace, entry: IndexEntry): string | undefined {
     if (this.#fetched.length === 0 && this.#cursor >= 0) {
       const found: number[] = [];

@@ -125,7 +125,8 @@ function mergeRows(
     countsAll,
     feed: (emit) => rows.every((row) => emit(row)),
   });
-  // The total counts the rows before the last SORTBY or LIMIT, and shards may have dropped some.
+  // The total counts the rows that reach the last SORTBY or LIMIT. If the shards have already run
+  // that step, they may have dropped rows, so their own totals are summed instead.
   const last = shard.at(-1);
   const isReduced =
     last?.kind === 'arrange' &&

@@ -40,7 +40,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     const { dirty } = engine.stats;
     local(ctx);
     if (engine.stats.dirty === dirty) return;
-    // Propagating the version disables the default propagation, which dictionary commands use.
+    // Dictionary commands rely on the default propagation, which `advanceVersion` disables by
+    // propagating the version. They must therefore be propagated explicitly.
     if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
     advanceVersion(ctx);
     if (role === 'alone') synchronizerOf(engine).suspect();
@@ -49,7 +50,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
   if (session.deniesBlocking) {
     fail('ERR A change to the indexes of several shards cannot run in a transaction or script');
   }
-  // The leader runs the command as the nodes' user, so the client's permissions are checked here.
+  // The leader runs the command as the user that nodes use among themselves, so the client's
+  // permissions must be checked here.
   if (session.user?.isFree === false && createsTemporary(ctx)) checkMayWriteAll(ctx);
   const change = new Change(ctx, shards);
   shards.after(0, () => change.start());
@@ -141,11 +143,12 @@ class Change {
   }
 
   /**
-   * Retries after TRYAGAIN and READONLY, and replies with any other error. READONLY comes from a
-   * primary that has just become a replica.
+   * Retries after TRYAGAIN and READONLY. Any other error is returned to the client. READONLY comes
+   * from a primary that has just become a replica.
    */
   #fail(text: string, again: () => void): void {
-    // As on one server, a client waits for a build however long it takes.
+    // Waiting for an index to be built does not count as an attempt. As on a standalone server, the
+    // client waits however long the build takes.
     if (!text.startsWith(building)) this.#attempts++;
     const retries = /^(?:TRYAGAIN|READONLY) /.test(text) && this.#attempts < attemptsMax;
     if (retries && !this.#isAbandoned()) this.#shards.after(retryMs, again);

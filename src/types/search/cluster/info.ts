@@ -86,7 +86,7 @@ function combine(name: string, items: readonly Item[]): Item {
   );
 }
 
-/** A shard without documents has no average. */
+/** Skips values that are not finite, because a shard without documents has no average. */
 function mean(values: number[]): number {
   const known = values.filter((value) => Number.isFinite(value));
   return sumOf(known, (value) => value) / known.length;

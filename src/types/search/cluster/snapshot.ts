@@ -110,7 +110,10 @@ export function adopt(ctx: Context, snapshot: Snapshot, skipsScan: boolean): voi
   setVersion(ctx, snapshot.stamp[0]);
 }
 
-/** Fields and synonyms can only be added. Any other difference means a different index. */
+/**
+ * True if `local` can be changed into `wanted` by adding fields and synonyms. If they differ in any
+ * other way, the index must be dropped and created again.
+ */
 function canBecome(local: IndexSnapshot, wanted: IndexSnapshot): boolean {
   const shared = wanted.fields.slice(0, local.fields.length);
   return (
@@ -140,7 +143,8 @@ function complete(ctx: Context, index: IndexSnapshot, skipsScan: boolean): void 
     entry.aliases.add(alias);
     ctx.engine.propagateAs(database, ['FT._ALIASADDIFNX', alias, name]);
   }
-  // A shard that learns of an index late may have received its documents already.
+  // Scan even an index with SKIPINITIALSCAN if this shard learns of it late, because keys that
+  // belong in the index may have been written here in the meantime.
   const isUnscanned = isNew && entry.definition.skipsInitialScan;
   if (!skipsScan && (isUnscanned || fields.length + synonyms.length > 0)) {
     indexerOf(ctx.engine).rescan(entry);

@@ -23,7 +23,8 @@ export function stampOf(keyspace: Keyspace): Stamp {
   const { names } = dictionariesOf({ keyspace });
   let digest = 0;
   for (const { database, definition } of entries) {
-    // Definitions without a version were loaded from a server that was not in this cluster.
+    // Definitions without a version were loaded from a server that was not in this cluster. Indexes
+    // with the same name may then differ, so the whole definition is hashed.
     const content = version === 0 ? creationCommands(definition).join() : definition.name;
     digest = (digest + hashOf(`${database} ${content}`)) >>> 0;
   }

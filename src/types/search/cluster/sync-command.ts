@@ -68,7 +68,8 @@ function purge(ctx: Context, deletes: boolean): void {
     const user = engine.acl.users.get(args.text(3)) ?? fail('NOPERM The user is missing');
     checkMayWrite({ db, session: { user } }, keys());
   }
-  // The coordinator repeats the request until a large index has been emptied in slices.
+  // A large index is emptied in the background. The error makes the coordinator repeat the request
+  // until that has finished.
   if (deletes && entry !== undefined && indexer.empty(entry)) fail(building);
   ctx.propagateNothing();
   ctx.reply.integer(deletes ? indexer.deleteKeys(db.index, keys()) : 0);

@@ -118,7 +118,10 @@ export class Synchronizer {
     );
   }
 
-  /** Returns the replies that are not errors, or the error of a primary that owns slots. */
+  /**
+   * Sends a request to the primaries, and calls `done` with the replies that are not errors. If a
+   * primary that owns slots fails, `done` receives that error instead.
+   */
   askAll(
     primaries: readonly Primary[],
     { database, words }: { readonly database: number; readonly words: readonly string[] },

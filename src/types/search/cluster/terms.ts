@@ -27,7 +27,8 @@ export function tagValues(ctx: Context): void {
 }
 
 export function spellcheck(ctx: Context): void {
-  // Each set holds only a dictionary's name. A shard looks it up after computing its stamp.
+  // Each set is a placeholder that holds only the dictionary's name. A shard looks up the
+  // dictionary later, after it has computed the stamp (stamp.ts) of its definitions.
   const request = parseSpelling(ctx, new QueryOptions(searchSettings(ctx)), (n) => new Set([n]));
   queryShards<SpellingResult>(ctx, {
     collect(shard) {
@@ -41,8 +42,8 @@ export function spellcheck(ctx: Context): void {
 }
 
 /**
- * A word is misspelled only if no shard has it. After the other words are removed, the lists of all
- * shards have the same words in the same order.
+ * A word is misspelled only if no shard has it. Once the words that some shard has are removed,
+ * every shard's list has the same words in the same order.
  */
 function mergeSpelling(parts: readonly SpellingResult[]): SpellingResult {
   const unknown = parts.map(({ corrections }) => new Set(corrections.map(({ word }) => word)));

@@ -172,8 +172,8 @@ class Collector {
   }
 
   /**
-   * Adds the scores, explanations and terms that ranking did not need. It is cheaper to compute
-   * them only for the selected matches.
+   * Adds the scores, explanations and terms that ranking did not need. Computing them now, for the
+   * selected matches only, is cheaper than computing them for all matches.
    */
   #describe(matches: Match[]): void {
     const query = this.#query;

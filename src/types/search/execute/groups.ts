@@ -61,7 +61,7 @@ abstract class Group extends Matcher {
     return total + count;
   }
 
-  /** The Euclidean norm of the distances between neighboring children. */
+  /** The Euclidean norm of the word distances between the matches of neighboring children. */
   override spread(): number {
     const { hits } = this;
     const hitCount = this.gather();

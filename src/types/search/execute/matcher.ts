@@ -39,7 +39,7 @@ export abstract class Matcher implements IdCursor {
     return 0;
   }
 
-  /** How far apart the matching terms are, at least 1. The older scorers divide by it. */
+  /** How far apart the matching terms are, at least 1. The BM25 and TFIDF scorers divide by it. */
   spread(): number {
     return 1;
   }

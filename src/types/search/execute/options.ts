@@ -57,7 +57,10 @@ export class QueryOptions {
     this.allowsPartial = settings.onTimeout === 'return';
   }
 
-  /** Parses the option at `at` and returns the position after it, or `at` if it is not shared. */
+  /**
+   * Parses the option at `at` and returns the position after it. Returns `at` if it is not one of
+   * the shared options.
+   */
   parse(args: Args, at: number): number {
     const option = keywordAt(args, at);
     if (this.#parseFlag(option)) return at + 1;

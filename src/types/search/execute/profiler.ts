@@ -19,7 +19,7 @@ export class Profiler {
   readonly startUs: number;
   parsingUs = 0;
   planningUs = 0;
-  /** Has the profile of the root, unless the query cannot match anything. */
+  /** Holds only the root matcher's profile. It is empty if the query cannot match anything. */
   readonly roots: MatcherProfile[] = [];
   readonly #monotonicUs: () => number;
   #siblings = this.roots;
@@ -45,7 +45,8 @@ export class Profiler {
     this.#siblings = siblings;
     if (matcher instanceof NoMatcher) return matcher;
     profile.estimate = matcher.estimate;
-    // A group with one remaining child is replaced by that child.
+    // The planner replaces a group that has only one child left by that child, which is already
+    // being measured.
     const isReplaced = matcher instanceof MeasuredMatcher;
     siblings.push(isReplaced ? profile.children[0] : profile);
     return isReplaced ? matcher : new MeasuredMatcher(matcher, profile, this.#monotonicUs);

@@ -35,7 +35,10 @@ export class Query {
   readonly yields: readonly string[];
   readonly deadline: Deadline;
   readonly profiler: Profiler | undefined;
-  /** Scores are divided by this number. It is the highest score with BM25STD.NORM, otherwise 1. */
+  /**
+   * Scores are divided by this number. With BM25STD.NORM it is the highest score of any match, and
+   * otherwise it is 1.
+   */
   readonly divisor: number = 1;
   readonly #documents: Documents;
   readonly #planner: Planner;
@@ -120,7 +123,7 @@ export class Query {
     return this.#scoring.explain(this.#root, this.slot);
   }
 
-  /** Makes each of the given earlier matches the current one again. */
+  /** Makes each of the given earlier matches the current match again, and calls `visit` for it. */
   revisit<Match extends { id: number }>(matches: readonly Match[], visit: (match: Match) => void) {
     this.#root = this.#planner.build(this.tree);
     for (const match of matches.toSorted((a, b) => a.id - b.id)) {

@@ -1,6 +1,6 @@
 /**
- * Selects the best matches of a query. Equal matches are in the order of their IDs, which a
- * descending sort reverses. Documents without a sort key come last in both directions.
+ * Selects the best matches of a query. Ties are ordered by increasing ID, or by decreasing ID in a
+ * descending sort. Documents without a sort key come last in both directions.
  */
 
 export type SortKey = string | number | undefined;

@@ -68,7 +68,7 @@ function replyRow(reply: ReplyWriter, request: SearchRequest, row: ResultRow): v
   }
 }
 
-/** RESP2 identifies the parts of a row by their order. */
+/** Names a part of a row in RESP3. RESP2 has no names, and identifies the parts by their order. */
 function label(reply: ReplyWriter, name: string): void {
   if (reply.resp === 3) reply.simple(name);
 }

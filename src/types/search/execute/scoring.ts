@@ -50,8 +50,8 @@ const two = (value: number) => fixedText(value, 2);
 
 export class Scoring {
   /**
-   * The last score. It is passed in a field, because V8 would allocate a heap number for a return
-   * value.
+   * The last score that was computed. Methods store it here instead of returning it, because V8
+   * would allocate a heap number for a return value.
    */
   points = 0.5;
   readonly formula: Formula;
@@ -80,10 +80,11 @@ export class Scoring {
   /** The inverse document frequency of a term that occurs in `frequency` documents. */
   rarity(frequency: number): number {
     const { count } = this.#documents;
-    // Entries of deleted documents count until they are reclaimed.
+    // `frequency` can exceed `count`, because it includes deleted documents until their postings
+    // are reclaimed.
     const found = Math.max(1, Math.min(frequency, count));
     if (this.formula === formulas.dismax) return 1;
-    // Redis's older scorers count one document more than there are.
+    // In Redis, the BM25 and TFIDF scorers count one document more than there are.
     if (this.formula !== formulas.bm25std) return Math.floor(Math.log2(1 + (count + 1) / found));
     return Math.log(1 + (count - found + 0.5) / (found + 0.5));
   }

@@ -24,7 +24,8 @@ export function numberText(value: number): string {
   }
   const sign = value < 0 ? '-' : '';
   const size = Math.abs(value);
-  // C rounds ties to even and JavaScript rounds them up, so a possible tie takes the exact path.
+  // C rounds ties to even and JavaScript rounds them up, so a possible tie is left to
+  // `formatGeneral`, which rounds as C does.
   if (size.toExponential(significantDigits).includes('5e')) {
     return sign + formatGeneral(size, significantDigits, false);
   }

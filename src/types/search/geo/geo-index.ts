@@ -89,7 +89,8 @@ export class GeoIndex implements FieldIndex<Locations> {
     const visit = (slot: number, coordinates: Float64Array): void => {
       point.longitude = coordinates[0];
       point.latitude = coordinates[1];
-      // Rounding can make the distance of antipodes NaN, which must count as half the equator.
+      // Rounding can make the distance between antipodes NaN. It then counts as half the length of
+      // the equator.
       const metres = distance(circle, point);
       const isInside =
         (Number.isNaN(metres) ? 180 * metresPerDegree : metres) <= circle.radiusMetres;

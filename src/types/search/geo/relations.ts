@@ -86,10 +86,12 @@ interface Avoidance {
 }
 
 /**
- * True if no part of the boundary of `shape` lies on the given `side` of `other`, and if both
- * interiors are on the same side wherever the boundaries coincide. A boundary can change sides only
- * where it meets the other boundary, so only the first edge of each ring and the edges that touch
- * `other` are tested.
+ * True if two conditions hold. First, no part of the boundary of `shape` lies on the given `side`
+ * of `other`. Second, wherever the two boundaries coincide, both interiors are on the same side of
+ * them.
+ *
+ * A boundary can change sides only where it meets the other boundary, so only the first edge of
+ * each ring and the edges that touch `other` are tested.
  */
 function avoids(shape: Shape, other: Shape, { side, spend }: Avoidance): boolean {
   for (const edge of shape.edges) {

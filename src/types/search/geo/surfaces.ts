@@ -1,7 +1,7 @@
 /**
- * The two surfaces on which shapes lie. Vertices have three coordinates on both, so that the same
- * algorithms serve the plane (z = 0) and the unit sphere, where edges are great-circle arcs and
- * neither the poles nor the antimeridian are special.
+ * The two surfaces on which shapes lie: the plane (z = 0) and the unit sphere. Vertices have three
+ * coordinates on both, so that the same algorithms work for both. On the sphere, edges are
+ * great-circle arcs, and neither the poles nor the antimeridian need special handling.
  */
 import { orient2d, orient3d } from 'robust-predicates';
 import { InvalidShape, type Position } from './wkt.ts';
@@ -17,7 +17,10 @@ export type Projection = (vertex: Vertex) => Position | undefined;
 export interface Surface {
   /** The number of coordinates that vary. */
   readonly axes: number;
-  /** The points at which a coordinate can be extreme inside a polygon, away from its edges. */
+  /**
+   * The points at which a coordinate is at its minimum or maximum on the surface. A polygon that
+   * contains such a point extends beyond the bounding box of its edges.
+   */
   readonly extremes: readonly Vertex[];
   vertex(position: Position): Vertex;
   /**
@@ -58,7 +61,8 @@ export const sphere: Surface = {
     if (Math.abs(latitude) > 90 || Math.abs(longitude) > 360) {
       throw new InvalidShape('invalid geometry: a longitude or latitude is out of range');
     }
-    // The poles and the antimeridian have several spellings, which must give the same vertex.
+    // A point at a pole or on the antimeridian can be written with different longitudes, which must
+    // all give the same vertex.
     const radius = Math.abs(latitude) === 90 ? 0 : Math.cos(latitude * radiansPerDegree);
     const angle = (longitude - 360 * Math.round(longitude / 360)) * radiansPerDegree;
     const height = Math.sin(latitude * radiansPerDegree);
@@ -83,7 +87,10 @@ export const sphere: Surface = {
   },
 };
 
-/** Finds a hemisphere that holds the vertices, by moving towards the farthest one. */
+/**
+ * Finds the center of a hemisphere that holds all the vertices, by repeatedly moving a candidate
+ * center towards the vertex that is farthest from it.
+ */
 function centreOf(vertices: readonly Vertex[]): Vertex {
   let sum = vertices[0];
   for (let step = 0; step < centringStepsMax; step++) {

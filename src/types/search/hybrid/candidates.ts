@@ -28,7 +28,7 @@ export interface Candidate {
 export interface Candidates {
   readonly text: readonly Candidate[];
   readonly vector: readonly Candidate[];
-  /** One for each shard, in FT.PROFILE. */
+  /** With FT.PROFILE, one profile for each shard. */
   readonly profiles: readonly HybridProfile[];
 }
 

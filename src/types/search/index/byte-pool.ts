@@ -89,7 +89,10 @@ export class BytePool {
     this.#free.set(size, address);
   }
 
-  /** Changes the length of a block, which may be 0 for none, and returns its address. */
+  /**
+   * Changes the length of a block and returns its new address. If `address` is 0, it allocates a
+   * block.
+   */
   resize(address: number, length: number, newLength: number): number {
     if (address === 0) return this.alloc(newLength);
     if (blockSize(length) === blockSize(newLength)) return address;
@@ -119,7 +122,8 @@ export class BytePool {
   #addPage(size: number): number {
     const page = this.#releasedPages.pop() ?? this.#bytes.length;
     assert(page < pagesMax, 'search: an index has at most 16 GiB of postings');
-    // V8 starts a full garbage collection whenever ordinary buffers have grown by a few megabytes.
+    // Full-size pages use shared memory, because V8 starts a full garbage collection whenever
+    // ordinary buffers have grown by a few megabytes.
     const memory = size === pageBytesMax ? new SharedArrayBuffer(size) : new ArrayBuffer(size);
     this.#bytes[page] = new Uint8Array(memory);
     this.#words[page] = new Int32Array(memory);

@@ -17,7 +17,7 @@ import { isMatch, matcherOf } from './term-patterns.ts';
 
 export const noPayload: Payload = { bytes: new Uint8Array(0), start: 0, end: 0 };
 
-/** A term's key in the ordered list is made of this many of its first bytes. */
+/** A term's sort key in the ordered list is computed from its first `keyBytes` bytes. */
 const keyBytes = 6;
 
 export class Dictionary implements Terms {

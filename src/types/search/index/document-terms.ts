@@ -9,8 +9,8 @@ import { writeVarint } from './varints.ts';
 
 const termsMax = 1_000_000;
 /**
- * Limits the term occurrences of a document. One word can produce many, through synonym groups and
- * through several fields with the same path.
+ * Limits the term occurrences of a document. One word can produce many occurrences, through synonym
+ * groups or because several fields have the same path.
  */
 const occurrencesMax = 10_000_000;
 /** A stem counts less than the word itself. */
@@ -46,7 +46,7 @@ export class DocumentTerms {
     this.#language = language;
   }
 
-  /** The limit that the document exceeds. Further words are dropped. */
+  /** Describes the limit that the document exceeds, if any. Words after that point are dropped. */
   get excess(): string | undefined {
     if (this.#terms.size >= termsMax) return `${termsMax} different terms`;
     return this.#occurrences > occurrencesMax ? `${occurrencesMax} terms` : undefined;
@@ -76,7 +76,8 @@ export class DocumentTerms {
       }
       payload.bytes = bytes;
       payload.end = at;
-      // A real word can start with an escaped marker, and so equal an existing derived term.
+      // A real word can start with an escaped marker, and so equal an existing derived term. Such a
+      // term is listed for pattern matching only if it occurred as a word.
       dictionary.add(term, id, payload, markers.includes(term[0]) ? isWord : undefined);
     }
   }

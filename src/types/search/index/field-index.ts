@@ -43,7 +43,10 @@ export interface FieldIndex<Value = unknown> {
   remove(slot: number): void;
   /** The value that a SORTABLE field stores. */
   sortValue?(value: Value): string | number | undefined;
-  /** Does about 0.1 ms of deferred work, at least once per tick. Returns true if there is more. */
+  /**
+   * Does about 0.1 ms of deferred work, and returns true if there is more. It is called at least
+   * once per tick.
+   */
   maintain?(): boolean;
   /** State that is expensive to rebuild, as strings, for RDB files and `fork()`. */
   save?(): readonly Uint8Array[];

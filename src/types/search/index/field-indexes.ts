@@ -1,4 +1,4 @@
-/** Creates the indexes of the field types that have their own directories. */
+/** Creates the index of a GEO, GEOSHAPE or VECTOR field. Their code is in geo/ and vector/. */
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { GeoIndex } from '../geo/geo-index.ts';
 import { ShapeIndex } from '../geo/shape-index.ts';

@@ -6,14 +6,19 @@ import type { TagField } from '../schema/definition.ts';
 import { foldCase } from '../text/case-folding.ts';
 import { type FieldInput, IndexingFailure, type JsonMatch } from './field-index.ts';
 
-/** The limit of a TEXT or TAG field, which is tokenized on the heap. */
+/**
+ * The size limit of a TEXT or TAG field. It is needed because the field is tokenized on the heap.
+ */
 const textBytesMax = 16 * 1024 * 1024;
 const tagsMax = 1_000_000;
 const quotedBytesMax = 128;
 
 const tooLong = new IndexingFailure(`The field is longer than ${textBytesMax} bytes`);
 
-/** A single array stands for its elements. Nulls are skipped. */
+/**
+ * If the only match is an array, returns its elements, and otherwise the matches. Nulls are
+ * skipped.
+ */
 function elementsOf(matches: readonly JsonMatch[]): JsonMatch[] {
   const [first] = matches;
   const elements: readonly JsonMatch[] =

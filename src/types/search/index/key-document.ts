@@ -51,7 +51,8 @@ export class KeyDocument implements StoredDocument {
       const atMs = values.hashes.timeOf(this.#ref, latin1Bytes(path), 0, path.length);
       if (atMs >= 0) deadline = Math.min(deadline, atMs);
     }
-    // The key disappears with its last field. Sampling a few fields gives a time to check again.
+    // If all fields expire, the key disappears with the last one. That cannot happen before the
+    // latest expiry among a few sampled fields, so the key is checked again at that time.
     let lastMs = 0;
     this.#cursor.begin(this.#ref);
     for (let i = 0; i < 16 && this.#cursor.next(); i++) {

@@ -11,7 +11,7 @@ import { afterEqualKeys, beforeEqualKeys, OrderedItems } from './ordered-items.t
 import type { IdCursor, NumericRange } from './reader.ts';
 import { SortedIds } from './sorted-ids.ts';
 
-/** A range is wide if it has more than this share of the documents. */
+/** A range is wide if its number of values exceeds this fraction of the number of documents. */
 const wideShare = 1 / 32;
 
 /** Converts between a double and its two words. */

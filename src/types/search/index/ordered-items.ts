@@ -78,7 +78,8 @@ export class OrderedItems {
     let index = position >>> 8;
     let at = position & 255;
     if (index === blocks.length) {
-      // Ascending keys, such as timestamps, fill their blocks completely.
+      // Append without splitting a block, so that ascending keys, such as timestamps, fill their
+      // blocks completely.
       if (index === 0 || blocks[index - 1].length === blockItemsMax) blocks.push(newBlock());
       else index--;
       at = blocks[index].length;

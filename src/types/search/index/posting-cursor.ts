@@ -1,5 +1,6 @@
 /**
- * Reads a posting list (posting-lists.ts). The payload of a tag is empty. That of a word is:
+ * Reads a posting list (posting-lists.ts). A tag's entries have an empty payload. A word's payload
+ * is:
  *
  *   varint frequency, field mask, varint differences between positions
  *

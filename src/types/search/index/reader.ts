@@ -41,7 +41,7 @@ export interface IndexReader {
   tags(field: TagField): Terms;
   /** The live documents with a value in the range. */
   numericRange(field: NumericField, range: NumericRange): IdCursor;
-  /** The documents that lack a field with INDEXMISSING. */
+  /** The documents that lack the field, which must have INDEXMISSING. */
   missing(field: Field): IdCursor;
   /** The index of a GEO, GEOSHAPE or VECTOR field; undefined with NOINDEX. */
   fieldIndex(field: Field): FieldIndex | undefined;
@@ -50,7 +50,9 @@ export interface IndexReader {
    * unless the field is UNF. Undefined if the document has none.
    */
   sortValue(field: Field, slot: number): string | number | undefined;
-  /** Reads the document's key. The result is valid until the next call. */
+  /**
+   * Reads the hash or JSON value of the document's key. The result is valid until the next call.
+   */
   load(slot: number): StoredDocument;
   /** Records the use of a dialect, for FT.INFO. */
   countDialect(dialect: number): void;

@@ -44,7 +44,9 @@ export class SearchIndex implements IndexReader {
   readonly #document: KeyDocument;
   readonly #filter: IndexFilter | undefined;
   readonly #deadlines = new Deadlines();
-  /** Its terms are the numbers of the fields with INDEXMISSING. */
+  /**
+   * Lists the documents that lack each INDEXMISSING field. The field's number serves as the term.
+   */
   readonly #missing: Dictionary;
   readonly #fields = new Map<string, Field>();
   /** The hash fields whose expiry changes a document. */

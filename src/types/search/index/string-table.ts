@@ -9,7 +9,8 @@ import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
 
 /**
- * The words of an entry. `next` is the number of the next entry in the bucket or free list, plus 1.
+ * The words of an entry. `nextWord` holds 1 plus the number of the next entry in the bucket or free
+ * list.
  */
 const addressWord = 0;
 const lengthWord = 1;

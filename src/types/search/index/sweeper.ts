@@ -1,14 +1,15 @@
 /**
  * Reclaims the postings of changed and deleted documents by sweeping over all dictionaries of an
  * index in small steps. A sweep reads every posting, so it starts only when a fixed share of them
- * is garbage, or after a period. That bounds both the wasted memory and the work per write.
+ * is garbage, or when garbage has waited for `search-fork-gc-run-interval`. That bounds both the
+ * wasted memory and the work per write.
  */
 import type { SearchSettings } from '../settings.ts';
 import type { Dictionary } from './dictionary.ts';
 import type { Documents } from './reader.ts';
 
 const garbageShareMax = 0.25;
-/** Below this share, a sweep is not worth its cost even after the period. */
+/** Below this share of garbage, a sweep is not worth its cost even after that interval. */
 const garbageShareMin = 0.01;
 
 export class Sweeper {

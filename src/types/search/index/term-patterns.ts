@@ -146,7 +146,8 @@ class FuzzyMatcher implements TermMatcher {
       }
       if (best > distance) return at - start;
     }
-    // As in Redis, the last character may be ignored, so swapping the last two counts as one edit.
+    // As in Redis, a term also matches if it is within the distance without its last character.
+    // Swapping the last two characters therefore counts as one edit.
     return wasNear || this.#isNear(length) ? isMatch : isNoMatch;
   }
 

@@ -14,7 +14,10 @@ import type { TextField } from '../schema/definition.ts';
 import { phoneticMarker, stemMarker, synonymMarker } from '../text/analysis.ts';
 import { foldCase } from '../text/case-folding.ts';
 
-/** Longer words are not natural language, and stemming them would only cost time. */
+/**
+ * Longer words are not expanded. They are not natural language, so stemming them would only cost
+ * time.
+ */
 const expandedBytesMax = 512;
 
 export function parseFor(index: IndexReader, query: string, options: QueryOptions): QueryNode {

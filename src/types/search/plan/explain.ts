@@ -112,7 +112,7 @@ function vectorText(node: VectorNode): string {
   ].join(', ');
 }
 
-/** Formats a number that is not negative like C's `%g`. */
+/** Formats a non-negative number as C's `%g` does. */
 function shortText(value: number): string {
   return Number.isFinite(value) ? formatGeneral(Math.abs(value), 6, false) : 'inf';
 }

@@ -243,7 +243,10 @@ export class Planner {
     return found.slice(0, expansionsMax);
   }
 
-  /** Ranges, areas and vector searches keep all their IDs in memory. */
+  /**
+   * Enforces `selectedIdsMax`, because numeric, geo and vector clauses keep all their IDs in
+   * memory.
+   */
   #countIds(count: number): void {
     this.#context.deadline.spend(count);
     this.#selectedIds += count;

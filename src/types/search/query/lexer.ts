@@ -99,7 +99,10 @@ class Lexer {
     this.#tokens.push({ kind, text, at, isParameter });
   }
 
-  /** Like the two methods below, returns the end of the token, or 0 if there is none. */
+  /**
+   * Like `#value` and `#operator`, adds the token at `at` and returns its end, or 0 if there is
+   * none.
+   */
   #quoted(at: number): number {
     const query = this.#query;
     const isWildcard = query[at] === 'w' && query[at + 1] === "'";
@@ -165,7 +168,10 @@ function matchEnd(pattern: RegExp, text: string, at: number): number {
   return pattern.test(text) ? pattern.lastIndex : 0;
 }
 
-/** A loop instead of a repeated group, whose backtracking stack would grow with the word. */
+/**
+ * Uses a loop, because a regular expression with a repeated group would need a backtracking stack
+ * that grows with the word.
+ */
 function wordEnd(text: string, start: number): number {
   let end = start;
   for (let next = matchEnd(wordRun, text, end); next !== 0; next = matchEnd(wordRun, text, end)) {

@@ -56,7 +56,10 @@ const oldPrecedence: Precedence = {
   field: 3,
 };
 
-/** As in Redis, a number, parameter or pattern joins the operand before it, even under `-`. */
+/**
+ * As in Redis, a number, parameter or pattern binds to the operand before it, even if that operand
+ * is negated: `-a 1` means `-(a 1)`.
+ */
 const newPrecedence: Precedence = {
   tokens: {
     '|': 1,
@@ -127,7 +130,10 @@ class Parser {
     return left;
   }
 
-  /** Operands that bind tighter than AND group from the right. A loop keeps long runs flat. */
+  /**
+   * Parses a run of operands that bind tighter than AND. They group from the right. A loop is used
+   * so that a long run does not count as deep nesting.
+   */
   #run(first: Expression): Expression {
     const tokens = this.#tokens;
     const operands = [first];
@@ -236,7 +242,7 @@ class Parser {
     return phrase;
   }
 
-  /** Stop words have no position in the index, so a phrase matches without them. */
+  /** Stop words have no position in the index, so they are dropped from the phrase. */
   #phrase(): Expression {
     const { context } = this.#tokens;
     const { text } = this.#tokens.take();

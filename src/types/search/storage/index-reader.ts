@@ -241,15 +241,16 @@ function readVector(input: Input, common: FieldBase): VectorField {
     isMulti: version >= versions.multiVectors && input.flag(),
   } as const;
   if (isVamana) {
-    // The layout is not documented, so the size is used to check that it starts like the others.
-    // The tuning parameters end at the next string, which is a field name or the key type.
+    // The layout of SVS-VAMANA is not documented. The vector size serves as a check that it starts
+    // like the layouts of the other algorithms. Its tuning parameters are then skipped up to the
+    // next string, which is a field name or the key type.
     if (bytes !== field.dimensions * elementBytes[field.elementType]) {
       fail(`field '${common.name}' has an unknown layout of SVS-VAMANA`);
     }
     input.skipNumbers();
     return { ...field, algorithm: 'HNSW' };
   }
-  // Older versions have the initial capacity, and the block size of FLAT.
+  // Older versions also store the initial capacity and, for FLAT, the block size. Both are skipped.
   const hasCapacity = version < versions.epsilon;
   if (hasCapacity) input.integer();
   if (algorithm === algorithms.flat) {

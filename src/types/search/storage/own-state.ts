@@ -124,7 +124,7 @@ export class OwnState implements AuxiliaryState {
     if (entry === undefined || field?.type !== 'VECTOR' || entry.content !== undefined)
       return undefined;
     if (kind === 'field') {
-      // Shared memory reaches a snapshot's thread without being copied.
+      // Keep the piece in shared memory, so that the snapshot thread can read it without a copy.
       const piece = new Uint8Array(new SharedArrayBuffer(record.length - end - 1));
       piece.set(record.subarray(end + 1));
       entry.saved.set(field.number, [...(entry.saved.get(field.number) ?? []), piece]);

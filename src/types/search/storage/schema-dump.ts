@@ -12,7 +12,7 @@ import { versions } from './format.ts';
 import { readIndexes } from './index-reader.ts';
 import type { StoredIndex } from './index-writer.ts';
 
-/** The estimated memory of the decoded items, whose strings may have been compressed. */
+/** Limits the estimated memory of the decoded items, because compressed strings can expand. */
 const decodedBytesMax = 256 * 1024 * 1024;
 const itemOverheadBytes = 64;
 

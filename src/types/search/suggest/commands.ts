@@ -16,7 +16,7 @@ import {
 import { suggestionTag } from './tag.ts';
 
 const fuzzyCharactersMax = 100;
-/** TRIM drops completions whose score is this many times lower than the best one. */
+/** TRIM drops completions whose score is below the best score divided by this factor. */
 const trimFactor = 10;
 
 export const suggestionHandlers = {

@@ -15,7 +15,10 @@ const defaultStopWords: ReadonlySet<string> = new Set(
 );
 
 const phoneticCodeLengthMax = 4;
-/** The first letters of a word determine its code. */
+/**
+ * Only this many bytes of a word are encoded, because its first letters determine its phonetic
+ * code.
+ */
 const phoneticWordBytesMax = 64;
 
 export class IndexAnalyzer implements Analyzer {

@@ -8,7 +8,8 @@ const nonAscii = /[\x80-\xff]/;
 export function foldCase(text: string): string {
   if (!nonAscii.test(text)) return text.toLowerCase();
   if (!isUnicode(text)) return asciiLower(text);
-  // Without the replacement, a final sigma would depend on the characters that follow it.
+  // Replace Σ first, because `toLowerCase` would turn it into ς at the end of a word and into σ
+  // elsewhere.
   return byteText(unicodeText(text).replaceAll('Σ', 'σ').toLowerCase());
 }
 

@@ -4,7 +4,10 @@ import { byteText, isUnicode, unicodeText } from '../../../base/byte-text.ts';
 import type { Language } from './languages.ts';
 import { stemmers } from './stemmers.ts';
 
-/** Longer words are not natural language, and some stemmers take quadratic time. */
+/**
+ * Longer words are not stemmed. They are not natural language, and some stemmers take quadratic
+ * time.
+ */
 const wordBytesMax = 128;
 
 export function stemOf(term: string, language: Language): string {

@@ -50,7 +50,10 @@ function normalize(word: string): string {
 
 let segmenter: Intl.Segmenter | undefined;
 
-/** The time that the segmenter takes grows faster than the length of its input. */
+/**
+ * Text is segmented in pieces, because the segmenter's running time grows faster than the length of
+ * its input.
+ */
 const segmentedPiece = /.{1,512}/gsu;
 
 /** Chinese has no spaces, so words are found with the dictionary of the JavaScript runtime. */

@@ -23,7 +23,7 @@ export interface NearestOptions {
   /** A further condition. It may throw, but must not call a vector index. */
   readonly accepts?: ((slot: number) => boolean) | undefined;
   readonly efRuntime?: number | undefined;
-  /** Forbids the use of the graph. */
+  /** Forces a scan, so that the result is exact. */
   readonly isExact?: boolean | undefined;
 }
 
@@ -59,6 +59,7 @@ export function nearest(target: QueryTarget, k: number, options: NearestOptions)
     const effort = scanCost / expansionCost;
     const first = Math.max(least, options.efRuntime ?? target.efRuntime);
     // With a filter, the search visits `documentCount / candidates` nodes for each one it keeps.
+    // `breadthMax` is the largest `ef` at which it is still cheaper than a scan.
     const breadthMax = scanCost > scannedMax ? (effort * candidates) / documentCount : 0;
     const accepts = first <= breadthMax ? nodeFilter(target, options) : undefined;
     for (let breadth = first; breadth <= breadthMax; breadth *= 4) {

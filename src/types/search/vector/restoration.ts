@@ -16,8 +16,8 @@ import { headerOf, recordWords, StoredGraph } from './stored-graph.ts';
 import type { VectorMemory } from './vector-memory.ts';
 
 /**
- * If a smaller share of the records is claimed, the stored links are discarded, because new links
- * give a better graph.
+ * If the nodes claim less than this share of the records, the stored links are discarded, because
+ * new links give a better graph.
  */
 const claimedShareMin = 0.75;
 const linkedPerSlice = 64;
@@ -44,7 +44,7 @@ export class Restoration {
     | { readonly pieces: readonly Uint8Array[]; steps: Generator<void, StoredGraph> }
     | undefined;
   #phase: 'reading' | 'matching' | 'linking' | 'entering' | 'repairing' = 'reading';
-  /** The highest linked record so far, or -1. */
+  /** Of the linked records seen so far, the one that reaches the highest layer, or -1. */
   #highest = -1;
   /** The records or nodes below this number remain to be processed. */
   #left = 0;

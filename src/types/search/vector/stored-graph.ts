@@ -26,8 +26,8 @@ export type FrozenGraph =
 const version = 1;
 const pieceWords = 1 << 16;
 /**
- * Steps are small, because each of the first records added to the hash tables causes two page
- * faults.
+ * Steps are small, because the hash tables start as untouched memory, and adding each of the first
+ * records causes two page faults.
  */
 const recordsPerStep = 64;
 export const recordWords = { id: 0, hashLow: 1, hashHigh: 2, top: 3, layers: 4 } as const;

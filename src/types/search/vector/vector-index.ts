@@ -30,7 +30,10 @@ import { type NodeOwner, type VectorHost, VectorMemory } from './vector-memory.t
 
 const degrees = { min: 4, max: 4096 } as const;
 const queryError = 'Error parsing vector similarity query: ';
-/** Multiples of this number, modulo 2^32, are spread evenly. They choose the layers of nodes. */
+/**
+ * Multiples of this number, modulo 2^32, are spread evenly. They serve as the random numbers that
+ * choose each node's top layer.
+ */
 const goldenStep = 0x9e3779b1;
 
 const hash = new Int32Array(2);

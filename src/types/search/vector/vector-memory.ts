@@ -1,14 +1,14 @@
 /**
  * The memory of all vector fields of one keyspace. It is a separate arena, because `fork()` copies
- * the keyspace's arena but recreates indexes. The fields share this arena, because each kernel
- * chunk reserves a lot of address space (memory/kernel-memory.ts).
+ * the keyspace's arena but recreates indexes. The fields share this arena, because each chunk of
+ * WebAssembly memory reserves a lot of address space (memory/kernel-memory.ts).
  *
  * (1) The nodes of a closed field are freed in slices. When the last field is closed, the whole
  *     arena is dropped.
  * (2) Freed nodes are reused by new ones. If much memory stays unused, the nodes of sparse chunks
  *     are moved, in slices, so that those chunks can be released.
- * (3) Nodes of closed fields are not freed and no nodes are moved during a snapshot, because that
- *     would only cause pages to be copied.
+ * (3) During a snapshot, no nodes are moved and the nodes of closed fields are not freed, because
+ *     either would only cause pages to be copied on write.
  */
 import { Arena } from '../../../memory/arena.ts';
 import { PageCopies, type SnapshotMemory } from '../../../memory/pages.ts';
@@ -35,7 +35,10 @@ export interface NodeOwner {
 
 const freedPerSlice = 512;
 const movedPerSlice = 32;
-/** Compaction starts when unused memory has grown by this much, and by half of the used memory. */
+/**
+ * Compaction starts when unused memory has grown by more than this many bytes, and also by more
+ * than half the size of the used memory.
+ */
 const wasteBytesMin = 8 << 20;
 
 const memories = new WeakMap<VectorHost, VectorMemory>();
