@@ -1,6 +1,6 @@
 /**
- * Computes the time spent per command, between two INFO replies or, given only one, since the
- * server started.
+ * Computes the time spent per command between two INFO replies. If there is only one reply, the
+ * time is counted from the start of the server.
  */
 import type { Info } from './info.ts';
 

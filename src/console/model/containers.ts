@@ -1,11 +1,11 @@
 /**
  * The value types that have elements: how to read a page of elements, and the commands that change
- * one.
+ * an element.
  *
  * (1) The server's cost for a page does not depend on the size of the value.
  * (2) An element is shown and edited as parts: one byte string per column.
- * (3) A rename adds the new element first. Removing the only element would delete the key and its
- *     TTL.
+ * (3) A rename adds the new element before it removes the old one. In the other order, renaming the
+ *     only element would delete the key and its TTL.
  */
 import { byteText } from '../../base/byte-text.ts';
 import type { Change, Words } from './edits.ts';
@@ -181,8 +181,8 @@ const set: Container = {
 };
 
 /**
- * Validates the score first. If ZADD rejected it, the transaction would still remove the old
- * member.
+ * Validates a score before the edit is sent. If ZADD rejected the score during a rename, the
+ * transaction would still remove the old member.
  */
 function checkedScore(score: string): string {
   if (/^[+-]?inf$/i.test(score)) return score;

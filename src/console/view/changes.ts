@@ -11,8 +11,8 @@ export interface Target {
 
 /**
  * Refuses the edit if the value has changed since it was read. If the user may not run scripts, the
- * check and the write are separate requests, so another client's change between them is lost.
- * If the change has one command, returns its reply.
+ * check and the write are separate requests, so a write by another client between them can be
+ * overwritten. If the edit consists of one command, returns that command's reply.
  */
 export async function makeChange(target: Target, change: Change, may: May): Promise<Reply> {
   const { name, target: commandTarget } = target;

@@ -222,7 +222,10 @@ interface Filter {
   readonly pattern?: string;
 }
 
-/** Typed input is debounced. A prefix chosen from the list may contain untypable bytes. */
+/**
+ * Typed input is debounced. The filter is kept separately from the text of the input field, because
+ * a prefix chosen from the list may contain bytes that cannot be typed.
+ */
 function useFilter(query: URLSearchParams): {
   text: string;
   filter: Filter;

@@ -103,8 +103,8 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
 }
 
 /**
- * One step of the scan. A separate command per key would take 100 times as long. Returns only keys
- * that use at least ARGV[3] bytes.
+ * A Lua script that runs one step of the scan. Sending a separate command per key would take 100
+ * times as long. The script returns only keys that use at least ARGV[3] bytes.
  */
 const script = `local reply = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])
 local least, found = tonumber(ARGV[3]), {}

@@ -17,7 +17,10 @@ export interface IndexProps {
   readonly link: (key: string) => VNode;
 }
 
-/** The query is kept in the URL, so that the browser's Back button returns from a key to it. */
+/**
+ * The query is kept in the URL, so that the browser's Back button returns to the results after the
+ * user has opened a key.
+ */
 function queryInLink(): Query | undefined {
   const { query } = readRoute();
   const text = query.get('q');

@@ -17,7 +17,10 @@ import { type Column, Table } from './table.tsx';
 
 const rowsPerPage = 50;
 const buildingEveryMs = 2000;
-/** The server shortens longer names in its list of failures, so they cannot be links. */
+/**
+ * In its list of failures, the server shortens key names that are longer than this. A shortened
+ * name cannot be used as a link to the key.
+ */
 const failedKeyBytesMax = 512;
 
 export function Search({ query, session }: ViewProps): VNode {

@@ -46,7 +46,7 @@ export function Series({ keyed }: { keyed: OpenKey }): VNode {
 
 function Settings({ info, keyed: { target } }: { info: SeriesInfo; keyed: OpenKey }): VNode {
   const { labels, retentionMs, rules, source } = info;
-  // In a cluster, both keys of a rule are in the same slot.
+  // The links use this key's node, because in a cluster both keys of a rule are in the same slot.
   return (
     <dl>
       <Fact name="Samples">{grouped(info.samples)}</Fact>

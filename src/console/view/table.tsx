@@ -96,7 +96,10 @@ export function Table<Row>(props: TableProps<Row>): VNode {
   );
 }
 
-/** Browsers limit an element's height. Rows beyond this can be reached with a filter. */
+/**
+ * Browsers limit an element's height. Rows beyond this height can be reached only by filtering the
+ * list.
+ */
 const gapPixelsMax = 8_000_000;
 
 function Gap({ pixels }: { pixels: number }): VNode | null {

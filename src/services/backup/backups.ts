@@ -54,8 +54,9 @@ const placeNames = [
 /** A listing older than this is refreshed before a backup: another server may have made one. */
 const freshUsMax = 2_000_000;
 /**
- * How often the destination is listed when the change log is on. Only one of the servers that share
- * a directory uploads the change log.
+ * How often the destination is listed when the change log is on. If several servers share a
+ * directory, only one uploads the change log, and the listing shows the others whether it still
+ * does.
  */
 const watchUs = 60_000_000;
 /** The listing interval after changes were found missing. */
@@ -87,7 +88,10 @@ export class Backups implements BackupActivity {
   /** The value of `dirty` at the previous tick. */
   #dirty = 0;
   readonly #continuity: Continuity;
-  /** A summary of the link state and the backup replicas, and when it last changed. */
+  /**
+   * A summary of the link state and the number of replicas that make backups, and when that summary
+   * last changed.
+   */
   #roles = '';
   #rolesUs = 0;
   /** The public keys in effect when the last successful snapshot started. */
@@ -192,7 +196,8 @@ export class Backups implements BackupActivity {
     this.#target = to === '' ? undefined : open();
     this.health = this.#target && new BackupHealth(this.#server, this, this.#target);
     if (this.requestStatus === 'pending') this.#request = 'err';
-    // The primary makes backups itself unless this replica announces that it does.
+    // A primary makes the backups itself unless a replica announces that it makes them. That
+    // announcement is part of the replica's handshake.
     if (this.isOn !== wasOn) replication.link?.repeatHandshake();
   }
 
@@ -219,8 +224,8 @@ export class Backups implements BackupActivity {
         if (everySeconds > 0 && !this.#isBusy && this.#isListDue(target)) this.#list(target);
         return;
       }
-      // This server began to upload when it was a replica, or before it had a replica that makes
-      // backups. It continues until another server takes over.
+      // This server should leave the backups to its replica, but is already uploading: it began as
+      // a replica, or before it had such a replica. It continues until another server takes over.
       target.handOver(this.#sender.id);
     }
     if (hasChanged) target.changed(engine.keyspace.nowMs);
@@ -242,7 +247,10 @@ export class Backups implements BackupActivity {
     this.#roles = roles;
   }
 
-  /** Ends the current change file at a mark, where all servers have the same data. */
+  /**
+   * Ends the current change file at a mark: a point in the replication stream at which all servers
+   * have the same data.
+   */
   cutAt(mark: string): void {
     if (!isMark(mark) || !this.isOn || this.#server.config.integer('backup-changes-every') === 0)
       return;
@@ -257,8 +265,9 @@ export class Backups implements BackupActivity {
   }
 
   /**
-   * Holds the change stream while a replica is disconnected and restarts it on reconnection.
-   * Changes missed in between would otherwise get timestamps that are too late.
+   * Pauses the change stream while this replica is disconnected from its primary, and starts a new
+   * stream on reconnection. In the old stream, the changes that the replica missed in between would
+   * get timestamps that are too late.
    */
   #followLink(target: Target): void {
     const { isReplica, link } = this.#server.replication;
@@ -309,13 +318,14 @@ export class Backups implements BackupActivity {
       this.#leaveStream(target);
       return;
     }
-    // No other server took over, and the handover is no longer needed.
+    // This server asked for a successor, but none took over and no replica makes backups now. End
+    // the stream that was offered for handover, so that a new stream starts.
     if (this.#sender !== undefined && target.isLeaving(this.#sender.id) && !this.#hasHelp) {
       this.#leaveStream(target);
     }
     const needsStream = isContinuous && this.#sender === undefined;
-    // Change files use new encryption keys at once. A restore that has only the new keys also needs
-    // a snapshot that is encrypted with them.
+    // Change files use new encryption keys at once. A user who has only the new keys can restore
+    // only if there is also a snapshot that is encrypted with them.
     const hasNewKeys = this.#recipients !== this.#basedRecipients;
     const isRequested = this.#request === 'waiting';
     const times = {

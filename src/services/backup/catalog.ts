@@ -5,7 +5,8 @@
  *   snapshot 15:00                                       a span of one instant
  *
  * (1) A second is restorable when all changes made in it are stored.
- * (2) Where one server's change log ends, another server's continues after the same mark.
+ * (2) Where one server's change log ends, another server's log can continue after the same mark. A
+ *     mark is a point in the replication stream at which all servers have the same data.
  */
 import { type BackupFile, type ChangesFile, parseName, type SnapshotFile } from './names.ts';
 import type { StoredFile } from './store.ts';
@@ -96,7 +97,7 @@ function followersOf(
   return followers;
 }
 
-/** Returns the span with the newest data, which need not be that of the newest snapshot. */
+/** Returns the span with the newest data. That span need not start at the newest snapshot. */
 export function latestSpan(spans: readonly Span[]): Span | undefined {
   let latest: Span | undefined;
   for (const span of spans) if (span.untilMs >= (latest?.untilMs ?? 0)) latest = span;

@@ -157,7 +157,7 @@ export class ChangeBuffer {
     const known = this.#parts.findIndex(({ mark }) => stored.has(mark));
     if (known < 0) return [];
     this.#drop(known);
-    // Only this server has the changes made around its restart.
+    // Parts from around this server's restart are due at once, because no other server has them.
     const recalled = this.#parts.findLastIndex(({ atMs }) => atMs <= recalledMs);
     const restarted = isAlone ? recalled : recalled + 1;
     const due = this.#parts.filter(({ atMs }, i) => atMs < dueMs || i <= restarted);
@@ -173,8 +173,9 @@ function memoryOf(pieces: readonly Uint8Array[]): number {
 }
 
 /**
- * Returns the parts up to the mark after which another server's stream diverged. Later parts come
- * from a primary that was replaced without knowing it, or from a truncated AOF.
+ * Returns the parts up to the mark after which another server's stream diverged from them. Any
+ * later parts are not valid history: they come from a primary that was replaced without knowing it,
+ * or from a truncated AOF.
  */
 export function sharedParts(
   parts: readonly BufferedPart[],
@@ -217,7 +218,7 @@ function joinedMarks(changes: readonly ChangesFile[]): ReadonlySet<string> {
   const begun = new Set<string>();
   const numbers = new Map<string, number>();
   for (const { mark, number, stream } of changes) {
-    // The first part after a hole may be incomplete too.
+    // The first part after a gap in the file numbers may be incomplete too.
     if (numbers.get(stream) !== number - 1) begun.delete(stream);
     numbers.set(stream, number);
     if (mark === '') continue;

@@ -185,8 +185,9 @@ export class ChangeSender {
   }
 
   /**
-   * Stops closing segments because the data may now lag behind the primary's. Earlier changes are
-   * still uploaded, but nothing claims that the data was complete at a later time.
+   * Stops closing segments, because this server's data may now lag behind the primary's. Earlier
+   * changes are still uploaded. A new segment would wrongly claim that the backup is complete up to
+   * the time in its name.
    */
   hold(): void {
     if (!this.isHeld) this.#closeSegment();

@@ -80,7 +80,8 @@ export class Continuity {
 
   #mark(everySeconds: number): void {
     const { aof, engine, replication } = this.#server;
-    // A rewrite will soon delete the older AOF files, so a new file needs a mark right away.
+    // A new file means that a rewrite will soon delete the older AOF files and the marks in them,
+    // so the new file needs a mark right away.
     const logFile = lastIncrement(aof.log.manifest)?.name;
     const isNewFile = logFile !== this.#logFile;
     this.#logFile = logFile;

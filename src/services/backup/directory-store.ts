@@ -147,7 +147,10 @@ export class DirectoryStore implements BackupStore {
     return `${this.#root}/${directory}/${name}`;
   }
 
-  /** Creates the directory. The root must exist, so nothing is written if a disk is not mounted. */
+  /**
+   * Creates the directory but never the root, so that nothing is written if the backup disk is not
+   * mounted.
+   */
   #make(directory: string): Failure | undefined {
     if (!this.#isDirectory(this.#root)) {
       return new Failure('ENOENT', `The backup directory ${this.#root} does not exist`);

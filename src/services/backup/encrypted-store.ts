@@ -19,7 +19,7 @@ import { type Done, Failure } from '../../platform/failure.ts';
 import type { BackupStore, StoredFile } from './store.ts';
 
 const ending = '.age';
-/** The amount read and encrypted per step, during which clients wait. */
+/** The number of bytes read and encrypted in one step. Clients are blocked during a step. */
 const sliceBytes = 16 * encryptedPieceBytes;
 /** Enough for an age header with about 50 recipients. */
 const headBytesMax = 8192;

@@ -38,7 +38,8 @@ export function brokenChains(files: readonly BackupFile[]): BrokenChain[] {
   let at = -1;
   for (const file of files) {
     if (file.is !== 'changes') continue;
-    // A backfill may start before the snapshot, at a mark that no other stream ever had.
+    // Skip backfills (see `backfillStarts`) that start before the latest snapshot. Such a backfill
+    // may start at a mark that no other stream ever had, which would look like a break.
     if ((backfills.get(file.stream) ?? Number.POSITIVE_INFINITY) <= latestMs) continue;
     while (at + 1 < periods.length && periods[at + 1].fromMs <= file.atMs) at++;
     const period = at < 0 ? undefined : periods[at];

@@ -56,7 +56,10 @@ export interface HealthReport {
 const connectMsMax = 10_000;
 /** How often the destination is listed for the backups of other servers. */
 const surveyMs = 60_000;
-/** An idle server uploads once a minute, others list once a minute, and both may be slow. */
+/**
+ * An idle server uploads once a minute, the other servers list the destination once a minute, and
+ * both steps may be slow.
+ */
 const changesSlackMs = 180_000;
 const snapshotSlackMs = 900_000;
 const lateIntervals = 3;
@@ -202,8 +205,8 @@ export class BackupHealth {
     }
     const { safeMs } = this.#target;
     if (safeMs === undefined || !Number.isFinite(this.#dataMs)) return safeMs;
-    // A replica keeps timestamping files by its own clock until its link to a dead primary times
-    // out.
+    // Until its link to a dead primary times out, a replica keeps timestamping files by its own
+    // clock. Those files can therefore look newer than the data in them.
     return safeMs <= this.#linkedMs + skewMsMax ? Math.min(safeMs, this.#dataMs) : safeMs;
   }
 

@@ -35,7 +35,10 @@ function seconds(ms: number | undefined): number {
   return ms === undefined ? -1 : Math.floor(ms / 1000);
 }
 
-/** Client libraries parse a value with commas or equals signs as a list of pairs. */
+/**
+ * Replaces commas and equals signs, because client libraries would parse a value that contains them
+ * as a list of pairs.
+ */
 function infoText(text: string): string {
   return text
     .slice(0, errorLengthMax)

@@ -87,7 +87,10 @@ function furthest(spans: readonly Span[]): readonly Span[] {
   });
 }
 
-/** Changes after the next snapshot were already searched as part of its span. */
+/**
+ * Returns a span's change files up to the next snapshot. Later changes were already searched as
+ * part of the next span.
+ */
 function changesUntil({ changes }: Span, next: Span | undefined): Span['changes'] {
   if (next === undefined) return changes;
   const end = changes.findIndex(({ atMs }) => atMs >= next.snapshot.atMs);

@@ -39,7 +39,7 @@ export interface ChangesFile {
   readonly sizeBytes: number;
 }
 
-/** Lists the slots that the shard owns. `number` is the config epoch of that claim. */
+/** Lists the slots that the shard owns. `number` is the shard's config epoch at that time. */
 export interface SlotsFile {
   readonly is: 'slots';
   readonly name: string;

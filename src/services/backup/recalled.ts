@@ -1,6 +1,7 @@
 /**
- * Recovers the changes after the latest marks from the AOF after a restart. No other server may
- * have them, and they let the backup continue without a gap.
+ * Recovers the most recent changes from the AOF after a restart, split into parts at the marks
+ * (`#CUT`). This server may be the only one that has them, and they let the backup continue without
+ * a gap.
  *
  *   … ∙ #CUT:c0ffee012345 ∙ SET a 1 ∙ #CUT:0123456789ab ∙ SET b 2 ∙ (the server died here)
  */
@@ -40,7 +41,7 @@ export function recall(
     const bytes = i > 0 && atMs > last.atMs - msMax ? between(cuts[i - 1], cuts[i]) : undefined;
     left -= bytes?.length ?? 0;
     const isFirst = bytes === undefined || left < 0;
-    // Only the mark of the first part is needed.
+    // The oldest part only shows where the others belong, so it needs its mark but no data.
     parts.unshift({ mark, atMs, pieces: isFirst ? [] : [bytes] });
     if (isFirst) break;
   }

@@ -72,7 +72,10 @@ interface ArrivingRestore {
   readonly refuse: (failed: Failure) => void;
 }
 
-/** A snapshot alone becomes the RDB file of this server, and is loaded while it arrives. */
+/**
+ * Restores a snapshot without change files. It becomes this server's RDB file, and is loaded while
+ * it is being downloaded.
+ */
 function loadArriving(
   server: RestoreHost,
   { bytesMax, refuse, restore }: ArrivingRestore,
@@ -147,7 +150,8 @@ function loadForFile(server: RestoreHost, ready: () => void): void {
       end("Can't load the restored data. Exiting.");
       return;
     }
-    // Blocks writes until the file exists. `loading.begin` would discard the data.
+    // Block writes until the RDB file exists. The flag is set directly, because `loading.begin`
+    // would discard the data.
     engine.isLoading = true;
     saving.saveLast((isSaved) => {
       if (!isSaved) {

@@ -68,7 +68,10 @@ export class Restore {
     this.#source = source;
   }
 
-  /** Writes the snapshot alone. `begun` receives the temporary path once it has data. */
+  /**
+   * Writes only the snapshot. `begun` is called with the path of the temporary file once that file
+   * has data.
+   */
   toFile(path: string, done: Done<undefined>, begun?: (temporary: string) => void): void {
     const temporary = `${path}.part`;
     const ended = (failed: Failure | undefined): void => {

@@ -25,7 +25,7 @@ const sumDigits = 16;
 const headBytes = mark.length + sumDigits + 2;
 const stampPattern = /^#TS:(\d{1,15})\r\n$/;
 const annotationBytesMax = 127;
-/** A stream continues if the clock is set back by no more than this. */
+/** The largest backward step of the clock after which a stream of change files still continues. */
 const clockStepMsMax = 5000;
 
 /** Returns the contents of the change file `name`, with its checksum. */
@@ -87,9 +87,9 @@ export function changesIn(log: Uint8Array): Uint8Array | undefined {
 export interface CommandFilter {
   /** Case-insensitive. */
   readonly name: string;
-  /** If set, a command that takes keys matches only if this accepts one of its arguments. */
+  /** If set, a command that takes keys matches only if `isKey` accepts one of its arguments. */
   readonly isKey?: ((key: string) => boolean) | undefined;
-  /** If set, a command that affects one database matches only in this one. */
+  /** If set, a command that affects a single database matches only if it ran in this database. */
   readonly database?: number | undefined;
 }
 

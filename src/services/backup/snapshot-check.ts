@@ -12,7 +12,7 @@ import type { BackupFile, SnapshotFile } from './names.ts';
 
 const checksumBytes = 8;
 const tailBytes = 1 + checksumBytes;
-/** The aux fields that are read here are among the first. */
+/** The aux fields that are checked here are at the start of the file, within this many bytes. */
 const headBytesMax = 256;
 /** Aux fields as they are encoded: the length of the name, the name, and the value's encoding. */
 const creationField = '\x05ctime\xc2';
@@ -35,7 +35,7 @@ export class SnapshotCheck {
   #tail: Uint8Array = new Uint8Array(0);
   #isFirst = true;
 
-  /** `others` are the files listed beside it. */
+  /** `others` are the other files in the snapshot's directory. */
   constructor(file: SnapshotFile, others: readonly BackupFile[]) {
     this.#file = file;
     this.#others = others;

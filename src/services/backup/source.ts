@@ -57,7 +57,8 @@ export function findSources(
   );
   const cut = path.lastIndexOf('/');
   const found: BackupSource[] = [];
-  // Each directory gets its own store, which remembers the encrypted files of its last listing.
+  // Each directory gets its own store, because a store remembers which files are encrypted only for
+  // its last listing.
   const read = (parent: string, directory: string, next: () => void): void => {
     const store = openStore(platform, parent, access);
     store.list(directory, (stored) => {

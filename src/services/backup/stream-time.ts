@@ -10,7 +10,10 @@
 import type { StreamClock } from '../../engine/feed.ts';
 import type { BackupHost } from './host.ts';
 
-/** If changes arrive this long after the last time, the primary is assumed to send no times. */
+/**
+ * If changes arrive this long after the last time mark, the primary is assumed not to send time
+ * marks.
+ */
 const silentUsMax = 5_000_000;
 
 export class StreamTime implements StreamClock {

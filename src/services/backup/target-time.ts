@@ -36,7 +36,7 @@ export function secondOf(text: string, offsetMs: (atMs: number) => number): numb
     const zoneSeconds = (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -60 : 60);
     return Math.floor(ms / 1000) - zoneSeconds;
   }
-  // The offset depends on the result, so it is estimated first.
+  // The UTC offset depends on the UTC time that is being computed, so estimate that time first.
   const nearMs = ms - offsetMs(ms);
   return Math.floor((ms - offsetMs(nearMs)) / 1000);
 }

@@ -64,9 +64,9 @@ export class Target {
   readonly #restorable = new Set<string>();
   /** The latest file seen from another server that uploads changes. */
   #rival = noRival;
-  /** That server has uploaded another file since it was first seen. */
+  /** True if the `#rival` server has uploaded another file since it was first seen. */
   #isAlive = false;
-  /** The time of the first local change since we last saw a new file from that server. */
+  /** The time of the first local change since we last saw a new file from the `#rival` server. */
   #unsentMs: number | undefined;
   /** The time of the latest local change. */
   #changedMs = Number.NEGATIVE_INFINITY;
@@ -151,7 +151,8 @@ export class Target {
     if (other === undefined && !this.#leaving.has(this.#rival.stream)) return;
     this.#isAlive = other !== undefined && other.stream === this.#rival.stream;
     this.#rival = other ?? noRival;
-    // The other server may have died, so even its latest file may be old.
+    // A file that is new to us may still be old, because the other server may have died since. If
+    // local changes are much newer than the file, count them as unsent since the file's time.
     const everySeconds = this.#server.config.integer('backup-changes-every');
     const isLate = this.#changedMs > this.#rival.atMs + overdueAfterMs(everySeconds);
     this.#unsentMs = isLate ? this.#rival.atMs : undefined;
@@ -177,7 +178,10 @@ export class Target {
     this.store.list(this.directory, listed, this.safeMs === undefined ? '' : stamp(this.safeMs));
   }
 
-  /** Changes count only if their stream has a snapshot. */
+  /**
+   * Advances `safeMs` to the newest restorable file. A change file counts only if its stream has a
+   * snapshot.
+   */
   #noteSafe(files: readonly BackupFile[]): void {
     for (const { atMs, is, stream } of files) {
       if (is === 'snapshot') remember(this.#restorable, stream);

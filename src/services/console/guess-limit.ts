@@ -1,6 +1,6 @@
 /**
- * Rate-limits password guessing. After a few consecutive failures an address has to wait, twice as
- * long after each further failure.
+ * Rate-limits password guessing. After a few consecutive failures, an address has to wait before
+ * its next attempt. The wait doubles with each further failure.
  *
  * (1) Memory is bounded: the address whose last failure is oldest is dropped first.
  */

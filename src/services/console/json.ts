@@ -56,7 +56,10 @@ export function parsedJson(content: string): unknown {
   }
 }
 
-/** A fast UTF-8 decoder for characters up to U+00FF, so that 2 MiB do not stall the server. */
+/**
+ * A fast UTF-8 decoder, so that a 2 MiB request body does not stall the server. Returns undefined
+ * unless all characters are at most U+00FF.
+ */
 function latinText(content: string): string | undefined {
   const bytes = new Uint8Array(content.length);
   let end = 0;

@@ -160,7 +160,9 @@ function eventOf(reply: Json): NodeEvent {
   };
 }
 
-/** `[id, seconds, microseconds, [words], client, name]` */
+/**
+ * Converts a SLOWLOG GET reply. An entry is `[id, seconds, microseconds, [words], client, name]`.
+ */
 function slowEvents(reply: Json, fromMs: number, toMs: number): NodeEvent[] {
   return itemsOf(reply)
     .map((entry): NodeEvent => {

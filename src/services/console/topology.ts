@@ -2,8 +2,8 @@
  * The topology as one console user sees it: the nodes that this node knows, with the metrics that
  * they report.
  *
- * (1) Only this node's primary may add nodes, namely its other replicas. The console never connects
- *     to a node that any other peer reports.
+ * (1) Only one other node can extend the topology: this node's primary, which reports its other
+ *     replicas. The console never connects to an address just because any other peer reports it.
  */
 
 import { Census, type NodeReport } from './census.ts';
@@ -107,7 +107,7 @@ function metricsOf(report: NodeReport | undefined): { readonly [name: string]: J
   };
 }
 
-/** `slave0:ip=10.0.0.1,port=6379,state=online,offset=17,lag=0` */
+/** Parses the replica lines of INFO: `slave0:ip=10.0.0.1,port=6379,state=online,offset=17,lag=0` */
 function replicasIn(
   { fields }: NodeReport,
   reporterOffset: number | null,

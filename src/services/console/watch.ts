@@ -39,7 +39,10 @@ export class Watch {
     this.#host = host;
   }
 
-  /** Starts watching `client`, or all if undefined. `own`, the watcher's session, is left out. */
+  /**
+   * Starts watching `client`, or all clients if it is undefined. Commands of `own`, the watcher's
+   * session, are left out.
+   */
   begin(client: number | undefined, seconds: number, own: Session | undefined): void {
     const { engine, platform } = this.#host;
     this.end();

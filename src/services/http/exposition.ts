@@ -1,10 +1,11 @@
 /**
  * The text that Prometheus reads: metric families, each with its help text, type and samples. In
  * OpenMetrics a counter's name must end in `_total`. A counter without that suffix is declared as
- * `unknown` instead of being renamed, so that every metric has the same name in both formats.
+ * `unknown` instead of being renamed, so that every metric has the same name in OpenMetrics and in
+ * the Prometheus text format.
  *
- * (1) Prometheus drops a whole scrape for one invalid line, and labels can hold any bytes that a
- *     client chose. The text is always valid UTF-8, and no series appears twice.
+ * (1) The text is always valid UTF-8, and no series appears twice. This matters because labels can
+ *     hold any bytes that a client chose, and Prometheus drops a whole scrape for one invalid line.
  */
 import { isUnicode } from '../../base/byte-text.ts';
 import { helpOf } from './metric-help.ts';

@@ -29,7 +29,10 @@ const instanceLabels = [
 
 /** Directives that dashboards plot next to the current usage. */
 const limits = ['maxclients', 'maxmemory', 'io-threads'] as const;
-/** INFO omits empty databases. They are exported only if there are at most this many databases. */
+/**
+ * INFO omits empty databases. Metrics for them are added only if the server has at most this many
+ * databases in total.
+ */
 const emptyDatabasesMax = 16;
 
 /** Adds all metrics. `extra` holds fields that are not in INFO. */

@@ -73,8 +73,8 @@ export class MonitoringRoutes implements HttpRoutes {
 }
 
 /**
- * Prometheus accepts both the text format and OpenMetrics. It gets the text format, as from
- * redis_exporter, because some names and labels differ in OpenMetrics.
+ * Prometheus accepts both the text format and OpenMetrics. It is sent the text format, which
+ * redis_exporter also sends, because some names and labels differ in OpenMetrics.
  */
 function isOnlyOpenMetrics(accepts: string): boolean {
   return accepts.includes('application/openmetrics-text') && !/text\/plain|\*\/\*/.test(accepts);

@@ -5,9 +5,9 @@
  *
  * (1) An event without a timeline equivalent, such as a discovery or an intermediate state, is left
  *     out by `sentinelTimeline` and passed through unchanged by `observedEvent`.
- * (2) A server counts as down until it replies. After a failover, a Sentinel resets its state, so
- *     it reports unreachable servers as down again and the old primary as no longer ODOWN. Both
- *     events are dropped.
+ * (2) A server counts as down until it replies. After a failover, a Sentinel resets its state. It
+ *     then repeats +sdown for servers that are still unreachable, and reports -odown for the old
+ *     primary although that has not replied. Both events are dropped.
  */
 import type { ObservedEvent } from './timeline.ts';
 

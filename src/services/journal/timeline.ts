@@ -49,7 +49,10 @@ export interface EventText {
 const sameEventMs = 5000;
 /** The merge window for lost writes. Sentinels learn of them only when they poll INFO. */
 const slowEventMs = 15_000;
-/** The merge window for state changes. It is short, because their timestamps show the downtime. */
+/**
+ * The merge window for changes of the cluster state. It is short, because the timestamps of these
+ * events show how long the cluster was down.
+ */
 const sameStateMs = 300;
 const roleEvents: ReadonlySet<string> = new Set(['promoted', 'demoted', 'follows']);
 const shownIdLength = 8;
@@ -227,7 +230,7 @@ function sameMs(event: string): number {
 
 /** Returns a key that is equal for reports of the same event. */
 function whatOf({ detail, event, node, witness }: ObservedEvent): string {
-  // Each node records only its own state.
+  // Each node records the cluster state under its own ID, so the key must leave out the node.
   if (event.startsWith('state-')) return event;
   // Another Sentinel that makes the same decision is running a separate failover.
   if (event === 'chosen' || event === 'handover-asked') return `${event} ${node} ${witness}`;

@@ -3,7 +3,7 @@
  *
  * (1) The body of a request without a valid token is never buffered.
  * (2) Errors are JSON, because Upstash's client parses every response.
- * (3) Nothing of a request runs unless all of it could be parsed.
+ * (3) No command of a request runs unless the whole request could be parsed.
  */
 import type { HttpHead, HttpReply, HttpRequest, HttpResponse } from '../../platform/http.ts';
 import { Access, type Grant } from './access.ts';

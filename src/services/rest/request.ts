@@ -28,7 +28,7 @@ export function parseRequest(request: HttpRequest): RestRequest {
     return { kind: 'transaction', commands, format: format === 'resp2' ? 'text' : format };
   }
   const words = path.split('/').map(percentDecoded);
-  // The client sends `[]` as the body of a subscription.
+  // The body of a subscription is ignored, because Upstash's client sends `[]` there.
   if (eventCommands.has(asciiLower(words[0]))) return { kind: 'events', commands: [words], format };
   if (body !== '') words.push(body);
   const options = queryPairs(request.query).filter(([name]) => name !== '_token');

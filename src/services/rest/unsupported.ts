@@ -22,7 +22,10 @@ const hints: ReadonlyMap<string, string> = new Map(
   groups.flatMap(([names, hint]) => names.split(' ').map((name) => [name, hint] as const)),
 );
 
-/** Overrides the `readonly` command flag for read-only tokens. Such a token may be public. */
+/**
+ * Whether a read-only token may run the command, regardless of its `readonly` flag. Such a token
+ * may be public, so it must not be able to list keys.
+ */
 const readOnlyExceptions: ReadonlyMap<string, boolean> = new Map([
   ...['ping', 'echo', 'time', 'subscribe', 'psubscribe'].map((name) => [name, true] as const),
   ...['keys', 'scan', 'randomkey'].map((name) => [name, false] as const),
@@ -58,7 +61,7 @@ function mayBlock({ flags, name }: Command, words: Words): boolean {
   if (!name.startsWith('xread')) {
     return (flags & commandFlags.blocking) !== 0 || name === 'wait' || name === 'waitaof';
   }
-  // A group, a consumer or a key may be named "block".
+  // Parse the options in order, because a group, a consumer or a key may be named "block".
   for (let i = 1; i < words.length; i++) {
     const option = asciiUpper(words[i].slice(0, 8));
     if (option === 'STREAMS') break;

@@ -36,7 +36,10 @@ const restarts = 'restart/5000/restart/5000/restart/60000';
 const failureCountResetSeconds = 86_400;
 /** ERROR_SERVICE_ALREADY_RUNNING, as an exit code of `sc.exe`. */
 const alreadyRunning = 1056;
-/** For Administrators, SYSTEM and the service only: a host's arguments may include a password. */
+/**
+ * Only Administrators, SYSTEM and the service account may access the service hosts, because the
+ * server arguments that are compiled into a host may include a password.
+ */
 const hostRights = ['*S-1-5-32-544:(OI)(CI)F', '*S-1-5-18:(OI)(CI)F', `*${accountId}:(OI)(CI)RX`];
 /**
  * Listed individually, because denying the simple rights W and D would also deny SYNCHRONIZE, which
@@ -257,7 +260,8 @@ class Service {
       }),
       [data, '/grant', `*${accountId}:(OI)(CI)M`],
     ];
-    // Stops at the first failure, so that the grant never applies to unprotected code.
+    // Stop at the first failure. The grant comes last, so write access is never granted unless all
+    // code in the directory has been protected.
     const apply = (index: number): void => {
       this.#runSystem(['icacls.exe', ...changes[index]], (code) => {
         if (code === 0 && index + 1 < changes.length) {

@@ -123,7 +123,8 @@ export class BackupReplica {
     if (replication.link?.state !== 'connected') return;
     const info = await deployment.info(this.primary, 'server');
     if (info === '') return;
-    // SHUTDOWN waits for all replicas. On Valkey and Starling, a slot migration may do so too.
+    // SHUTDOWN waits for all replicas to acknowledge their offsets. On Valkey and Starling, a slot
+    // migration may wait for them too.
     const isShuttingDown = infoField(info, 'shutdown_in_milliseconds') !== '';
     const isRedis = infoField(info, '(?:valkey|starling)_version') === '';
     const wasWithholding = replication.withholdsAcks;

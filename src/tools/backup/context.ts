@@ -1,4 +1,4 @@
-/** What each command of the tool works with. */
+/** The context that is passed to each command of `starling-backup`. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,11 +24,11 @@ export interface Context {
 export type StartServer = (plan: LocalServerPlan) => Promise<LocalServer>;
 
 export interface LocalServerPlan {
-  /** Values are byte text. */
+  /** Values are byte text: strings with one character per byte. */
   readonly directives: Readonly<Record<string, string | readonly string[]>>;
   /** Whether it listens on a free loopback port. Otherwise its port is 0. */
   readonly listens: boolean;
-  /** For its outgoing connections. */
+  /** The TLS options for the server's outgoing connections. */
   readonly tls?: TlsOptions | undefined;
   /** Receives its log, as byte text, once it has started. */
   readonly log?: (line: string) => void;
@@ -60,8 +60,9 @@ export async function openSources({
 }
 
 /**
- * Gives `work` a private temporary directory, as byte text. It may hold decrypted data, so it is
- * also removed if a signal ends the process, unless the command handles that signal itself.
+ * Calls `work` with the path of a private temporary directory, as byte text. The directory may hold
+ * decrypted data, so it is removed afterwards. It is also removed if a signal ends the process,
+ * unless the command handles that signal itself.
  */
 export async function withScratch<Result>(
   work: (path: string) => Promise<Result>,

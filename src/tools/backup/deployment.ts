@@ -42,7 +42,7 @@ export class Deployment {
   /** The name of the Sentinel group. */
   group: string;
   readonly seeds: readonly NodeAddress[];
-  /** For the data nodes. */
+  /** The credentials and TLS options for the data nodes. */
   readonly login: Login;
   readonly #links = new Map<string, Link>();
   #peers: readonly NodeAddress[] = [];
@@ -127,7 +127,10 @@ export class Deployment {
     return (this.#view ?? best).primaries;
   }
 
-  /** Returns the given address that is a primary. If only one was given, it may be a replica. */
+  /**
+   * Returns the first seed address that is a primary, preferring the current primary. If there is
+   * only one seed, it is returned even if it is a replica.
+   */
   async #standalonePrimary(): Promise<Primary> {
     const current = this.#view?.primaries[0] ?? this.seeds[0];
     let chosen: NodeAddress = current;
@@ -215,7 +218,7 @@ export class Deployment {
     return error === undefined ? reply : refusal(`${words[0]} failed on ${name}: ${error}`);
   }
 
-  /** Sentinels may have their own password, that of the data nodes, or none. */
+  /** A Sentinel may require its own password, the password of the data nodes, or no password. */
   async #connect(node: NodeAddress, isSentinel: boolean): Promise<Link | string> {
     if (!isSentinel) return Link.open(node, this.login);
     const password = exactVariable('STARLING_SENTINEL_AUTH');

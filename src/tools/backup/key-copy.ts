@@ -1,8 +1,8 @@
 /**
- * Copies keys from restored data into a live server, and reports what became of each.
+ * Copies keys from restored data into a live server, and reports the outcome for each key.
  *
  * (1) No live key is deleted, and none is overwritten without `--replace`.
- * (2) The exit code is 0 only if every key that should be in the live server now is.
+ * (2) The exit code is 0 only if the live server ends up with every key that was to be restored.
  */
 import { isUnicode } from '../../base/byte-text.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -23,7 +23,10 @@ interface Write {
 }
 
 const batchBytesMax = 16 * 1024 * 1024;
-/** More failures than this have a common cause, such as a lost connection. */
+/**
+ * The restore stops after this many failures, because they probably have a common cause, such as a
+ * lost connection.
+ */
 const failuresMax = 100;
 const explanations: Readonly<Partial<Record<Action, string>>> = {
   conflict: 'exists with another value or TTL; use --replace to overwrite it',

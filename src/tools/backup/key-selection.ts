@@ -1,4 +1,4 @@
-/** The keys that `--only` and `--match` select. Keys are byte text. */
+/** The keys that `--only` and `--match` select. Key strings hold one character per byte. */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
 import { globMatch } from '../../base/glob.ts';

@@ -22,7 +22,7 @@ export class LiveTarget implements TargetLimits {
   databases = defaultDatabases;
   rdbVersion: RdbVersion = rdbVersions.redis72;
   readonly #nodes: Node[] = [];
-  /** By slot. */
+  /** The node that owns each slot, indexed by slot. */
   readonly #owners: Node[] = [];
   #database = 0;
 
@@ -85,7 +85,10 @@ export class LiveTarget implements TargetLimits {
     }
   }
 
-  /** Returns the error if it fails. In a cluster, one node passes a definition on to the others. */
+  /**
+   * Recreates a search index, and returns the error if that fails. In a cluster it is sent to only
+   * one node, which passes the definition on to the others.
+   */
   async define({ database, words }: Definition): Promise<string | undefined> {
     await this.select(database);
     return errorOf(await this.#owners[0].link.ask(...words));

@@ -16,7 +16,7 @@ import { restore } from './restore.ts';
 import { run } from './run.ts';
 import { usage } from './usage.ts';
 
-/** Returns the exit code. Arguments are byte text. */
+/** Returns the exit code. The arguments hold one character per byte. */
 export async function main(
   platform: Platform,
   args: readonly string[],

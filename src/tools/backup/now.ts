@@ -1,4 +1,7 @@
-/** `starling-backup now`: has a server or each shard store a snapshot, and waits for the result. */
+/**
+ * `starling-backup now`: asks a server, or each shard of a cluster, to store a snapshot, and waits
+ * for the result.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../../platform/failure.ts';
 import { secondText } from '../../services/backup/source.ts';

@@ -1,4 +1,4 @@
-/** Parses the command line of `starling-backup`. All values are byte text. */
+/** Parses the command line of `starling-backup`. All values hold one character per byte. */
 import { defaultTlsOptions, type TlsOptions, tlsRows } from '../cli/tls-options.ts';
 import { optionHint } from '../option-hint.ts';
 import { refusal } from './outcome.ts';

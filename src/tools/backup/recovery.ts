@@ -1,6 +1,6 @@
 /**
- * Decides what a restore reads: for one server or for each shard of a cluster, the snapshot, the
- * change files and the recovery point.
+ * Decides what a restore reads: the snapshot, the change files and the recovery point. They are
+ * chosen for one server, or for each shard of a cluster.
  *
  * (1) A plan that stops short of the requested point is an error, unless gaps were accepted or the
  *     server was idle. In both cases the user is warned.
@@ -37,10 +37,16 @@ export interface Part {
   readonly slots?: ReadonlySet<number>;
 }
 
-/** Changes are usually uploaded within this time. A restore of a more recent second waits. */
+/**
+ * Changes are usually uploaded within this time. If the target second is more recent than that, the
+ * restore waits for the upload.
+ */
 const uploadMs = 7000;
 const pollMs = 1000;
-/** Matches on several shards within this time count as one command sent to the whole cluster. */
+/**
+ * If the `--before` command is found on several shards within this time, the matches count as one
+ * command that was sent to the whole cluster.
+ */
 const incidentSeconds = 60;
 
 export async function planRecovery(context: Context): Promise<readonly Part[]> {

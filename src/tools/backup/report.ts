@@ -1,6 +1,6 @@
 /**
- * The tool's output. Results go to standard output, as text or as one JSON document. Warnings, and
- * the progress line of a terminal, go to standard error.
+ * The tool's output. Results go to standard output, as text or as one JSON document. Warnings go to
+ * standard error, and so does a progress line if standard error is a terminal.
  */
 import { unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -34,7 +34,7 @@ export class Report {
     if (!this.isJson) printError(`Warning: ${text}`);
   }
 
-  /** Ends the output and returns the exit code. Strings in `fields` are byte text. */
+  /** Ends the output and returns the exit code. Strings in `fields` hold one character per byte. */
   finish(fields: object, error?: string): number {
     this.endProgress();
     if (this.isJson) {

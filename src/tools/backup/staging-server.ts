@@ -35,7 +35,7 @@ export interface Definition {
 /** Maps an expiry time to the one to restore: 0 for no TTL, undefined to drop the key or field. */
 export type ExpiryRule = (expiryMs: number) => number | undefined;
 
-/** What the live server can take. */
+/** The number of databases and the RDB version that the live server supports. */
 export interface TargetLimits {
   readonly databases: number;
   readonly rdbVersion: RdbVersion;
@@ -48,7 +48,7 @@ const noFields: ReadonlyMap<string, number> = new Map();
 const digestedTypes = new Set(['string', 'list', 'set', 'zset', 'hash']);
 
 export class StagingServer {
-  /** The commands that recreate what is not a key, such as search indexes. */
+  /** The commands that recreate data other than keys, such as search indexes. */
   readonly definitions: readonly Definition[];
   readonly #local: LocalServer;
   readonly #link: Link;

@@ -3,7 +3,8 @@
  * shows the current rate.
  *
  * (1) An error reply aborts the program, because its latency says nothing about the command. Errors
- *     from cluster slot changes are the exception, because the next batch uses another tag.
+ *     from cluster slot changes are the exception: the next batch uses another hash tag, and so
+ *     goes to another slot.
  */
 import { performance } from 'node:perf_hooks';
 import type { Prng } from '../../base/prng.ts';

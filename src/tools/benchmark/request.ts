@@ -30,7 +30,10 @@ export class Request {
     this.#tags = placesOf(this.bytes, tagMark);
   }
 
-  /** Each client needs its own copy, because another client's write may still be in progress. */
+  /**
+   * Each client needs its own copy. Placeholders are replaced in place, which would corrupt another
+   * client's write that is still in progress.
+   */
   copy(): Request {
     return new Request(this.bytes, { ...this.#settings, pipeline: 1 });
   }

@@ -264,7 +264,10 @@ export class Checker {
   }
 }
 
-/** Detects a conversion of the whole file, which truncation cannot repair. */
+/**
+ * Detects whether the whole file was converted, for example to LF line endings. Truncation cannot
+ * repair that.
+ */
 function causeAt(input: Input, position: number): string | undefined {
   input.position = position;
   const bytes = input.piece();

@@ -6,7 +6,10 @@ import { Crc64 } from '../../base/crc64.ts';
 import { missing, RdbInput, tooLong } from '../../persistence/rdb/rdb-input.ts';
 import type { Input } from '../file-input.ts';
 
-/** An error in the file. `isEnd` marks an early end or a structural error, not a corrupt value. */
+/**
+ * An error in the file. `isEnd` is true if the file ends early or has a structural error, and false
+ * if a value is corrupt.
+ */
 export class Fault {
   readonly reason: string;
   readonly isEnd: boolean;
@@ -45,7 +48,8 @@ export class RdbSource {
       const outcome = unit();
       this.#position = input.position;
       if (outcome >= 0) return outcome;
-      // For an oversized string Redis hits EOF or runs out of memory, with the same result.
+      // Treat an oversized string as an early end. Redis would hit EOF or run out of memory there,
+      // and reports both in the same way.
       const isShort = outcome === missing || input.reason === tooLong;
       if (!isShort) throw new Fault(input.reason, false);
       if (outcome !== missing || !this.#feedAgain()) {

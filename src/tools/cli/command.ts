@@ -15,7 +15,10 @@ import { formatRaw, formatReply, replyText } from './format.ts';
 import { Exit, print, printError } from './output.ts';
 import type { Session } from './session.ts';
 
-/** A reply, or the reason for none: `over` counts as success, and `lost` as failure. */
+/**
+ * A reply, or the reason why there is none. `over`: the connection ended as expected, after Ctrl-C
+ * or SHUTDOWN, which counts as success. `lost`: it ended unexpectedly.
+ */
 type Answer = Reply | 'over' | 'lost';
 
 export async function issueCommand(

@@ -1,6 +1,7 @@
 /**
- * Tab completion. Each Tab replaces the line with the next candidate, then with the original line,
- * and then starts over. Escape restores the original line; any other key keeps the current one.
+ * Tab completion. Each Tab replaces the line with the next candidate. After the last candidate, Tab
+ * shows the original line and then starts over. Escape restores the original line; any other key
+ * keeps the current one.
  */
 export class Completion {
   readonly #typed: string;

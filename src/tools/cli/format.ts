@@ -7,8 +7,8 @@
  *   csv        one flat line; a map becomes alternating keys and values
  *   json       one line; keys that are not strings are converted to strings
  *
- * (1) All functions return byte strings. Only `formatReply` adds the reply terminator, except in
- *     the standard format, where every value ends with a newline.
+ * (1) All functions return byte strings. In the standard format, every value ends with a newline.
+ *     In the other formats, only `formatReply` adds the terminator that ends a reply.
  */
 import { unreachable } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
@@ -258,7 +258,7 @@ function jsonString(text: string): string {
   return `${shown}"`;
 }
 
-/** The quoted form of `standard` inside a JSON string: its backslashes are doubled. */
+/** Quotes a string as the `standard` format does, then doubles its backslashes for use in JSON. */
 function quotedJsonString(text: string): string {
   return quoteText(text).replaceAll('\\', '\\\\');
 }

@@ -153,7 +153,7 @@ export class TerminalLines implements LineSource {
 
   #handleInterrupt(): void {
     if (this.#begin !== undefined) {
-      // Closing the connection ends the messages, so stop waiting for a key.
+      // Ctrl-C closes the connection, which ends the Pub/Sub messages. Stop waiting for a key.
       this.#begin = undefined;
       this.#assistance.interrupt();
       return;

@@ -2,11 +2,12 @@
  * Pure functions that lay out a new cluster: the primaries, their slots and their replicas.
  *
  * Primaries are chosen round-robin across hosts, and a replica is placed on a different host from
- * its primary if possible. Remaining conflicts are reduced by swapping replicas, because two
- * replicas may have to change before either is well placed.
+ * its primary if possible. Replicas that still share a host with their primary or with each other
+ * are then swapped in pairs, because two replicas may have to change before either is well placed.
  *
- * (1) Slots and replicas match redis-cli's choices, except for the swaps, which are random in both.
- *     This requires single-precision arithmetic, which determines where ranges end.
+ * (1) Slots and replicas match redis-cli's choices, except for the swaps, which are random in both
+ *     tools. Slot ranges are computed in single precision, as in redis-cli, because the rounding
+ *     determines where they end.
  * (2) The result includes swaps only if they improve the layout.
  */
 
@@ -90,7 +91,10 @@ function shareSlots<N>(primaries: readonly N[]): Share<N>[] {
   });
 }
 
-/** The penalty for a replica on its primary's host. Replicas that share a host count 1 each. */
+/**
+ * The penalty for a replica on its primary's host. Replicas of one primary that share another host
+ * get a penalty of 1 each.
+ */
 const sharedWithPrimary = 10_000;
 const swapsPerNode = 500;
 

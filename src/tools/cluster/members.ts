@@ -1,9 +1,9 @@
 /**
  * Discovers the members of a cluster through one node, then asks each for its own role and slots.
  *
- * (1) A node that is unreachable or marked as failed is left out. Such primaries are counted,
- *     because their slots appear to be uncovered. A primary that has been replaced is not counted,
- *     because it will return as a replica.
+ * (1) A node that is unreachable or marked as failed is left out. If it is a primary, it is counted
+ *     in `unreachablePrimaries`, because its slots then appear to be uncovered. A primary that a
+ *     failover has replaced is not counted, because it will return as a replica.
  */
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';

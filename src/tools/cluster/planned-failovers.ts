@@ -2,15 +2,18 @@
  * Pure functions that derive facts about planned failovers from the combined journals of all
  * Sentinels.
  *
- * (1) Requests to several Sentinels result in one failover. The timeline must show an outcome for
- *     each request.
- * (2) A primary that hangs is replaced before `down-after-milliseconds` has passed. If it is marked
- *     as down afterwards, that is the same fault.
+ * (1) Failover requests that are sent to several Sentinels result in one failover. The timeline
+ *     must still show an outcome for each request.
+ * (2) If a primary hangs during a planned failover, it is replaced before `down-after-milliseconds`
+ *     has passed. If it is marked as down afterwards, the timeline treats that as the same fault.
  */
 import type { MergedEvent } from '../../services/journal/timeline.ts';
 
 const unanswered = 'no answer';
-/** After this long, a suspicion counts as a new fault: the node may have recovered unnoticed. */
+/**
+ * A node that is reported as down this long after it hung counts as a new fault, because it may
+ * have recovered unnoticed in between.
+ */
 const sameFaultMs = 35_000;
 
 /** `moments` must be in chronological order. */

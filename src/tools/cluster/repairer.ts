@@ -170,7 +170,10 @@ export class Repairer {
   }
 }
 
-/** The slot may already be assigned to this or another node, so only ADDSLOTS must succeed. */
+/**
+ * Only ADDSLOTS must succeed. DELSLOTS clears any existing assignment of the slot, to this or
+ * another node, and fails if there is none.
+ */
 async function takeOwnership(slot: number, node: Member): Promise<boolean> {
   const isDone = await transact(node, 1, [
     ['CLUSTER', 'DELSLOTS', slot],

@@ -1,7 +1,7 @@
 /**
  * Pure functions that choose the slots and nodes for `reshard` and `rebalance`.
  *
- * (1) The choices match redis-cli's, which requires single-precision arithmetic.
+ * (1) The choices match redis-cli's. To round as it does, they use single-precision arithmetic.
  */
 import { slotCount } from '../../base/crc16.ts';
 import type { SlotSet } from '../../cluster/slot-set.ts';

@@ -1,12 +1,12 @@
 /**
  * Migrates slots and their keys to one node while clients are served. If both nodes support it, all
- * slots of a source migrate atomically (whole-slots.ts). Otherwise each moves key by key:
+ * slots of a source migrate atomically (whole-slots.ts). Otherwise each slot moves key by key:
  *
  *   target: SETSLOT IMPORTING ▶ source: SETSLOT MIGRATING ▶ MIGRATE until no key is left ▶
  *   target: SETSLOT NODE ▶ the other primaries: SETSLOT NODE
  *
- * (1) All sources run concurrently, each on a few slots, so that none idles between steps. There is
- *     one target at a time, and only it raises its epoch.
+ * (1) All sources run concurrently. Each migrates a few slots at once, so that it is not idle
+ *     between steps. There is one target at a time, and only the target raises its config epoch.
  * (2) The target becomes the owner before any other node is notified, so the slot has an owner even
  *     if a crash follows.
  * (3) After a failure or `stop`, no new slot is started, but those in progress are completed. A
@@ -78,7 +78,7 @@ export class SlotMover {
 
   async #moveFrom(source: Member, waiting: number[], target: Member): Promise<boolean> {
     const { batchKeys, replaces } = this.#settings;
-    // These options apply only to key-by-key migration.
+    // `batchKeys` and `replaces` apply only to key-by-key migration, so either option selects it.
     if (batchKeys === undefined && !replaces && waiting.length > 0) {
       const moved = (slot: number, keys: number): void => {
         this.#events.movedKeys(keys);

@@ -19,7 +19,8 @@ const unable = [
   /not supported with Redis node/,
   // A Valkey source reports this if the target is Redis.
   /only allowed for internal clients/,
-  // The source has no credentials for the target, whereas MIGRATE passes this tool's credentials.
+  // The source has no credentials for the target. Key-by-key migration can still work, because
+  // MIGRATE carries this tool's credentials.
   /NOAUTH|NOPERM|Failed to AUTH|unauthenticated/,
 ];
 

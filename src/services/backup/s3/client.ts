@@ -3,8 +3,9 @@
  *
  * (1) Transient failures are retried with exponential backoff and jitter. A success status without
  *     the expected result is such a failure: S3 sends the status before it completes an upload.
- * (2) A request is repeated once for each of clock skew, expired credentials and a wrong region,
- *     after the cause has been corrected. The `Location` of a redirect is never followed.
+ * (2) Three errors can be corrected: clock skew, expired credentials and a wrong region. For each
+ *     of them, a request is repeated once after the correction. The `Location` of a redirect is
+ *     never followed.
  */
 
 import { momentOf } from '../../../base/calendar.ts';
@@ -45,7 +46,10 @@ interface Call extends S3Request {
 }
 
 const months = 'JanFebMarAprMayJunJulAugSepOctNovDec';
-/** The two digests of a larger body are computed in separate events, to keep each pause short. */
+/**
+ * For a body larger than this, the MD5 and the SHA-256 are computed in separate events, so that
+ * clients are blocked only briefly.
+ */
 const hashedAtOnceBytesMax = 1024 * 1024;
 const errorBytesMax = 65_536;
 

@@ -101,7 +101,7 @@ function profileSource(
     profile('aws_secret_access_key'),
     profile('aws_session_token'),
   );
-  // A profile may be its own source: its keys then sign the request for its role.
+  // A profile may name itself as `source_profile`. Its keys then sign the AssumeRole request.
   if (keys !== undefined && depth > 0) return keys;
   const role = {
     arn: profile('role_arn'),

@@ -15,7 +15,10 @@ export function environmentOf({ host }: Platform): Environment {
   return (name) => host.environment(name) ?? '';
 }
 
-/** By default the profile that `AWS_PROFILE` selects. The credentials file takes precedence. */
+/**
+ * Reads the profile `wanted`, by default the one that `AWS_PROFILE` selects. Settings in the
+ * credentials file take precedence over those in the config file.
+ */
 export function readProfile(platform: Platform, wanted?: string): Profile {
   const variable = environmentOf(platform);
   const name = wanted ?? (variable('AWS_PROFILE') || 'default');

@@ -177,7 +177,8 @@ export class S3Store implements BackupStore {
       const key = this.#key(directory, name);
       const closed = (failed: Failure | undefined): void =>
         file.close(() => {
-          // If the response that completed an upload is lost, the retry no longer finds the upload.
+          // NoSuchUpload may mean that the upload was completed, but the response was lost and the
+          // retry found no upload in progress. So check whether the object exists.
           if (failed !== undefined && failed.code !== 'NoSuchUpload') end(failed);
           else this.#confirm(key, sizeBytes, end);
         });
