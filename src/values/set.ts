@@ -7,9 +7,9 @@
  *      └───────────────────────────────too many───────────────────────────────▲
  *
  * (1) Limits are checked when a member is added. Changing them does not affect a set until then.
- * (2) A set is never converted back automatically. A command that builds a new set from existing
- *     members (SINTERSTORE, SPOP of nearly all members) may call `becomeIntset` if all members of
- *     the new set are integers.
+ * (2) A set is never converted back automatically. Only a command that builds a new set from
+ *     existing members chooses the encoding again: SINTERSTORE (with `becomeIntset`), or SPOP of
+ *     nearly all members.
  * (3) Input bytes may be in the arena, but not in this set.
  */
 import { assert } from '../base/assert.ts';
