@@ -137,7 +137,7 @@ export class Args {
     return value < min || value > max ? fail(error) : value;
   }
 
-  /** Parses a safe integer, or returns NaN. This is the fast path to try before `int64`. */
+  /** Parses a safe integer, or returns NaN. It is faster than `int64`, so try it first. */
   safeInteger(index: number): number {
     return parseSafeInteger(this.bytes, this.start(index), this.end(index));
   }

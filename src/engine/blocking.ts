@@ -8,7 +8,7 @@
  *                           └─────▶ CLIENT UNBLOCK or disconnect
  *
  * (1) Sessions blocked on a key are served in FIFO order. Each command runs again, so an element
- *     that one pops is gone for the next, while an element that one reads is still there.
+ *     that one session pops is gone for the next, while an element that it only reads is not.
  * (2) A blocked session's connection executes no further requests (`Carrier.setHeld`).
  * (3) Keys that become ready during a command are served after it, or after the whole transaction.
  * (4) A command that requires its key to exist (`needsKey`) also runs again when the key is deleted
@@ -37,7 +37,7 @@ export interface BlockedState {
   readonly needsKey: boolean;
   /** Unix milliseconds; 0 means no timeout. */
   readonly deadlineMs: number;
-  /** The retry time of (5) in Unix milliseconds; 0 means never. */
+  /** When to run the command again, in Unix milliseconds; 0 means never. See (5). */
   readonly retryAtMs?: number | undefined;
   /** Writes the reply when the wait ends. Only for waits on something other than keys. */
   readonly ended?: (() => void) | undefined;
@@ -207,8 +207,8 @@ export class Blocking {
   }
 
   /**
-   * Schedules the paused commands to run after the command that ended the pause. If they ran inside
-   * it, their writes would be counted and propagated as part of it.
+   * Schedules the paused commands to run after the command that ended the pause. If they ran during
+   * that command, their writes would be counted and propagated as its own.
    */
   resumePaused(): void {
     this.#resumes = this.#paused.size > 0;
@@ -295,7 +295,10 @@ export class Blocking {
     }
   }
 
-  /** Unblocks the session and returns its command. Returns undefined if paused or not blocked. */
+  /**
+   * Unblocks the session and returns its command. Returns undefined if the session is not blocked,
+   * or is only waiting for a pause to end.
+   */
   release(session: Session): QueuedCommand | undefined {
     const { blocked } = session;
     if (blocked === undefined) return undefined;

@@ -7,12 +7,14 @@
  *               excluding the complete arguments of a partial request
  *   qbuf-free   free space in the session's own buffer or, during a read, in its share of the
  *               common buffer (`engine/clients/query-buffer.ts`)
- *   argv-mem    bytes of those complete arguments, or of the running or blocked command's
+ *   argv-mem    bytes of those complete arguments, or of the arguments of the running or blocked
+ *               command
  *   multi-mem   bytes held by queued commands
  *   rbs, rbp    the session's share of the common reply buffers, and its recent peak usage
  *               (`engine/clients/reply-share.ts`)
  *   obl         unsent reply bytes, if they fit that share
- *   oll, omem   unsent replies in buffers and in bytes, if they do not; limits apply to omem
+ *   oll, omem   unsent replies that exceed that share, as a number of buffers and in bytes; output
+ *               limits apply to omem
  *   tot-mem     the total, plus an estimate of the session's JavaScript heap usage
  *   events      r: the socket is being read; w: the client is not keeping up with its replies
  *   io-thread   the thread that serves the socket, 0 for the main thread; as in Redis 8, but shown
@@ -60,7 +62,10 @@ export function clientLine(engine: Engine, session: Session): string {
   );
 }
 
-/** Returns the unsent reply bytes if they exceed the share, else 0. Output limits use this. */
+/**
+ * Returns the number of unsent reply bytes if they exceed the session's share of the common reply
+ * buffers, or else 0. Output limits are checked against this number.
+ */
 export function overflowBytes({ carrier }: Session): number {
   const { outputBytes } = carrier;
   return outputBytes > carrier.replyShareBytes ? outputBytes : 0;

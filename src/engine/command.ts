@@ -23,9 +23,10 @@ import type { RequestBatch } from './request-batch.ts';
 export type Handler = (ctx: Context) => void;
 
 /**
- * Runs the similar requests [first, first + count) of a batch with the same effect as running them
- * one by one. Returns how many leading requests it ran; the rest are executed individually. Every
- * request that it ran must have modified the key. It must not throw a reply error.
+ * Runs the requests [first, first + count) of a batch, which have the same command, key and
+ * argument count. The effect must be the same as running them one by one. Returns how many leading
+ * requests it ran; the rest are executed individually. Every request that it ran must have modified
+ * the key. It must not throw a reply error.
  */
 export type BatchHandler = (
   ctx: Context,
@@ -189,7 +190,10 @@ export function addAclCategory(word: string, after?: string): void {
 
 export type CommandRows = Readonly<Record<string, CommandRow>>;
 
-/** Exactly one handler per row, nested for subcommands; a container that runs alone adds `self`. */
+/**
+ * Exactly one handler per row, nested for subcommands. A container that also runs without a
+ * subcommand has one more handler, `self`.
+ */
 export type HandlersOf<Rows extends CommandRows> = {
   readonly [Name in keyof Rows]: Rows[Name] extends { readonly subcommands: infer Subcommands }
     ? { readonly [Sub in keyof Subcommands]: Handler } & (Rows[Name] extends {
@@ -206,7 +210,7 @@ export interface CommandDefinition {
   readonly name: string;
   readonly row: SubcommandRow;
   readonly group: CommandGroup;
-  /** Absent for a container that does not run alone. */
+  /** Undefined for a container that cannot run without a subcommand. */
   readonly run: Handler | undefined;
   readonly runSimilar?: BatchHandler | undefined;
   readonly subcommands: readonly CommandDefinition[];
@@ -343,7 +347,10 @@ interface LegacyKeys {
   readonly movable: boolean;
 }
 
-/** Reduces key specs to the triple that older clients use, by joining adjacent index ranges. */
+/**
+ * Reduces key specs to the first key, last key and step that older clients use, by joining adjacent
+ * index ranges.
+ */
 function legacyKeys(specs: readonly KeySpec[]): LegacyKeys {
   if (specs.length === 0) return { first: 0, last: 0, step: 0, movable: false };
   if (specs.length === 1) {

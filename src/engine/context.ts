@@ -100,7 +100,9 @@ export class Context {
     engine.notify(eventClass, event, db.index, args.bytes, args.start(index), args.end(index));
   }
 
-  /** Adjusts the dirty counter. A negative value offsets what `changed` counted. */
+  /**
+   * Adjusts the dirty counter. Pass a negative value to undo changes that `changed` has counted.
+   */
   dirty(changes: number): void {
     this.engine.stats.dirty += changes;
   }

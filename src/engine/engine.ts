@@ -101,7 +101,7 @@ export class Engine implements KeyspaceListener {
   readonly log: EngineLog;
   /** The session whose command, transaction or script is running. */
   running: Session | undefined;
-  /** Called with each time at which `expireWaits` must run. */
+  /** Asks the server to call `expireWaits` at the time `atMs`. */
   deadlineSet: ((atMs: number) => void) | undefined;
   /** Starts the background work of registered types without waiting for the next tick. */
   hasWork: (() => void) | undefined;
@@ -406,7 +406,7 @@ export class Engine implements KeyspaceListener {
     return true;
   }
 
-  /** If `untilMs` is 0 or in the past, the current pause is unchanged. */
+  /** Starts or extends a pause. An `untilMs` of 0 or in the past does not end an active pause. */
   beginPause(reason: PauseReason, scope: PauseScope, untilMs: number): void {
     const { nowMs } = this.keyspace;
     this.pause.begin(reason, scope, untilMs, nowMs);
@@ -549,7 +549,10 @@ export class Engine implements KeyspaceListener {
     this.#propagated = true;
   }
 
-  /** Propagates a finished command if it changed data, unless its handler already did so. */
+  /**
+   * Propagates a finished command if it changed data, unless its handler has called `propagateAs`
+   * or `propagateNothing`.
+   */
   propagate(database: number, args: Args, isDirty: boolean): void {
     if (this.#propagated) this.#propagated = false;
     else if (isDirty) this.feed?.verbatim(database, args);
@@ -563,8 +566,9 @@ export class Engine implements KeyspaceListener {
   }
 
   /**
-   * Ends the propagation unit. Changes by a command that touches arbitrary keys, such as SCAN
-   * deleting expired keys, are not wrapped in MULTI.
+   * Ends the group of changes that replicas and the AOF apply atomically (a unit, see feed.ts). The
+   * changes of a command that touches arbitrary keys, such as SCAN deleting expired keys, are not
+   * wrapped in MULTI.
    */
   #unitEnds(feed: Feed): void {
     const { command, session } = this.context;

@@ -31,7 +31,7 @@ export class EventTime {
     this.#keyspace.setTime(nowMs);
   }
 
-  /** Starts a further event in the same event loop iteration, without reading the wall clock. */
+  /** Starts another event in the same event loop iteration, without reading the wall clock. */
   continueTurn(us: number): void {
     this.#stopwatch.startAt(us);
     this.pass(us);

@@ -24,8 +24,9 @@ const sameReplyBytesMax = 8192;
 const unfit = commandFlags.blocking | commandFlags.pubsub;
 
 /**
- * Runs the similar requests starting at `first` through the command's batch handler, if it has one
- * and (1) allows it. Returns how many were run; the rest are executed individually.
+ * Runs the requests from `first` on that have the same command, key and argument count. They go
+ * through the command's batch handler, if it has one and (1) allows it. Returns how many were run;
+ * the rest are executed individually.
  */
 export function executeSimilar(
   engine: Engine,

@@ -7,7 +7,7 @@ import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { User } from './acl/user.ts';
 import type { Context } from './context.ts';
 
-/** The keys that one part of a result covers. */
+/** The keys for which a node computes its partial result, called a *part*. */
 export interface KeyScope {
   readonly database: Database;
   /** The client's user, or undefined if it is unrestricted. */

@@ -36,8 +36,8 @@ export interface Feed {
    */
   unitEnds(isAtomic: boolean): boolean;
   /**
-   * Suspends the current unit so that other events can run. Its commands are kept out of the
-   * streams until `resumeUnit`.
+   * Suspends the current unit so that other events can run, as during a busy script. Its commands
+   * are kept out of the streams until it has been resumed with `resumeUnit` and has ended.
    */
   holdUnit(): void;
   resumeUnit(): void;
@@ -159,7 +159,7 @@ export interface StreamClock {
  * once, when the unit ends.
  */
 interface HeldUnit {
-  /** What each slice of the script wrote. */
+  /** The bytes written before each suspension, one piece for each time slice of the script. */
   readonly pieces: Uint8Array[];
   commands: number;
   /** The database selected before the first piece, and the one selected after the last. */
@@ -185,7 +185,10 @@ export class FeedStream {
   annotatesOffset = false;
   /** Whether the stream receives commands that change no data, such as PUBLISH. */
   takesMessages = false;
-  /** Set once Redis 8 has been a replica. Never cleared, since it may resume from the backlog. */
+  /**
+   * Set once a Redis 8 server has connected as a replica. It is never cleared, because that replica
+   * may reconnect and resume from the backlog.
+   */
   reachesRedis8 = false;
   readonly #clock: StreamClock;
   #stampedSeconds = 0;
@@ -318,7 +321,7 @@ export class FeedStream {
     this.#database = held.to;
   }
 
-  /** Puts the held commands before those of the last slice. */
+  /** Inserts the held commands before those written since the unit was last resumed. */
   #insertHeld(): void {
     const { from, pieces } = this.#held as HeldUnit;
     this.#held = undefined;
@@ -357,7 +360,10 @@ export class FeedStream {
     this.#annotatedId = id;
   }
 
-  /** Writes an annotation that loading skips. A reader may start right after it. */
+  /**
+   * Writes an annotation that is skipped on loading. A reader may start right after it, so the next
+   * command repeats SELECT and the timestamp.
+   */
   note(line: string): void {
     this.#reserve(line.length);
     this.length = writeLatin1(line, this.bytes, this.length);
@@ -421,8 +427,8 @@ export class FeedStream {
 /**
  * Returns the offset of the first argument's header if the arguments are already in canonical RESP,
  * so that they can be copied in one piece. For a 64-byte SET this takes 20% less time than encoding
- * each argument. Returns -1 otherwise, and for arguments over 99 bytes, where the gain is small.
- * Line endings are checked here because the parser skips some of them.
+ * each argument. Returns -1 if they are not, or if an argument is over 99 bytes, because the gain
+ * is then small. Line endings are checked here because the parser does not check all of them.
  */
 function encodedAt({ bounds, bytes, count }: Args): number {
   const first = bounds[0] - (bounds[1] - bounds[0] > 9 ? 5 : 4);

@@ -1,7 +1,7 @@
 /**
  * The table of built-in modules. Starling loads no native code, but clients look in MODULE LIST,
- * INFO and HELLO to learn whether JSON or search is available, so the types that are modules in
- * Redis are listed there under Redis's names.
+ * INFO and HELLO to learn whether JSON or search is available. These replies therefore list the
+ * types that Redis implements as modules, under Redis's module names.
  */
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { CommandRows } from './command.ts';

@@ -71,7 +71,10 @@ export class Pause {
     return this.#isFrozen || (mayPropagate ? this.#untilMs : this.#allUntilMs) > nowMs;
   }
 
-  /** The pause in force with the widest scope, and of those the one that lasts longest. */
+  /**
+   * Returns the active pause with the widest scope. If there are several, it returns the one that
+   * ends last.
+   */
   strongest(nowMs: number): Readonly<Period & { reason: PauseReason }> | undefined {
     const isAll = this.#allUntilMs > nowMs;
     const untilMs = isAll ? this.#allUntilMs : this.#untilMs;

@@ -108,7 +108,7 @@ export class RequestBatch {
         this.#add(engine, command, parser.bounds, position, count, 0);
       }
       position = parser.position;
-      // Two similar requests are often followed by more, which may be identical.
+      // Two requests with the same command and key are often followed by more of that kind.
       if (count > 0 && this.repeats[this.count - 1] === 1) {
         position = this.#addCopies(position, end);
       }
@@ -131,7 +131,8 @@ export class RequestBatch {
   }
 
   /**
-   * True if all requests are similar and go to one batch handler, which looks up the key itself.
+   * True if all requests have the same command, key and argument count, and the command has a batch
+   * handler. That handler looks up the key itself, so no prefetch is needed.
    */
   get isRow(): boolean {
     return this.alike === this.count - 1 && this.commands[0]?.runSimilar !== undefined;
@@ -164,7 +165,7 @@ export class RequestBatch {
     hasher.knowMember(bounds[member], bounds[member + 1], this.memberHashes[i]);
   }
 
-  /** Returns the length of the run of similar requests that starts at `i`. */
+  /** Returns how many consecutive requests from `i` on share a command, key and argument count. */
   countSimilarFrom(i: number): number {
     let end = i + 1;
     while (end < this.count && this.repeats[end] === 1) end++;

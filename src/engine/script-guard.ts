@@ -1,6 +1,7 @@
 /**
- * A script's own flags determine the effective flags of the command that runs it. Transaction
- * queueing and client pauses query them through this interface.
+ * The flags that a script declares determine how the command that runs it is treated, for example
+ * as a write. The code for queueing in MULTI and for client pauses gets these effective flags
+ * through this interface.
  */
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';

@@ -82,7 +82,7 @@ export class Session implements HeapUser {
   libVersion = '';
   readonly createdMs: number;
   lastInteractionMs: number;
-  /** When it last sent something. */
+  /** When the client last sent something. */
   lastReadMs = Number.NEGATIVE_INFINITY;
   lastCommand: Command | undefined;
   replyMode: ReplyMode = 'on';
@@ -97,9 +97,14 @@ export class Session implements HeapUser {
   hasSpecialLookup = false;
   /** ASKING was sent: the next request may access a slot that is being imported. */
   isAsking = false;
-  /** ASKING applies to the running request, including commands called by its script. */
+  /**
+   * The running request was preceded by ASKING. This also covers commands that its script calls.
+   */
   hasAsked = false;
-  /** READONLY: a replica may serve its reads, in a cluster or with redirects enabled. */
+  /**
+   * The client sent READONLY, so a replica serves its reads instead of redirecting them. This
+   * applies in a cluster and with CLIENT CAPA redirect.
+   */
   readsReplicas = false;
   /** No more requests run, and the connection closes once the replies are sent. */
   isClosing = false;
@@ -227,7 +232,7 @@ export class Session implements HeapUser {
     this.gates = isOn ? this.gates | bits : this.gates & ~bits;
   }
 
-  /** True if it replays commands from the primary or the AOF, to which no limits apply. */
+  /** True if the session replays commands from the primary or the AOF. No limits apply to them. */
   get repeats(): boolean {
     return this.isPrimary || (this.id === repeatingId && !this.isScript);
   }

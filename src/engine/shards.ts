@@ -21,8 +21,9 @@ export interface Primary {
 
 export interface Shards {
   /**
-   * Returns this node's role in the session's command: `alone` if the node has all keys, otherwise
-   * `coordinator` if a client sent the command, and `shard` if another coordinator sent it.
+   * Returns this node's role in the session's command: `alone` if the node has all keys. Otherwise
+   * it is `coordinator` if a client sent the command, or `shard` if another node sent it as the
+   * coordinator.
    */
   roleOf(session: Session): 'alone' | 'coordinator' | 'shard';
   /** The lowest slot that this node owns, if it owns any. */

@@ -21,10 +21,16 @@ import type { Engine } from './engine.ts';
 import { findKeys, KeyPositions } from './registry/key-specs.ts';
 import type { Session } from './session.ts';
 
-/** For a script, the keys that it reads are tracked, not the keys that it declares. */
+/**
+ * Reads are tracked for commands that are `readonly` but not `no_mandatory_keys`. This excludes
+ * scripts, for which the keys that they read are tracked instead of those that they declare.
+ */
 const readingFlags = commandFlags.readonly | commandFlags.noMandatoryKeys;
 
-/** `optIn` tracks only after CLIENT CACHING YES; `optOut` always, except after CACHING NO. */
+/**
+ * `optIn` tracks a read only after CLIENT CACHING YES. `optOut` tracks every read, except after
+ * CLIENT CACHING NO.
+ */
 export type TrackingMode = 'all' | 'optIn' | 'optOut' | 'broadcast';
 
 export interface TrackingOptions {

@@ -17,7 +17,7 @@ export class Transaction {
   readonly queue: QueuedCommand[] = [];
   /** A command was rejected while queueing, so EXEC will fail. */
   isAborted = false;
-  /** Flags that some queued command has, and those that some command lacks. */
+  /** The flags that at least one queued command has, and the flags that at least one lacks. */
   flags = 0;
   lacking = 0;
   /** Size of the queue in bytes, which counts toward `client-query-buffer-limit`. */

@@ -12,7 +12,7 @@ import type { Prng } from '../base/prng.ts';
 const clockMask = 0xffffff;
 const minutesMask = 0xffff;
 const counterMask = 0xff;
-/** Keeps new keys from being evicted first (LFU_INIT_VAL). */
+/** A new key's counter starts above 0, so that the key is not evicted first (LFU_INIT_VAL). */
 const counterOfNewKeys = 5;
 /** Granularity of the LRU clock (LRU_CLOCK_RESOLUTION). */
 const secondMs = 1000;

@@ -40,7 +40,7 @@ export interface FrozenBulk {
   end(): void;
 }
 
-/** Both types pair the name of a kind with a value: its frozen data, or one of its bulk items. */
+/** These two types pair the name of a kind with its frozen data or with one of its bulk items. */
 export type FrozenAuxiliary = readonly [name: string, data: ThreadData];
 export type BulkItem = readonly [name: string, item: Uint8Array];
 

@@ -147,7 +147,7 @@ export class Database {
     for (let i = 0; i < count; i++) {
       const ref = tables.candidate(root, hashes[i]);
       refs[i] = ref;
-      // A missing key may be about to be added, which writes to the segment's header.
+      // The command may add the missing key, so prefetch the segment header that it would write.
       places[i] = ref === 0 ? tables.segmentFor(root, hashes[i]) : ref;
     }
     arena.loadAll(places, count);
@@ -528,7 +528,7 @@ export class Database {
     [this.#slots, other.#slots] = [other.#slots, this.#slots];
   }
 
-  /** Adopts the contents of `other`. The arena must already be a copy of its arena. */
+  /** Adopts the contents of `other`. This arena must already be a copy of the arena of `other`. */
   become(other: Database): void {
     this.#keys = other.#keys;
     this.#expiring = other.#expiring;

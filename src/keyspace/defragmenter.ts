@@ -24,7 +24,10 @@ const holeBytesMin = 64 * 1024;
 /** A pass moves at most this share of the data, or `passBytesMin` if that is more. */
 const passShareMax = 1 / 8;
 const passBytesMin = 64 * 1024 * 1024;
-/** Blocks that a step visits at most: about 20 µs, or 100 µs with page faults. */
+/**
+ * The maximum number of blocks that a step visits. It takes about 20 µs, or 100 µs with page
+ * faults.
+ */
 const stepWorkMax = 128;
 /** Type and encoding in a record's kind word. */
 const kindMask = 0xff;

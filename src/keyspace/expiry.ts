@@ -1,5 +1,5 @@
 /**
- * Active expiry finds expired keys that are never accessed, by sampling a few in each tick.
+ * Active expiry finds expired keys that are never accessed, by sampling a few keys in each tick.
  *
  *   for some databases, starting where the last cycle ended:
  *     repeat: sample keys with an expiry from the database's cursor on; delete the expired ones

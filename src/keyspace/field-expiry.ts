@@ -23,7 +23,7 @@ interface FieldExpiryHost {
   readonly expiryMode: ExpiryMode;
 }
 
-/** The fields numbered `first`, `first + step`, ... before `end` in the bounds of a request. */
+/** The fields that a request names: its arguments `first`, `first + step`, ... before `end`. */
 export interface NamedFields {
   readonly bytes: Uint8Array;
   readonly bounds: Int32Array;

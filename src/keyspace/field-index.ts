@@ -72,7 +72,7 @@ export class FieldIndex {
     setIndexedAt(arena, ref, notIndexed);
   }
 
-  /** The key's record was copied; the old one is still readable. */
+  /** Updates the index after a key's record was copied to `moved`. `ref` must still be readable. */
   replace(ref: number, moved: number): void {
     const { arena } = this.#host;
     const had = hasTimes(arena, ref) ? indexedAt(arena, ref) : notIndexed;
@@ -92,7 +92,7 @@ export class FieldIndex {
     if (this.size === 0) this.clear();
   }
 
-  /** Adopts the state of `other`. The arena must already be a copy of its arena. */
+  /** Adopts the state of `other`. This arena must already be a copy of the arena of `other`. */
   become(other: FieldIndex): void {
     this.#root = other.#root;
   }

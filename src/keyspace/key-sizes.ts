@@ -4,9 +4,10 @@
  * n counts the sizes from 2^(n-1) to 2^n - 1.
  *
  * (1) Strings change length only through `Database`, which reports the lengths before and after.
- * (2) Collections change in place. The tail of a collection's record therefore stores the bucket in
- *     which it is counted, and `recount` moves it after a command has changed it. A key is always
- *     subtracted from the bucket that it was added to, so no count can drift.
+ * (2) Collections change in place. A collection's record therefore stores, in its 16-bit `tail`
+ *     field, the bucket in which the key is counted. After a command has changed the collection,
+ *     `recount` moves the key to the right bucket. A key is always subtracted from the bucket that
+ *     it was added to, so no count can drift.
  */
 import type { Arena } from '../memory/arena.ts';
 import { setTail, tailOf } from '../structures/record.ts';
@@ -76,7 +77,7 @@ export class KeySizes {
     this.#counts.fill(0);
   }
 
-  /** Copies the counts of `other`. The arena must already be a copy of its arena. */
+  /** Copies the counts of `other`. This arena must already be a copy of the arena of `other`. */
   become(other: KeySizes): void {
     this.#counts.set(other.#counts);
   }

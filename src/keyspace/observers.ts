@@ -1,6 +1,6 @@
 /**
- * Key observers see every change to the keys, whether a client, the primary, expiry, eviction or
- * a load caused it. While there is none, a change costs one branch.
+ * Key observers see every change to the keys, whether a client, the primary, expiry, eviction or a
+ * load caused it. While no observer is registered, a change costs only one branch.
  *
  * An observer may read the keyspace but must not change keys. Key bytes are valid only during the
  * call.
@@ -10,8 +10,8 @@ export interface KeyObserver {
   /**
    * The key was written, deleted, expired, evicted, migrated or renamed (once for each name), or
    * one of its fields expired. Called after the change: look the key up to see its new value. Its
-   * TTL may not have been set yet, and a collection that lost its last element may still exist;
-   * `removing` follows then.
+   * TTL may not have been set yet. A collection that lost its last element may still exist, in
+   * which case `removing` is called afterwards.
    */
   changed(database: number, key: Uint8Array, start: number, end: number): void;
   /** A key is being deleted or overwritten. `ref` is its old record, valid during the call. */

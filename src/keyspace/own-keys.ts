@@ -3,8 +3,8 @@
  * the replica must expire them itself.
  *
  * (1) An entry may be stale: the key may have been deleted, persisted or recreated by the primary.
- *     This is detected when the entry is checked. A recreated key is deleted slightly earlier than
- *     the primary would delete it.
+ *     The first two cases are detected when the entry is checked. A recreated key with an expiry
+ *     is expired by the replica, slightly before the primary's deletion would arrive.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';

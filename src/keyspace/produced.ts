@@ -1,4 +1,7 @@
-/** Applies stream producer state from a file or a primary (values/stream/produced-text.ts). */
+/**
+ * Applies the state of a stream's idempotent producers (IDMP), as read from a file or received from
+ * a primary. values/stream/produced-text.ts defines the format.
+ */
 import { readProduced } from '../values/stream/produced-text.ts';
 import { rootOf, typeOf, types } from '../values/value.ts';
 import type { Database } from './database.ts';

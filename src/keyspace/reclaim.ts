@@ -86,7 +86,7 @@ export class Reclaimer {
     records.length = 0;
   }
 
-  /** Copies the pending jobs of `other`. The arena must already be a copy of its arena. */
+  /** Copies the jobs of `other`. This arena must already be a copy of the arena of `other`. */
   become(other: Reclaimer): void {
     this.#jobs.length = 0;
     for (let i = other.#first; i < other.#jobs.length; i++) this.#jobs.push({ ...other.#jobs[i] });

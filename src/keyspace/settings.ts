@@ -13,11 +13,11 @@ export class KeyspaceSettings {
   lazyUserDel = false;
   /** `lazyfree-lazy-user-flush`: FLUSHALL and FLUSHDB without an option are ASYNC. */
   lazyUserFlush = false;
-  /** `lazyfree-lazy-server-del`: values that are overwritten as a side effect (RENAME). */
+  /** `lazyfree-lazy-server-del`: values overwritten as a side effect (RENAME) are freed lazily. */
   lazyServerDel = false;
-  /** `lazyfree-lazy-expire`; also whether the deletion is propagated as UNLINK. */
+  /** `lazyfree-lazy-expire`: expired keys are freed lazily and propagated as UNLINK. */
   lazyExpire = false;
-  /** `lazyfree-lazy-eviction`; also whether the deletion is propagated as UNLINK. */
+  /** `lazyfree-lazy-eviction`: evicted keys are freed lazily and propagated as UNLINK. */
   lazyEviction = false;
   /** True if `maxmemory-policy` is an LFU policy. Access clocks then have the LFU format. */
   usesLfu = false;

@@ -88,7 +88,7 @@ export class SlotIndex {
     return roots;
   }
 
-  /** Adopts the state of `other`. The arena must already be a copy of its arena. */
+  /** Adopts the state of `other`. This arena must already be a copy of the arena of `other`. */
   become(other: SlotIndex): void {
     this.#roots.set(other.#roots);
   }

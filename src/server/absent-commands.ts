@@ -1,6 +1,7 @@
 /**
- * Redis 7.2 commands that this version may not implement. Configurations disable them anyway
- * (`rename-command EVAL ""`), and that must not prevent start-up.
+ * Redis 7.2 commands that this version may not implement. A configuration file may disable one of
+ * them (`rename-command EVAL ""`), and that must not prevent start-up even if the command does not
+ * exist.
  *
  * Listing a command that is implemented is harmless.
  */

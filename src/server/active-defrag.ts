@@ -1,7 +1,7 @@
 /**
- * Decides when the defragmenter runs and how much CPU time it gets, by the `active-defrag-*`
- * directives. It runs in short slices on a timer of its own: a share of each tick would be a pause
- * of up to 25 ms.
+ * Decides when the defragmenter runs and how much CPU time it gets, according to the
+ * `active-defrag-*` directives. It runs in short slices on a timer of its own. Giving it a share of
+ * each tick instead would block clients for up to 25 ms at a time.
  */
 import type { Server } from './server.ts';
 
@@ -23,7 +23,10 @@ export class ActiveDefrag {
   #remainingBytes = 0;
   /** Keys were deleted during the last cycle, leaving holes that need another cycle. */
   #isUnfinished = false;
-  /** Idle time to add to later pauses between slices, because timers count whole milliseconds. */
+  /**
+   * The part of the delay between slices that timers, which count whole milliseconds, could not
+   * wait. It is added to the next delay.
+   */
   #owedUs = 0;
 
   constructor(server: Server) {

@@ -16,7 +16,7 @@ export function installHooks(server: Server): void {
       saving.cancel();
       // Cancel a running full sync. The replicas reconnect and sync the data that is left.
       if (snapshots.running === 'replicas') snapshots.cancel();
-      // Restart a running rewrite. Its snapshot would copy every freed page to save deleted data.
+      // Restart an AOF rewrite, or it would copy every freed page only to save deleted data.
       server.aof.rewrite.beginAgain();
     },
     ended: () => {

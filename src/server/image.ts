@@ -36,7 +36,10 @@ export interface ServerImage {
 const ownSettings = new Set(['port', 'tls-port', 'bind', 'dir', 'dbfilename', 'appendonly']);
 const caller = { isLocal: true, isLoading: false };
 
-/** Returns the current image. It shares the live keyspace, so copy that before keeping it. */
+/**
+ * Returns the current image. It refers to the live keyspace, so a caller that keeps the image must
+ * copy the keyspace.
+ */
 export function imageOf({ config, engine, scripting }: Server): ServerImage {
   const scripts = new ScriptCache();
   scripts.become(scripting.scripts.cache);
@@ -69,7 +72,10 @@ export function takeKeys(server: Server, keyspace: Keyspace): void {
   addKeys(server, keyspace);
 }
 
-/** Adds the keys of `keyspace`, overwriting keys with the same names. Indexes are kept. */
+/**
+ * Adds the keys of `keyspace`, overwriting keys with the same names. Existing search indexes are
+ * kept.
+ */
 export function addKeys(server: Server, keyspace: Keyspace): void {
   const { engine } = server;
   const { auxiliary, databases } = engine.keyspace;
@@ -126,7 +132,7 @@ function takeLibraries(server: Server, libraries: readonly string[]): void {
   for (const code of libraries) requests.run('FUNCTION', 'LOAD', code);
 }
 
-/** Applies the image's settings, and resets those that only this server has changed. */
+/** Applies the image's settings. Other settings changed by CONFIG SET get their start-up values. */
 function takeSettings({ config }: Server, settings: ReadonlyMap<string, string>): void {
   const wanted = new Map([...config.changes, ...settings]);
   const pairs = [...wanted].filter(

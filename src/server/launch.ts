@@ -5,8 +5,8 @@
  *   arguments ──▶ configuration ──▶ background? ──▶ node ──▶ listeners ──▶ ready
  *
  * Tools depend on the order of these log lines: ` PID: N` in the logo, `Server initialized`, `Ready
- * to accept connections`. Some connect as soon as they see the first, so the listeners are open by
- * then (as in Redis 7.0; 7.2 opens them a moment later).
+ * to accept connections`. Some tools connect as soon as they see the first of these lines, so the
+ * listeners are open by then (as in Redis 7.0; 7.2 opens them a moment later).
  */
 import { assert } from '../base/assert.ts';
 import { absolutePath } from '../base/paths.ts';

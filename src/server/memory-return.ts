@@ -3,12 +3,12 @@
  * collection, which V8 may never start on its own because its heap hardly grows.
  *
  * A synchronous collection stalls the server for a few milliseconds, or 20 ms under load, so
- * background collections are incremental. They run at most once a second, or sooner if a lot was
- * dropped, and never take more than a small share of the time.
+ * background collections are incremental. They run at most once a second, unless a lot of memory
+ * was dropped, and never take more than a small share of the time.
  *
- * V8 keeps up to 32 MiB for new objects, even when the server is idle. It releases them in a
- * collection that finds few allocations since the previous one, if that was at least 5 seconds
- * earlier. Two collections therefore run after the server becomes idle.
+ * V8 keeps up to 32 MiB for new objects, even when the server is idle. A collection releases that
+ * memory only if the previous collection was at least 5 seconds earlier and little has been
+ * allocated since. Two collections therefore run after the server becomes idle.
  */
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../platform/host.ts';

@@ -7,10 +7,10 @@
  * and then unblocked sessions resume. A turn ends when all ready events have been handled. Each
  * connection with pending output then gets one write.
  *
- * (1) Replies are sent only at the end of the turn that produced them. A client woken by the first
- *     of many writes is still awake for the others, which makes them cheaper, and data that must
- *     reach the disk first is written once for all replies. Long replies end the turn early, so
- *     that their buffers are reused while still in the CPU cache.
+ * (1) Replies are sent only at the end of the turn that produced them. This makes socket writes
+ *     cheaper, because a client process that the first write wakes is still awake for the others.
+ *     Also, data that must reach the disk before a reply is written once for all replies. Long
+ *     replies end the turn early, so that their buffers are reused while still in the CPU cache.
  * (2) A turn's changes are flushed (`settleChanges`) before its replies are sent.
  */
 import { Prng } from '../base/prng.ts';
@@ -156,7 +156,7 @@ export abstract class Runtime {
 
   abstract sessionClosed(session: Session): void;
 
-  /** Called when a connection that receives a stream, and so takes no replies, generates one. */
+  /** Called when a replica's request generates a reply, which its connection must not carry. */
   abstract refuseReply(connection: ClientConnection, text: string): void;
 
   abstract get peers(): Peers;
@@ -281,8 +281,8 @@ export abstract class Runtime {
   };
 
   /**
-   * Connections that send a stream or close after their replies need to know immediately how many
-   * bytes the kernel accepted.
+   * Flushes the connections that send a stream or close after their replies. They are not batched,
+   * because they need to know immediately how many bytes the kernel accepted.
    */
   #flushAlone(): void {
     if (this.#flushingAlone.length === 0) return;

@@ -9,11 +9,17 @@ import { ScriptRunner } from '../scripting/runner.ts';
 import { Scripts } from '../scripting/scripts.ts';
 import type { Server } from './server.ts';
 
-/** Heap usage is rechecked after this many bytes, unless a single string or table needs more. */
+/**
+ * Heap usage is checked again after scripts have allocated this many bytes, unless a single string
+ * or table needs more.
+ */
 const stepBytesMax = 64 * 1024 * 1024;
 /** Scripts may fill at most this share of the heap; the server needs the rest. */
 const heapShareMax = 0.7;
-/** A collection must leave at least this share free, or it would soon have to be repeated. */
+/**
+ * A garbage collection must leave scripts at least this share of the heap. With less, it would soon
+ * have to be repeated, so the script fails instead.
+ */
 const freedShareMin = 1 / 16;
 
 export class Scripting {

@@ -35,8 +35,8 @@ import { Shutdown } from './shutdown.ts';
 import { TypeWork } from './type-work.ts';
 
 /**
- * While many keys have expired, slow expiry cycles run between ticks. Short, frequent cycles delay
- * clients by a few milliseconds instead of a quarter of a tick.
+ * While many expired keys await deletion, slow expiry cycles also run between ticks. Short,
+ * frequent cycles delay clients by a few milliseconds instead of a quarter of a tick.
  */
 const slowExpiryPeriodMs = 1000 / expiryHzMin;
 /**
@@ -121,7 +121,7 @@ export class Server extends Runtime {
     config.watch(['repl-backlog-size'], () => {
       backlogBytesMax = config.integer('repl-backlog-size');
     });
-    // Replica output beyond the backlog size is not counted, because evicting keys would add to it.
+    // Replica output beyond the backlog size is not counted: evictions would only add DELs to it.
     memoryLimit.otherBytes = () => {
       const { backlog } = this.replication.history;
       const kept = backlog === undefined ? 0 : backlog.end - backlog.start;

@@ -11,7 +11,7 @@
  * Freezing cancels a running background save or AOF rewrite.
  *
  * (1) No command runs while the server is frozen, so every acknowledged write is saved.
- * (2) Signals are still handled then: a second SIGINT exits immediately.
+ * (2) Signals are still handled while it is frozen: a second SIGINT exits immediately.
  */
 import type { ServerMachine } from '../commands/server/server.ts';
 import type { ShutdownMachine, ShutdownOptions } from '../commands/server/shutdown.ts';
@@ -233,8 +233,8 @@ export class Shutdown {
   }
 
   /**
-   * Does not save while loading, or on a replica that failed to load its primary's data: the
-   * existing file is more complete.
+   * Saves the data if required, and exits. It does not save while loading, or on a replica that
+   * failed to load its primary's data, because the existing file is then more complete.
    */
   #save({ force, nosave, save }: ShutdownOptions): void {
     const { aof, config, engine, log, replication, saving } = this.#server;

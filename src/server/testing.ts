@@ -27,7 +27,7 @@ import { startTicking } from './tick.ts';
 const overwritten = 0xa5;
 const readBytesMax = 64 * 1024;
 const firstMs = 1_700_000_000_000;
-/** Clients may fill a quarter of this. */
+/** The simulated heap limit. Client state may use a quarter of it. */
 const testHeapBytes = 4 * 1024 * 1024;
 const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 

@@ -63,7 +63,7 @@ export class Acl implements UserDefaults {
     return this.users.default.needsNoPassword && this.users.default.isEnabled;
   }
 
-  /** Returns the reused database context for a command that runs in `database`. */
+  /** Sets the current database in the shared `DatabaseContext`, and returns that object. */
   placeIn(database: number): DatabaseContext {
     this.#databases.current = database;
     return this.#databases;

@@ -18,7 +18,7 @@ export class CommandRules {
   /** By command id, the first arguments with which an otherwise denied command is allowed. */
   readonly #firstArguments = new Map<number, string[]>();
   #rules: string[] = [];
-  /** Whether the rules start from all commands. */
+  /** True if the rules are applied after `+@all`, false if after `-@all`. */
   #startsFull = false;
   /** Allows every command, including those added in later versions. */
   allowsAll = false;
@@ -60,7 +60,7 @@ export class CommandRules {
     return this.#firstArguments.get(command.id);
   }
 
-  /** `+@category` and `-@category`, `name` without the sign. */
+  /** Applies `+@category` or `-@category`. `name` is the rule without its sign. */
   setCategory(name: string, isAllowed: boolean): RuleError | undefined {
     const word = asciiLower(name.slice(1));
     const category = categoryWords.find(([known]) => known === word);

@@ -1,6 +1,7 @@
 /**
- * Database permissions, as in Valkey 9.1. A command needs access to the databases that it names, to
- * the current database if it may use keys, or to all databases.
+ * Database permissions, as in Valkey 9.1. A command needs access to the databases that it names,
+ * and to the current database if it may use keys. A few commands, such as FLUSHALL, need access to
+ * all databases.
  */
 import { parseSafeInteger } from '../../base/number.ts';
 import { aclCategories, type Command } from '../command.ts';

@@ -191,7 +191,7 @@ export class Selector {
     return this.#channels.map((bytes) => `&${latin1(bytes, 0, bytes.length)}`).join(' ');
   }
 
-  /** Empty if all databases are allowed, for compatibility with versions without these rules. */
+  /** Empty if all databases are allowed, so that versions without database rules can read it. */
   get databasesText(): string {
     if (this.#databases === undefined) return '';
     return this.#databases.size === 0 ? 'resetdbs' : `db=${[...this.#databases].join(',')}`;

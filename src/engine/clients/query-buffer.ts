@@ -6,8 +6,8 @@
  *                  ^ start     ^ end
  *
  * A client that sends large values needs a large buffer repeatedly, so an empty buffer is kept and
- * the tick shrinks it to its recent peak. The session is charged (`size`) for this buffer or, while
- * it is being read, at least for its share of the receive buffer.
+ * the tick shrinks it to its recent peak. The session is charged for this buffer (`size`). While
+ * its client is sending requests, the charge is at least its share of the receive buffer.
  *
  * A string over 32 MiB is not copied twice: its request is stored in shared memory, which the arena
  * can adopt as the string's block (`blockAt`).
@@ -19,7 +19,7 @@ import { assert } from '../../base/assert.ts';
 import { copyShared } from '../../base/shared-copy.ts';
 import { ownChunkBytes } from '../../memory/arena.ts';
 
-/** The minimum charge for an active session, equal to Redis's initial query buffer. */
+/** The minimum size that is charged to an active session: that of Redis's initial query buffer. */
 export const readShareBytes = 16 * 1024;
 
 /** A buffer above this size shrinks if its recent peak is under half of its size. */
@@ -45,8 +45,8 @@ const bytesMin = 1024;
 const pageBytes = 4096;
 const unitBytes = 16;
 /**
- * The maximum value of `blockAt`. The bytes before the string are wasted when the arena adopts the
- * buffer, and the arena accepts at most twice this much waste.
+ * The largest `blockAt` for which shared memory is used. The bytes before the string are wasted
+ * when the arena adopts the buffer, and the arena accepts at most twice this much waste.
  */
 const blockAtMax = 32 * 1024;
 /** Extra space for the following requests, which may arrive in the same read. */
@@ -116,7 +116,10 @@ export class QueryBuffer {
     this.#end = 0;
   }
 
-  /** Consumes the bytes before `at` and gives up the memory, which the arena has adopted. */
+  /**
+   * Consumes the bytes before `at`, and copies the rest to a new buffer because the arena may have
+   * adopted the old one.
+   */
   leaveAt(at: number): void {
     this.#bytes = this.#bytes.slice(at, this.#end);
     this.#start = 0;

@@ -19,7 +19,9 @@ export interface ShareRules {
 
 export class ReplyShare {
   #bytes = replyBufferBytes;
-  /** Starts at the maximum, so that the share does not shrink before it could be used. */
+  /**
+   * Starts at the maximum, so that the share does not shrink before the session's first replies.
+   */
   #peak = replyBufferBytes;
   #resetMs: number;
 

@@ -67,8 +67,9 @@ const memoryUnits: ReadonlyMap<string, bigint> = new Map([
 const memoryDigitsMax = 127;
 
 /**
- * Parses a byte count with an optional unit, or returns undefined. As in Redis, the digits saturate
- * at 64 bits, the product wraps, and no digits mean 0.
+ * Parses a byte count with an optional unit, or returns undefined. As in Redis, a number that
+ * exceeds 64 bits is clamped, but its product with the unit wraps around. A string without digits
+ * means 0.
  */
 export function parseMemory(text: string): bigint | undefined {
   const all = untilNul(text);

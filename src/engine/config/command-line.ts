@@ -7,8 +7,8 @@
  *   --name, "--name value"          starts a new line if the previous directive has a value
  *   anything else                   a quoted value on the current line
  *
- * Thus `--logfile --my-file` gives `logfile` a value with dashes, while `--save --port 1` gives
- * `save` an empty one.
+ * Thus `--logfile --my-file` sets `logfile` to `--my-file`. `save` is an exception, because it may
+ * be empty: `--save --port 1` sets it to an empty value.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { quote, splitArgs } from './split-args.ts';

@@ -1,6 +1,6 @@
 /**
- * The grammar of `ts-compaction-policy`, and the other facts about time series that directives are
- * checked against. A policy is a list of rules, separated by semicolons:
+ * The grammar of `ts-compaction-policy`, and the aggregator names and chunk size limits that are
+ * needed to validate time series directives. A policy is a list of rules, separated by semicolons:
  *
  *   aggregator:bucket:retention[:alignment]        for example  max:1M:1d;avg:1h:30d
  */

@@ -33,8 +33,8 @@ export interface LoadOptions {
   /** Whether a backslash is a path separator, as on Windows. */
   readonly hasBackslashes?: boolean;
   /**
-   * Checks that the log file can be opened for appending, while start-up can still fail. Returns an
-   * error message if it cannot.
+   * Checks that the log file can be opened for appending, so that a bad path stops start-up.
+   * Returns an error message if it cannot be opened.
    */
   readonly tryLogFile?: (path: string) => string | undefined;
   /** Returns true if the command exists under this name before any renaming. */

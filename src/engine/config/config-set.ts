@@ -6,7 +6,8 @@
  *       └─ reject       └─ roll back         └─ roll back and run the hooks again
  *
  * (1) A failed CONFIG SET leaves every value unchanged.
- * (2) Each hook runs once, however many of its directives changed, ordered by the first of them.
+ * (2) Each hook runs once, however many of its directives changed. Hooks run in the order of the
+ *     directives that first triggered them.
  * (3) After a failure all planned hooks run again, including those that had not run yet. A hook
  *     applies the current values, not a difference.
  */

@@ -323,7 +323,10 @@ export class Config implements CheckContext {
     );
   }
 
-  /** Call before loading the configuration. CONFIG REWRITE compares with the new default. */
+  /**
+   * Changes a directive's default. Call it before loading the configuration. CONFIG REWRITE then
+   * uses the new default to decide whether to write the directive.
+   */
   changeDefault(name: BoolName, value: boolean): void {
     this.#bools.get(name)?.changeDefault(value);
   }

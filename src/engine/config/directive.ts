@@ -15,7 +15,7 @@
  *   hidden        CONFIG GET returns it only by its exact name, not for a pattern
  *   deny-loading  CONFIG SET rejects it while a data set is being loaded
  *   debug         included in crash reports
- *   volatile      names an external resource such as a file, so the same value is applied again
+ *   volatile      names an external resource such as a file, so it is applied even if unchanged
  *   multi         takes several arguments
  */
 export type DirectiveFlag =
@@ -39,7 +39,9 @@ export type Check<V> = (value: V, checkContext: CheckContext) => string | undefi
 
 interface RowBase {
   readonly alias?: string;
-  /** The name in Valkey 8. Patterns do not match it, so CONFIG GET * has only Redis's names. */
+  /**
+   * The name in Valkey 8. Glob patterns do not match it, so CONFIG GET * lists only Redis's names.
+   */
   readonly valkeyName?: string;
   readonly flags?: readonly DirectiveFlag[];
 }
@@ -94,7 +96,7 @@ export interface EnumRow extends RowBase {
   readonly sameAs?: Readonly<Record<string, string>>;
 }
 
-/** Any of `choices`, or `default` for none of them. */
+/** Any subset of `choices`. The keyword `default` stands for the empty set. */
 export interface FlagsRow extends RowBase {
   readonly kind: 'flags';
   /** The keyword for the empty set, if it is not `default`. */

@@ -15,8 +15,9 @@ export const obsoleteDirectives: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Directives of the Windows ports of Redis 2.8 to 5.0, for their fork emulation heap and service
- * start-up. `persistence-available` has an effect and is handled in config-file.ts.
+ * Directives of the Windows ports of Redis 2.8 to 5.0. They configure the heap with which those
+ * ports emulate `fork`, and running as a Windows service. `persistence-available` is not listed,
+ * because it has an effect and is handled in config-file.ts.
  */
 export const portDirectives: ReadonlySet<string> = new Set(['heapdir', 'maxheap', 'service-name']);
 

@@ -51,8 +51,8 @@ export function debugDirectives(config: Config): string {
 }
 
 /**
- * Returns a provider of `user` lines. `users` are ACL LIST lines without the leading `user`, and
- * are empty if an ACL file is used.
+ * Returns a provider of `user` lines. `users` holds the lines of ACL LIST without the leading
+ * `user`. The list is empty if an ACL file is used.
  */
 export function userLines(users: readonly string[]): (lines: RewriteLines) => void {
   return (lines) => {

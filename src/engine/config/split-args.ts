@@ -137,7 +137,7 @@ class LineReader {
   }
 }
 
-/** Vertical tabs and form feeds separate words but do not end one. */
+/** Vertical tabs and form feeds are skipped between words, but inside a word they are kept. */
 function endsWord(letter: string): boolean {
   return letter === '' || letter === ' ' || letter === '\n' || letter === '\r' || letter === '\t';
 }

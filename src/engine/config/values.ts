@@ -24,5 +24,5 @@ export interface Address {
   readonly port: number;
 }
 
-/** Added to the oom score of a primary, a replica, a background child. */
+/** The OOM score adjustments for a primary, a replica and a background child process. */
 export type OomScores = readonly [primary: number, replica: number, background: number];

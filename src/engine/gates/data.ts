@@ -6,8 +6,9 @@ import { flagsOf, type Gate, isExec, kept, lacksFlag } from './gate.ts';
 const { denyOom, loading, noAsyncLoading, readonly, stale, write } = commandFlags;
 
 /**
- * A replica redirects clients to its primary if they sent CLIENT CAPA redirect. During a failover
- * both servers are replicas and would redirect to each other, so the clients wait.
+ * A replica redirects clients to its primary if they sent CLIENT CAPA redirect. During a failover,
+ * the old and the new primary are both replicas for a moment and would redirect to each other, so
+ * the clients wait instead.
  */
 export const redirectGate: Gate = {
   concerns: (command) => (command.flags & (readonly | write)) !== 0 || isExec(command),

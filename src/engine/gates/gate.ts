@@ -1,8 +1,8 @@
 /**
  * A gate is one reason why a command may not run. gates.ts lists the gates in order.
  *
- * (1) A command pays only for gates that are enabled and apply to it. Both sets are bit masks,
- *     which execute.ts intersects in one operation.
+ * (1) A gate is evaluated only if it is enabled and applies to the command. The enabled gates and
+ *     the command's gates are two bit masks, which execute.ts intersects in one operation.
  * (2) A gate changes nothing unless it takes over the request.
  */
 import type { Command } from '../command.ts';
@@ -31,7 +31,7 @@ export function flagsOf(session: Session, command: Command): number {
   return isWhole ? command.flags : command.flags | transaction.flags;
 }
 
-/** Like `flagsOf`, but returns the script's effective flags for a scripting command. */
+/** Like `flagsOf`, but for a scripting command the flags depend on the script that it runs. */
 export function flagsWithin(engine: Engine, session: Session, command: Command): number {
   const script = command.group === 'scripting' ? engine.scriptGuard : undefined;
   return script?.flagsOf(command, engine.context.args) ?? flagsOf(session, command);

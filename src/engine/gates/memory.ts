@@ -16,7 +16,10 @@ export const memoryGate: Gate = {
   },
 };
 
-/** Applies `maxmemory` to the other commands inside MULTI, because queueing them uses memory. */
+/**
+ * Inside MULTI, `maxmemory` also applies to commands without `denyoom`, because queueing them uses
+ * memory.
+ */
 export const memoryQueueGate: Gate = {
   concerns: ({ flags, name }) => (flags & denyOom) === 0 && !endsTransaction.has(name),
   stop(engine, session) {

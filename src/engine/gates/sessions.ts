@@ -57,8 +57,8 @@ export const pauseGate: Gate = {
   concerns: () => true,
   stop(engine, session, command) {
     const { blocking, context, pause } = engine;
-    // PUBLISH on a replica is not propagated. If it were paused during a failover, Sentinels would
-    // mark the server as down.
+    // PUBLISH on a replica is not propagated, so a write pause lets it run. If it waited during a
+    // failover, Sentinels would mark the server as down.
     const staysHere = command.group === 'pubsub' && engine.role?.primary !== undefined;
     const propagating = staysHere ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;

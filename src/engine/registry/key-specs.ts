@@ -126,7 +126,10 @@ export function unknownKeys(flags: string): KeySpec {
   };
 }
 
-/** Keys after a keyword. `lastKey` and `limit` select one key, the rest, or a part of it. */
+/**
+ * Keys after a keyword. `lastKey` and `limit` select one key, all remaining arguments, or a
+ * fraction of them (see `FindKeys`).
+ */
 export function keysAfter(
   begin: { readonly keyword: string; readonly startFrom: number },
   flags: string,
@@ -156,7 +159,7 @@ export interface Request {
 /** Finds keys that specs cannot describe and adds them to `into`, which starts empty. */
 export type KeyFinder = (request: Request, into: KeyPositions) => void;
 
-/** What the search needs to know of a command. */
+/** The fields of a command that are needed to find its keys. */
 export interface KeyTable {
   readonly keySpecs: readonly KeySpec[];
   readonly keyFinder: KeyFinder | undefined;

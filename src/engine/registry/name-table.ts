@@ -12,7 +12,10 @@ import { assert } from '../../base/assert.ts';
 
 const slotsMin = 16;
 const slotInts = 4;
-/** The slot alone identifies the name, because it has at most 8 bytes and all are letters. */
+/**
+ * Set in a slot if the name has at most 8 bytes and all are letters. A match with the slot is then
+ * exact, and the name need not be compared.
+ */
 const provenBit = 1;
 
 interface NameIndex {
@@ -57,9 +60,7 @@ export class NameTable<T> {
     indexes.set(names, { slots: this.#slots, names: this.#names, starts: this.#starts });
   }
 
-  /**
-   * @hot 10 ns (bench/registry.ts), against 97 ns for a string and a Map.
-   */
+  /** @hot 10 ns (bench/registry.ts). Creating a string and looking it up in a Map takes 97 ns. */
   find(bytes: Uint8Array, start: number, end: number): T | undefined {
     const slots = this.#slots;
     const length = end - start;

@@ -20,7 +20,7 @@ const separator = 0x7c;
 export class Registry {
   /** The enabled commands, by their current lower-case names. */
   readonly #callable = new Map<string, Command>();
-  /** The same as a lookup table for `find`, rebuilt after each rename. */
+  /** The entries of `#callable` as a lookup table for `find`, rebuilt after each rename. */
   #names: NameTable<Command>;
   readonly #originals: NameTable<Command>;
   readonly #byId: Command[] = [];
@@ -67,7 +67,7 @@ export class Registry {
     return this.#names.find(bytes, start, end);
   }
 
-  /** Also returns undefined if `parent` is not a container. */
+  /** Returns undefined if there is no such subcommand, or if `parent` is not a container. */
   findSubcommand(
     parent: Command,
     bytes: Uint8Array,
@@ -78,8 +78,8 @@ export class Registry {
   }
 
   /**
-   * Finds `get`, `config` and `config|get`: the notation of COMMAND INFO, COMMAND DOCS and ACL
-   * rules.
+   * Finds a command or subcommand by a name such as `get`, `config` or `config|get`.
+   * COMMAND INFO, COMMAND DOCS and ACL rules use this notation.
    */
   findFullName(bytes: Uint8Array, start: number, end: number): Command | undefined {
     const bar = indexOfByte(bytes, separator, start, end);

@@ -21,7 +21,7 @@ export interface CommandLogEntry {
   readonly id: number;
   /** When the command ended, in Unix milliseconds. */
   readonly atMs: number;
-  /** Microseconds, or bytes. */
+  /** The duration in microseconds, or the size of the request or reply in bytes. */
   readonly value: number;
   readonly words: readonly string[];
   readonly address: string;

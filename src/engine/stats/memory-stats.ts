@@ -1,7 +1,7 @@
 /**
  * A breakdown of the server's memory usage, in bytes. `used` is the sum of the exact arena
  * allocations, client memory (actual buffers plus an estimate per session) and the buffer shared by
- * replicas. Other memory of the JavaScript engine appears only in the resident size.
+ * replicas. Any other memory that the JavaScript engine uses appears only in `resident`.
  */
 import type { Host } from '../../platform/host.ts';
 import { memoryOf, overflowBytes } from '../client-line.ts';

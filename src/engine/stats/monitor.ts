@@ -41,7 +41,7 @@ export class Monitors {
   #late: { readonly session: Session; readonly line: string }[] = [];
   /** In-process observers of the same commands. */
   readonly #observers = new Set<Observer>();
-  /** A plain field, because every command reads it. */
+  /** The number of monitors and observers. It is not a getter, because every command reads it. */
   count = 0;
 
   add(session: Session): void {

@@ -27,7 +27,7 @@ export class Stats {
   errorReplies = 0;
   /** The text of the latest error reply. */
   latestError = '';
-  /** Errors in reply to a primary, a replica or the AOF, none of which read replies. */
+  /** Errors sent to a primary, a replica or the AOF loader, none of which reads replies. */
   unexpectedErrors = 0;
   /**
    * The number of error replies that are already attributed to a command. It keeps the errors of
@@ -50,7 +50,7 @@ export class Stats {
   refusedSyncs = 0;
   /** Outcomes of partial resync requests, by reason. */
   readonly syncReasons = new Map<string, number>();
-  /** Non-empty socket reads, and writes. */
+  /** The numbers of non-empty socket reads and of socket writes. */
   reads = 0;
   writes = 0;
   /**

@@ -397,8 +397,9 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
   }
 
   /**
-   * If the incomplete request at bytes[at] carries a long string value, records where its arena
-   * block will begin. Only strings store an argument verbatim, so other types are skipped.
+   * If the incomplete request at bytes[at] carries a long string value, records where in the
+   * request the value's arena block will begin. The arena can then adopt the query buffer instead
+   * of copying the value. Only strings store an argument verbatim, so other types are skipped.
    */
   #findBlock(bytes: Uint8Array, at: number): void {
     const { argumentBytes, bounds, wantedBytes } = this.#parser;
@@ -409,7 +410,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     if (isString) this.#query.blockAt = wantedBytes - 2 - argumentBytes - blockHeadBytes;
   }
 
-  /** Runs the complete requests in bytes[from, end). Returns the offset of the first not run. */
+  /** Runs the complete requests in bytes[from, end). Returns the offset at which it stopped. */
   #run(bytes: Uint8Array, from: number, end: number): number {
     this.#isRunning = true;
     const at = this.#runner.run(bytes, from, end);

@@ -31,7 +31,7 @@ export class FlushQueue {
     const leaving = this.#waiting;
     const count = this.#count;
     this.#waiting = this.#spare;
-    // A second drain from within `take` would otherwise empty the queue that is being filled.
+    // `take` may call `drain` again, which must not get the array being filled as its spare.
     this.#spare = [];
     this.#count = 0;
     for (let i = 0; i < count; i++) {

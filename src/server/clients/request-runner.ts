@@ -12,7 +12,7 @@ import { needMore, protocolError, type RequestParser } from '../../resp/request-
 import type { Runtime } from '../runtime.ts';
 import type { ClientConnection } from './connection.ts';
 
-/** From this many pending bytes on, the output limits are checked after every request. */
+/** While more reply bytes than this are pending, output limits are checked after every request. */
 const outputCheckBytes = replyBufferBytes;
 
 export class RequestRunner {
@@ -28,7 +28,7 @@ export class RequestRunner {
     this.#parser = parser;
   }
 
-  /** Runs the complete requests in bytes[from, end). Returns the offset of the first not run. */
+  /** Runs the complete requests in bytes[from, end). Returns the offset at which it stopped. */
   run(bytes: Uint8Array, from: number, end: number): number {
     const session = this.#session;
     const parser = this.#parser;
@@ -95,8 +95,9 @@ export class RequestRunner {
   }
 
   /**
-   * Like `#runBatch`, for a batch with requests of the same shape. The loops are separate because
-   * V8 would otherwise inline this path instead of the single-command path, which slows SET by 5%.
+   * Like `#runBatch`, for a batch in which consecutive requests have the same command and key. The
+   * two loops are separate because in a shared loop V8 would inline this path instead of the
+   * single-command path, which slows SET by 5%.
    */
   #runSimilar(): number {
     const session = this.#session;
@@ -140,7 +141,10 @@ export class RequestRunner {
     return after;
   }
 
-  /** Runs a request on a connection that receives a stream. Generating a reply closes it. */
+  /**
+   * Runs a request from a replica, whose connection carries the replication stream and no replies.
+   * If the request generates a reply, the connection is closed.
+   */
   #executeWithoutReply(command: Command | undefined): void {
     const { engine } = this.#server;
     const { reply } = this.#session;

@@ -1,6 +1,6 @@
 /**
  * Applies the TLS configuration. The network layer receives all settings whenever one changes. If
- * they are invalid, both it and the configuration keep the old ones.
+ * they are invalid, both the network layer and the configuration keep the old settings.
  */
 import type { Config } from '../../engine/config/config.ts';
 import type { DirectiveName } from '../../engine/config/directives/table.ts';

@@ -3,9 +3,9 @@
  *
  * Without pipelining, each read carries one request. Run alone, it would suffer the cache misses
  * that a batch prefetches (engine/request-batch.ts) and pay the full overhead of an event: clocks,
- * statistics and the expiry check. The system call between two reads also costs TLB misses, so a
- * read is only copied. Replies are sent at the end of the turn anyway, so deferring adds no
- * latency.
+ * statistics and the expiry check. The system call between two reads also causes TLB misses. A
+ * short read is therefore only copied when it arrives, and its requests run later. Replies are sent
+ * at the end of the turn anyway, so deferring adds no latency.
  *
  *   reads ──▶ deferred ──▶ end of the turn, or any other event ──▶ prefetched ──▶ run in order
  *
@@ -37,7 +37,10 @@ export class TurnRequests {
   /** Connections, indexed by token. */
   readonly #known: (ClientConnection | undefined)[] = [];
   readonly #freeTokens: number[] = [];
-  /** Each read's connection token. Storing an object would need a write barrier. */
+  /**
+   * The token of each read's connection. Storing the connection itself would cost a write barrier
+   * of the garbage collector.
+   */
   readonly #tokens = new Int32Array(readsMax);
   /** Each read's connection, filled in by `run`. */
   readonly #connections: ClientConnection[] = [];

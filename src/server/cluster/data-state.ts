@@ -26,7 +26,7 @@ export class ServerDataState implements DataState {
     const { link } = this.#server.replication;
     if (link === undefined) return;
     if (link.state !== 'connected') {
-      // The link came up and went down between two ticks, so the primary was heard just now.
+      // The link came up and went down between two ticks, so count the primary as just heard.
       const isMissed = link.downSinceMs > 0 && this.#heardMs === Number.NEGATIVE_INFINITY;
       if (isMissed) this.#heardMs = nowMs;
       return;
@@ -93,7 +93,7 @@ export class ServerDataState implements DataState {
     return link.syncFailures.reason !== undefined || this.#beforeMove?.isStalled === true;
   }
 
-  /** Called for every slot on a role change. */
+  /** Called for every slot when the node's role changes. */
   keysInSlot(slot: number): number {
     let sum = 0;
     for (const database of this.#databases) sum += database.sizeOfSlot(slot);

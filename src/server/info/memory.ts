@@ -49,7 +49,7 @@ function usage(figures: MemoryMetrics): InfoField[] {
     ['allocator_allocated', arena],
     ['allocator_active', active],
     ['allocator_resident', mapped],
-    // Lazily purged pages are a state of jemalloc that the arena does not have.
+    // "Muzzy" (lazily purged) pages exist in jemalloc but not in the arena.
     ['allocator_muzzy', 0],
     ['total_system_memory', system],
     ['total_system_memory_human', humanBytes(system)],

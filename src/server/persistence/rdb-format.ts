@@ -21,8 +21,8 @@ export function rdbFormat(
 ): RdbWriterOptions {
   const { config, engine, memory, platform } = server;
   const { nowMs } = engine.keyspace;
-  // An AOF base does not record its replication ID and offset, so record them as ancestors of the
-  // data set.
+  // An AOF base has no fields for the replication ID and offset, so record them among the
+  // ancestors: the replication histories that the data set came from.
   if (use === 'base') server.replication.descend();
   const isValkey = versionMax === rdbVersions.valkey90;
   const isOldest = config.enumeration('rdb-version') === '10' || versionMax === rdbVersions.redis70;

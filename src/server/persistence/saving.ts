@@ -38,8 +38,8 @@ const smallBytesMax = 4 * 1024 * 1024;
 const cancelledLine = 'Background saving terminated by signal 10';
 
 /**
- * The result of `saveInBackground`: started, another snapshot is running, or no thread was
- * available.
+ * The result of `saveInBackground`. `saving`: a save is already running. `rewriting`: another kind
+ * of snapshot is running. `failed`: no thread was available.
  */
 export type SaveStart = 'started' | 'saving' | 'rewriting' | 'failed';
 

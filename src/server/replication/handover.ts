@@ -19,8 +19,8 @@ export class Handover {
 
   /**
    * True if blocked clients are disconnected instead of getting an error. In a failover by Redis
-   * Sentinel they never get one, and some applications, such as Celery workers, exit on an unknown
-   * error but reconnect after a closed connection.
+   * Sentinel they never get an error, and some applications depend on that. Celery workers, for
+   * example, exit on an unknown error but reconnect after a closed connection.
    */
   get closesWaiting(): boolean {
     return this.#isForSentinel && this.failover.isHandingOver;
@@ -84,8 +84,8 @@ export class Handover {
   }
 
   /**
-   * Handles the target's reply. `leads` means that it refused because it is already a primary. If
-   * Sentinels promoted it, this server remains its replica.
+   * Handles the target's reply to PSYNC. `leads` means that the target refused because it is
+   * already a primary. If Sentinels requested the failover, this server then remains its replica.
    */
   answered(answer: 'accepted' | 'refused' | 'leads'): void {
     if (!this.failover.isHandingOver) return;

@@ -11,8 +11,8 @@
  *                             │ on failure the sync is refused and retried later
  *   data replaced     ──▶ keep: rename the file
  *
- * (1) The file is on disk before the data is dropped, and before the RDB payload can use up the
- *     space.
+ * (1) The file is on disk before the data is dropped, and before the incoming RDB payload can use
+ *     up the disk space.
  * (2) Only the latest `filesMax` files are kept.
  * (3) If the directory is not writable, files are kept in memory (`held-files.ts`).
  */
@@ -50,7 +50,10 @@ export class Ledger {
   /** Totals since start-up: lost commands, and stream bytes that could not be recovered. */
   lostCommands = 0;
   missingBytes = 0;
-  /** Commands that cannot be saved at present, which is why the server is keeping its data. */
+  /**
+   * The number of lost commands that cannot be saved at present. Until they can, the server keeps
+   * its data and refuses a full sync.
+   */
   unsavedCommands = 0;
   /**
    * The offset since which this server has produced the replication stream itself, or undefined if
@@ -145,7 +148,7 @@ export class Ledger {
     this.landmarks.pass(this.#replication.history.offset, database);
   }
 
-  /** True if the primary should be asked for its lineage before PSYNC. */
+  /** True if the primary should be asked for its replication IDs (its lineage) before PSYNC. */
   get asksLineage(): boolean {
     return this.#replication.history.offset > 0 || this.#isFromLog;
   }
@@ -267,7 +270,7 @@ export class Ledger {
       const where = this.#held.read(name) === undefined ? 'saved in' : 'kept in memory as';
       const outcome = failed === undefined ? `are ${where} ${name}` : `CANNOT BE SAVED: ${failed}`;
       this.#warn(`Lost writes: ${what}, ${outcome}. They are deleted from this node.`);
-      // An operator who reassigns slots one by one would flood the journal.
+      // Journal each file only once, because an operator may reassign many slots one by one.
       if (isMore) return;
       const detail = failed === undefined ? `file=${name}` : `error=${failed}`;
       cluster?.note('writes-lost', `keys=${keys} ${detail}`);

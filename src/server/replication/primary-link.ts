@@ -39,7 +39,7 @@ const newline = 10;
 const lineBytesMax = 16 * 1024;
 const keepAlive = Uint8Array.of(newline);
 const nothing = new Uint8Array(0);
-/** The most stream data buffered during a pause. The rest waits on the primary. */
+/** The maximum stream data that is buffered during a pause. The rest waits on the primary. */
 const heldBytesMax = 16 * 1024 * 1024;
 
 export interface LinkOptions {
@@ -402,7 +402,10 @@ export class PrimaryLink {
     if (this.syncFailures.isFinal) this.syncFailures.clear();
   }
 
-  /** Called on every tick. Reconnects early and handles the end of a fence or a pause. */
+  /**
+   * Called on every tick. Reconnects without waiting for `tick`, and handles the end of a pause or
+   * of a fence (see `fence`).
+   */
   poll(): void {
     const { keyspace, pause } = this.#server.engine;
     this.#do(this.#stateMachine.soon(keyspace.nowMs));

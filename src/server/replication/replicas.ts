@@ -81,8 +81,8 @@ export class Replicas {
   }
 
   /**
-   * Counts each replica once. After a power failure, a replica has two connections until the old
-   * one times out.
+   * Counts the matching online replicas, each only once. A replica that reconnects after a power
+   * failure has two connections until the old one times out.
    */
   #count(counts: (replica: Replica) => boolean): number {
     let count = 0;
@@ -399,7 +399,9 @@ export class Replicas {
     this.#replication.guard();
   }
 
-  /** Marks the replica as loaded. A SYNC replica never confirms this, so it is assumed. */
+  /**
+   * Marks the replica as loaded. A replica that used SYNC never confirms this, so it is assumed.
+   */
   #loaded(replica: Replica): void {
     replica.isLoaded = true;
     if (!replica.isOld) this.#unable.delete(replica.name);
@@ -447,8 +449,8 @@ export class Replicas {
   /**
    * Sends new stream data before the turn's replies. A replica on the same machine then works while
    * clients are still waiting, instead of competing with them for a core. This raises write
-   * throughput by 20%. Under load a replica wakes for about 50 KB at a time. Batching 256 KB cuts
-   * its wake-ups to a quarter but does not raise throughput.
+   * throughput by 20%. Under load, a replica receives about 50 KB each time it wakes up. Collecting
+   * 256 KB before sending would cut its wake-ups to a quarter, but does not raise throughput.
    */
   sendStream(): void {
     for (const replica of this.#all.values()) {

@@ -33,7 +33,10 @@ import { Waits } from './waits.ts';
 
 const ping = latin1Bytes('*1\r\n$4\r\nPING\r\n');
 const getAck = encodeRequest(['REPLCONF', 'GETACK', '*']);
-/** While an RDB file is loading, the stream is flushed to the backlog at this size. */
+/**
+ * While an RDB file is loading, DELs for its expired keys collect in the stream. They are moved to
+ * the backlog when they reach this size.
+ */
 const flushedBytes = 64 * 1024;
 const secondMs = 1000;
 const secondUs = 1_000_000;
@@ -194,8 +197,9 @@ export class Replication {
 
   /**
    * Appends REPLCONF GETACK, twice during a failover. A replica answers with the offset at which
-   * the request begins, so only its answer to the second proves that it has the whole stream,
-   * unlike an ACK that was already in flight.
+   * the GETACK begins. With a single GETACK, an ACK that was already in flight could carry that
+   * same offset. The answer to the second GETACK includes the first in its offset, and so proves
+   * that the replica has the whole stream.
    */
   #ask(): void {
     this.#wantsAcks = false;
@@ -370,7 +374,10 @@ export class Replication {
     this.#noteInLog(this.divergence.part(diverged), this.history);
   }
 
-  /** Records the current and former replication IDs as ancestors of the data set. */
+  /**
+   * Records the current and former replication IDs as ancestors of the data set, that is, as
+   * histories whose writes it contains.
+   */
   descend(): void {
     this.flushStream();
     for (const [id, offset] of this.ledger.names()) this.divergence.ancestors.add(id, offset);
@@ -526,7 +533,10 @@ export class Replication {
     this.#resume();
   }
 
-  /** Propagates a DEL for a key skipped during loading, which resuming replicas still have. */
+  /**
+   * Propagates a DEL for an expired key that was skipped during loading. Replicas that reconnect
+   * with a partial resync still have that key.
+   */
   dropped(database: number, key: Uint8Array): void {
     if (this.#server.config.replicaOf() !== undefined) return;
     this.loaded();
@@ -572,7 +582,7 @@ export class Replication {
   /** Adopts the primary's new replication ID after a partial resync. */
   rename(id: string, theirs: Lineage | undefined): void {
     const { history } = this;
-    // The old ID may be valid beyond our own offset.
+    // The primary may have changed its ID at an offset that we have not reached yet.
     const isKnown = theirs !== undefined && isSameId(theirs.secondId, history.id);
     const diverged = { id: history.id, offset: history.offset };
     this.ledger.renamed(diverged.id, isKnown ? theirs.secondOffset - 1 : diverged.offset);

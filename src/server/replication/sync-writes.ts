@@ -8,8 +8,8 @@
  * Every reply already waits for the end of its turn, when the AOF is written; this class holds it
  * longer. All writes of a turn wait for the same offset, so one ACK releases them all.
  *
- * (1) A waiting session sends and runs nothing. Its replies stay in order, and a long pipeline
- *     cannot keep delaying the replies to its first commands.
+ * (1) A waiting session sends no replies and runs no requests. This keeps its replies in order, and
+ *     later writes of a long pipeline cannot keep delaying the replies to its first commands.
  * (2) Waiting sessions are sorted by offset, which is also the order of their deadlines.
  * (3) An unconfirmed write is still applied locally. Its reply is either replaced by an error or
  *     sent unchanged; both cases are counted.

@@ -4,7 +4,8 @@
  *   shutdown, RDB file saved ──▶ written
  *   start-up                 ──▶ read, and kept until the stream grows
  *
- * (1) If the file exists, the RDB file is complete: the server accepted no write after saving it.
+ * (1) If the tail file exists, the RDB file is complete: the server accepted no write after saving
+ *     the RDB file.
  */
 import { Failure } from '../../platform/failure.ts';
 import type { StreamPosition } from '../../replication/lost-writes.ts';

@@ -44,8 +44,7 @@ export class Waits {
 
   /** Replies to the session's current command, immediately or after blocking. */
   ask(session: Session, condition: WaitCondition, timeoutMs: number): void {
-    // Avoid object spread, as in `blockWithoutKeys`: V8 would look up the object's layout every
-    // time.
+    // Avoid object spread, because V8 would look up the object's layout every time.
     const { isLocal, replicas } = condition;
     // A script waits for the writes of its caller.
     const writer = this.#engine.running ?? session;

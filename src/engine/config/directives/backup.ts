@@ -59,7 +59,10 @@ export const backupDirectives = {
   },
   'backup-s3-storage-class': unset,
   'backup-s3-encryption': unset,
-  /** These apply to a single start-up. They do not belong in a file; CONFIG REWRITE omits them. */
+  /**
+   * The `restore-*` directives apply to a single start-up. They do not belong in a configuration
+   * file, and CONFIG REWRITE omits them.
+   */
   'restore-from': {
     kind: 'text',
     default: '',

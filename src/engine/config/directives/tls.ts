@@ -1,6 +1,6 @@
 /**
- * Directives: TLS. Those that name a file are volatile, because the file's contents can change
- * while its name stays the same.
+ * Directives: TLS. Those that name a file have the flag `volatile`: they are applied again even if
+ * set to the same value, because the file's contents may have changed.
  */
 import type { DirectiveTable } from '../directive.ts';
 

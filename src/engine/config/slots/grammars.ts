@@ -158,8 +158,8 @@ export const oomScoresGrammar: Grammar<OomScores> = {
 };
 
 /**
- * Returns true if a score is lower than the previous one. The kernel does not let an unprivileged
- * process lower its score.
+ * Returns true if a score is lower than the one before it in the list. The kernel does not let an
+ * unprivileged process lower its score.
  */
 export function areOomScoresUnordered([primary, replica, background]: OomScores): boolean {
   return replica < primary || background < replica;

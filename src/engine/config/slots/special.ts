@@ -13,7 +13,10 @@ export interface Grammar<V> {
   parse(args: readonly string[], before: V): { readonly value: V } | InvalidValue;
   format(value: V): string;
   rewrite(value: V, lines: RewriteLines): void;
-  /** Apply only if the value changed. Other special directives are always applied, as in Redis. */
+  /**
+   * If set, the directive's hooks run only if its value changed. The hooks of other special
+   * directives run whenever they are set, as in Redis.
+   */
   readonly isQuiet?: true;
 }
 

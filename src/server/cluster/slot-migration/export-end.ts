@@ -28,7 +28,7 @@ import type { Server } from '../../server.ts';
 const waitingBytesMax = 512 * 1024 * 1024;
 const connectMsMax = 5000;
 /**
- * The target has caught up if a mark returns within this time. Under load round trips take longer,
+ * The target has caught up if a mark returns within this time. Under load, round trips take longer,
  * so the threshold grows by `moreUs` with each mark.
  */
 const caughtUpRoundTripUs = 2000;

@@ -3,7 +3,8 @@
  * like a primary's replication stream, bypassing the checks that apply to clients.
  *
  * (1) The source receives no replies, only the protocol's requests.
- * (2) A command that fails aborts the migration, because the source would delete what it has sent.
+ * (2) A command that fails aborts the migration. Otherwise the source would go on to delete data
+ *     that this node does not have.
  * (3) During a pause nothing is applied, and incoming data is buffered.
  */
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
@@ -68,7 +69,7 @@ export class ImportEnd implements Inflow {
     this.#connection.wake();
   }
 
-  /** Echoes a mark, which the source uses to measure the lag. */
+  /** Echoes a probe message (a mark), which the source uses to measure this node's lag. */
   sendMarkBack(): void {
     this.say(syncSlots('CAPA', 'mark'));
   }

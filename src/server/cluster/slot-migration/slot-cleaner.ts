@@ -1,6 +1,6 @@
 /**
- * Deletes the keys of whole slots in the background, in short slices that take at most half of the
- * time.
+ * Deletes the keys of whole slots in the background. It works in short slices, which together use
+ * at most half of the main thread's time.
  */
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
 import type { Server } from '../../server.ts';
