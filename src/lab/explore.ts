@@ -154,7 +154,7 @@ export class Explorer {
   }
 
   async #report(seed: Seed, outcome: Outcome): Promise<never> {
-    // The use of a resource outside the simulation does not depend on the seed.
+    // An `OutsideError` does not depend on the seed, so it is thrown without replay instructions.
     if (outcome.failure?.error instanceof OutsideError) throw outcome.failure.error;
     await this.#compare(seed, outcome);
     const smallest = await this.#shrink(seed, outcome);
@@ -208,7 +208,8 @@ function watched(run: Run): void {
 /**
  * Returns the name of a run for `replay`. `17:0,2/12/5/3000` is seed 17 with faults 0 and 2, for a
  * test of 12 commands, 5 writes and 3000 ms. The name includes the test's size so that a replay
- * needs no measuring run, and therefore hits each breakpoint only once.
+ * need not first run the test to measure it. In a debugger, that extra run would hit every
+ * breakpoint a second time.
  */
 function nameOf({ only, seed, workload }: Seed): string {
   const faults = only === undefined ? '' : `:${only.join(',')}`;

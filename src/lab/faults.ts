@@ -1,11 +1,12 @@
 /**
  * Random faults. The seed decides which fault happens, when, where and for how long.
  *
- * (1) Each fault has its own generator, so leaving one out does not change the others.
+ * (1) Each fault has its own random number generator, so leaving one fault out does not change the
+ *     others.
  * (2) Every fault ends, and a run has only a few, so a correct application finishes.
- * (3) Most faults are triggered by one of the application's commands and the rest by time. The
- *     command and the time are chosen within the measured size of the test, so a short test gets as
- *     many faults as a long one.
+ * (3) Most faults are triggered by one of the application's commands, and the rest by a timer. The
+ *     test first runs without faults to measure its size (`Workload`). The triggers are chosen
+ *     within that size, so a short test gets as many faults as a long one.
  * (4) Writes are preferred as triggers. Otherwise a polling loop would attract nearly all faults.
  */
 import type { Prng } from '../base/prng.ts';
@@ -94,7 +95,7 @@ export class Faults {
   readonly injected: number[] = [];
   /** The faults that the application was exposed to. */
   readonly observed: FaultKind[] = [];
-  /** Promotions of a replica after which the application ran a command. */
+  /** The number of replica promotions that were followed by a command from the application. */
   failovers = 0;
 
   constructor(run: Run, plan: FaultPlan) {
@@ -267,7 +268,7 @@ export class Faults {
     this.#repairAfter(forMs, () => machine.resume());
   }
 
-  /** Some programs end up on the side of the server, and the others with the remaining nodes. */
+  /** Partitions the target from the other nodes. Each program ends up on one of the two sides. */
   #split(target: Target, random: Prng, forMs: number): void {
     const { programs } = this.#run;
     const peers = this.#peers(target);

@@ -2,11 +2,11 @@
  * The test clock of a group of simulated servers. It wraps their machines' clocks so that a test
  * can freeze them or set the time of day.
  *
- * (1) Until a test changes it, servers see exactly their machines' clocks.
+ * (1) Until a test changes the test clock, servers see exactly their machines' clocks.
  * (2) While it is frozen, server timers that are not yet due do not run. The network and the
  *     application's programs keep running.
- * (3) `advance` moves the whole simulation by at most 61 s. The rest of the duration is a jump in
- *     the servers' time of day.
+ * (3) `advance` runs the whole simulation for at most 61 s. If the requested duration is longer,
+ *     the servers' time of day jumps forward by the remainder.
  */
 
 import type { TestClock } from '../api/index.ts';
@@ -160,7 +160,7 @@ export class GroupClock implements TestClock {
   async #pass(ms: number): Promise<void> {
     this.#isPassing = true;
     this.#proceed();
-    // A key is still valid during the millisecond of its expiry time.
+    // Add 1 ms, because a key is still valid during the millisecond of its expiry time.
     this.#aheadMs++;
     const steps = Math.min(ms, steppedMs);
     await this.#run.pass(steps);

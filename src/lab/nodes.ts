@@ -1,8 +1,8 @@
 /**
  * A simulated server or Sentinel. It has the same interface and behaviour as an in-process node.
  *
- * (1) Its own properties are only those that client constructors read from a spread object.
- *     Everything else is on the prototype.
+ * (1) A test may spread a node into the options of a Redis client. The node's own properties are
+ *     therefore only those that client constructors read. Everything else is on the prototype.
  */
 
 import type { RestartOptions, RunningNode } from '../api/index.ts';
@@ -43,7 +43,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   readonly close: () => Promise<void>;
   readonly #home: Home;
   readonly #faults: Fault[] = [];
-  /** The most recent runtime that finished starting. */
+  /** The server or Sentinel instance that most recently finished starting. */
   #node: Node | undefined;
   #isStarted = false;
   #isClosed = false;

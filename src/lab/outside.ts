@@ -38,7 +38,8 @@ export function watchOutside(found: (error: OutsideError) => void): () => void {
       if (known !== undefined) found(new OutsideError(known[1], known[2]));
     },
   });
-  // Node opens these lazily. Open them first, because writing to them is harmless.
+  // Node opens these streams on first use, which the hook would report. Writing to them is
+  // harmless, so open them before the hook is enabled.
   void [process.stdout, process.stderr];
   hook.enable();
   return () => hook.disable();

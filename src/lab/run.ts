@@ -3,8 +3,8 @@
  *
  *     simulated event ─▶ application code ─▶ its microtasks and ticks ─▶ next event
  *
- * (1) Application code runs until it is idle between two events. The next event waits for a real
- *     `setImmediate`, and Node runs all microtasks and ticks before that.
+ * (1) After an event, application code runs until it is idle. To ensure this, the next event waits
+ *     for a real `setImmediate`, before which Node runs all microtasks and ticks.
  * (2) The seed determines the events and the events determine everything else, provided that the
  *     application uses nothing outside the simulation (`outside.ts`).
  */

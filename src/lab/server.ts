@@ -43,7 +43,7 @@ export interface ServerPlan {
   readonly directives: Directives;
   /** The contents of nodes.conf, for a cluster node. */
   readonly nodesText?: string;
-  /** Started on its own, so `reset` may undo REPLICAOF. */
+  /** True if the server is not part of a group. `reset` may then undo a REPLICAOF. */
   readonly isStandalone?: boolean;
   /** Starts another server, for `fork`. */
   readonly startServer: (options: StartServerOptions) => Promise<SimServer>;
@@ -123,7 +123,7 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     let changes = this.server.engine.stats.dirty;
     this.#recorder.listener = (name, { carrier }) => {
       const { dirty } = this.server.engine.stats;
-      // A script is reported before it runs, so its effect is not known yet.
+      // A script is reported before it runs, so it always counts as a write.
       const isWrite = dirty > changes || /^(?:EVAL|EVALSHA|FCALL)$/.test(name);
       changes = dirty;
       listener({ target: this, name, isWrite, closeConnection: () => carrier.close('now') });

@@ -56,7 +56,7 @@ const primariesMin = 3;
 /** A simulated network holds 254 machines. */
 const nodesMax = 99;
 const downAfterMsDefault = 1000;
-/** From the detection of a failure to the promotion of a replica. */
+/** The time allowed between the detection of a failure and the promotion of a replica. */
 const electionMs = 4000;
 const recoveryMsMax = 60_000;
 
@@ -121,7 +121,8 @@ abstract class Topology implements RunningGroup {
       return false;
     }
     if (!this.#isPinged) {
-      // A replica at offset 0 is never promoted, and the next ping may be 10 s away.
+      // A replica at offset 0 is never promoted. A ping from its primary advances the offset, but
+      // the next regular ping may be 10 s away, so send one now.
       for (const server of servers) server.event(() => server.replication.ping());
       this.#isPinged = true;
     }

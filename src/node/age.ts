@@ -64,7 +64,7 @@ export const nodeEncryption: Encryption = {
   },
 };
 
-/** An identity file may hold these for other programs, next to the X25519 keys of backups. */
+/** Identity types that are skipped. A file shared with other programs may contain them. */
 const unsupportedIdentity = /^AGE-(?:SECRET-KEY-PQ-1|PLUGIN-)/i;
 
 function invalidRecipient(recipient: string): Failure {

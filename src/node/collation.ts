@@ -5,7 +5,8 @@ import type { Collation } from '../platform/host.ts';
 const variables = ['LC_ALL', 'LC_COLLATE', 'LANG'];
 
 /**
- * Returns the collation of a locale such as `de_DE.UTF-8` or `C`. Empty means the environment's.
+ * Returns the collation of a locale such as `de_DE.UTF-8` or `C`. An empty string selects the
+ * locale of the environment.
  */
 export function collation(locale: string): Collation | 'bytes' | undefined {
   if (locale !== '') return collationOf(locale);

@@ -1,7 +1,7 @@
 /**
  * Raises V8's inlining budgets. By default an optimized function inlines at most 920 bytes of
- * bytecode. The hot path consists of many small functions, so most would remain calls, at 3 to 5 ns
- * each (see docs/decisions/inlining.md).
+ * bytecode. The hot path consists of many small functions, so most of them would not be inlined,
+ * and each call costs 3 to 5 ns (see docs/decisions/inlining.md).
  *
  * The flags affect the whole process, so they are set only in a standalone server, never in an
  * embedded one.

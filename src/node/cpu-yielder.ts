@@ -3,10 +3,12 @@
  *
  * On Linux the thread runs at a low priority. With two CPUs that is not enough: when a client wakes
  * the server, the kernel moves the server to the client's CPU. The two then share that CPU while
- * the background thread has the other one. When a CPU becomes idle, even briefly, the kernel gives
- * it a task that is waiting for another CPU. The background thread therefore sleeps briefly between
- * steps while the rest of the process is busy. A fully loaded server keeps 90% of its throughput
- * instead of 67%, and the job takes twice as long.
+ * the background thread has the other one.
+ *
+ * When a CPU becomes idle, even briefly, the kernel gives it a task that is waiting for another
+ * CPU. The background thread therefore sleeps briefly between steps while the rest of the process
+ * is busy, which lets the server or the client move to its CPU. A fully loaded server then keeps
+ * 90% of its throughput instead of 67%, but the background job takes twice as long.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, setPriority } from 'node:os';

@@ -149,7 +149,8 @@ function runnable(words: readonly string[]): readonly string[] {
 
 function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void): RunningProgram {
   const [path, ...args] = runnable(words);
-  // `spawn` throws some errors, such as for a batch file, whose arguments could inject commands.
+  // `spawn` throws some errors instead of emitting them. For example, it throws for a Windows batch
+  // file, whose arguments could inject commands.
   const child = attempt(() => spawn(unicodeText(path), args.map(unicodeText), { stdio: 'ignore' }));
   if (child instanceof Failure) {
     setImmediate(() => ended(child));
@@ -205,8 +206,9 @@ const steppedMs = 1000;
 let isStepping = false;
 
 /**
- * Triggers an incremental collection by allocating a buffer that is never written and so uses no
- * memory. On a busy server with a 26 MB heap, this pauses for at most 7 ms instead of 23 ms.
+ * Triggers an incremental garbage collection by allocating a buffer that is never written and so
+ * uses no memory. On a busy server with a 26 MB heap, the longest pause is 7 ms, compared with 23
+ * ms for a full collection.
  */
 function releaseMemorySoon(): void {
   if (isStepping) return;
@@ -224,7 +226,7 @@ function releaseMemorySoon(): void {
 
 /**
  * Returns V8's `gc` function, which exists in contexts created while `--expose-gc` is set. It is
- * called without arguments, because their meaning differs between versions.
+ * called without arguments, because its parameters differ between V8 versions.
  */
 function garbageCollector(): () => void {
   if (typeof globalThis.gc === 'function') return () => void globalThis.gc?.();

@@ -4,7 +4,7 @@ import { ReadWindow } from './network/read-window.ts';
 
 /**
  * The size does not affect short requests. Pipelines of 100 KB cost 20% less with 128 KiB than with
- * 64 KiB, and no less with 256 KiB.
+ * 64 KiB, and 256 KiB brings no further gain.
  */
 const bytesMax = 131_072;
 

@@ -7,7 +7,7 @@ import { useNativeCopy } from '../base/shared-copy.ts';
 
 const { copy, fill } = Buffer.prototype;
 
-/** Older versions implement `copy` with V8's copy, at least for shared memory. */
+/** Before this Node version, `Buffer.copy` uses V8's slower routine, at least for shared memory. */
 const versionThatCopies = 26;
 /** Below this length, the overhead of `fill` exceeds the gain. */
 const filledBytesMin = 1024;

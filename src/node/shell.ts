@@ -27,7 +27,7 @@ export const nodeShell: Shell = {
   },
 };
 
-/** Avoids Node's own message, which quotes the command's standard error. */
+/** Converts the error without using Node's message, which quotes the command's standard error. */
 function commandFailure(error: ExecException): Failure {
   if (typeof error.code === 'string') return failureOf(error);
   if (error.killed === true) return new Failure('ETIMEDOUT', `timed out after ${runMsMax} ms`);

@@ -41,7 +41,7 @@ export function nodeThreads(keepsProcess = true): Threads {
         return namedAgain(worker);
       }
       const job = follow(worker, outbox, owner, done);
-      // Must come after `follow`, because adding a message listener references the worker again.
+      // Must come after `follow`, because adding a message listener undoes `unref`.
       if (!keepsProcess) worker.unref();
       return job;
     },

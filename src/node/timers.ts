@@ -9,7 +9,7 @@ import { performance } from 'node:perf_hooks';
 import * as timers from 'node:timers';
 import { runInNewContext } from 'node:vm';
 
-// Constants, because a bundled import would be looked up again on every call.
+// These are copied to constants, because the bundle would look up an import on every call.
 export const setTimeout = timers.setTimeout;
 export const clearTimeout = timers.clearTimeout;
 export const setInterval = timers.setInterval;

@@ -52,8 +52,8 @@ export class Turn {
   }
 
   /**
-   * Runs a turn whose events are `events`, and ends it at once unless its end is already scheduled.
-   * Returns true if no further turn is scheduled.
+   * Calls `events`, then runs the end-of-turn work at once, unless that work was already scheduled.
+   * Returns true if no end-of-turn work remains scheduled.
    */
   runNow(events: Call): boolean {
     if (this.#isDue) {

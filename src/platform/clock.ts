@@ -6,7 +6,8 @@
  * (2) Timers run in the order of their due times. Timers with the same due time run in the order in
  *     which they were started.
  * (3) Callbacks passed to `soon` run once, in order, after the current event and before the
- *     platform waits for the next one. Callbacks added during that round run in the next round.
+ *     platform waits for the next one. If one of them calls `soon`, the new callback runs in the
+ *     next such round.
  * (4) A callback never runs synchronously inside the call that scheduled it.
  */
 export interface Clock {

@@ -2,10 +2,10 @@
  * The file system interface. Paths are byte strings (`base/byte-text.ts`). A relative path starts
  * at the host's current directory.
  *
- * (1) Written data survives a process crash immediately, and a machine crash after `sync` or
- *     `datasync` of the file. The creation, renaming or removal of a file survives a machine crash
- *     after `syncDirectory` of its directory, which does nothing on systems that cannot sync
- *     directories.
+ * (1) Data survives a process crash as soon as it is written. It survives a machine crash only
+ *     after `sync` or `datasync` of the file. The creation, renaming or removal of a file survives
+ *     a machine crash only after `syncDirectory` of its directory. That call does nothing on
+ *     systems that cannot sync directories.
  * (2) Calls on one file are executed in order. A call is complete when its `done` runs, which is
  *     never before the call has returned.
  * (3) The caller must not change bytes[start, end) until `done` runs.

@@ -43,8 +43,8 @@ export interface Host {
   memory(): HostMemory;
   /**
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects
-   * only when its own heap grows and ignores shared buffers, so it might never do so otherwise.
-   * This takes a few milliseconds, or longer with a large heap.
+   * automatically only when its own heap grows, and shared buffers do not count as growth. Without
+   * this call, they might never be freed. It takes a few milliseconds, or longer with a large heap.
    */
   releaseMemory(): void;
   /** Like `releaseMemory`, but within about a second, and incrementally if the runtime can. */

@@ -49,8 +49,9 @@ export interface Network {
   batchWrites(work: () => void): void;
 
   /**
-   * Selects the fastest backend that works here, up to `wanted`. Call it at most once, before
-   * listening or starting threads. Absent if the platform has no choice.
+   * Selects the `wanted` backend or, if it does not work here, the fastest of the slower ones that
+   * does. Call it at most once, before listening or starting threads. Absent if the platform has
+   * only one backend.
    */
   useBackend?(wanted: NetworkBackend, done: () => void): void;
 
@@ -188,8 +189,8 @@ export interface Connection {
 
   /**
    * From the second read on, passes short reads to `take` instead of the handler. `take` only
-   * buffers the data. In a series of read system calls, that is cheaper than accessing the objects
-   * of each connection in turn. Absent on platforms where this gains nothing.
+   * buffers the data. When many sockets are read in a row, that is cheaper than accessing each
+   * connection's objects between the system calls. Absent on platforms where this gains nothing.
    */
   giveShortReads?(take: TakeShortRead, token: number): void;
 
@@ -218,8 +219,8 @@ export interface ConnectionHandler {
   received(bytes: Uint8Array, end: number): void;
   drained(): void;
   /**
-   * See (7): the connection still needs this range. A handler that writes within `batchWrites` must
-   * implement it.
+   * Called if a batched write was only partly sent; see (7). The range must stay unchanged until
+   * `drained`. A handler that writes within `batchWrites` must implement this method.
    */
   cut?(range: Uint8Array): void;
   /**

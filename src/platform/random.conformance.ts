@@ -45,7 +45,8 @@ export function randomConformance(name: string, make: MakeTrial): void {
     onRandom(make, (random) => {
       assertEven(tally(7, 7000, () => random.below(7)));
       assert.equal(random.below(1), 0);
-      // Taking the remainder of 32 bits would draw the lower half twice as often as the upper.
+      // With this limit, a plain modulo of 32 random bits would draw each value in the lowest third
+      // twice as often as the others.
       const limit = 2 ** 31 + 2 ** 30;
       assertEven(tally(2, 4000, () => (random.below(limit) < limit / 2 ? 0 : 1)));
       assert.ok(random.below(2 ** 32) < 2 ** 32);

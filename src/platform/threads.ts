@@ -45,8 +45,8 @@ export interface JobKind<Data extends ThreadData> {
   /** The name under which the module exports it. */
   readonly name: string;
   /**
-   * The owner is processing the job's reports, so the job does not give up the CPU when the owner
-   * is busy.
+   * True if the job's owner is processing its reports. The job then does not sleep between steps to
+   * give a busy owner more CPU time.
    */
   readonly isAwaited?: boolean;
   /** Others are waiting for the job, so it runs at the same CPU priority as commands. */

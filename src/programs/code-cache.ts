@@ -1,9 +1,10 @@
 /**
  * Loads a script with the V8 code cache that was created when the package was built. This takes a
- * third of the time needed to compile it.
+ * third of the time needed to compile the script.
  *
  * (1) A cache is valid for one source text, Node version, platform and architecture. The file names
- *     encode this, because V8 checks only its version, its flags and the length of the source.
+ *     encode all of these, because V8 itself checks only the V8 version, the V8 flags and the
+ *     length of the source.
  * (2) If the process has different V8 flags, V8 rejects the cache and compiles the source.
  */
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
@@ -56,8 +57,9 @@ const head = '(function (exports, require, module, __filename, __dirname) {\n';
 const tail = '\n})';
 
 /**
- * The source is ASCII except for comments, so reading it as Latin-1 avoids decoding. It is wrapped
- * as bytes, because concatenating strings would leave a second copy of several megabytes in memory.
+ * Compiles a script file. The source is ASCII except for comments, so it is read as Latin-1, which
+ * needs no decoding. `head` and `tail` are added while it is still a buffer, because concatenating
+ * strings would leave a second copy of several megabytes in memory.
  */
 export function scriptFrom(scriptPath: string, cachedData?: Buffer): Script {
   const fd = openSync(scriptPath, 'r');

@@ -1,6 +1,6 @@
 /**
- * The LAB command of the control port: the test kit's calls for test suites in any language. It is
- * not in any server's command table, so a production server cannot have it.
+ * The LAB command of the control port. It makes the test kit's functions available to test suites
+ * in any language. It is not in any server's command table, so a production server cannot have it.
  */
 import type { RunningNode, RunningServer, Side, WaitOptions } from '../api/index.ts';
 import { addressOf, type Lab, type LabNode, primariesOf } from './lab-topology.ts';
@@ -14,7 +14,10 @@ interface Subcommand {
   readonly run: (lab: Lab, args: readonly string[]) => Promise<LabReply> | LabReply;
 }
 
-/** Replies with the node's address, because `primary` may mean another node afterwards. */
+/**
+ * Defines a subcommand that acts on one node. It replies with the node's address, because a name
+ * such as `primary` may refer to another node afterwards.
+ */
 function onNode(
   usage: string,
   act: (node: LabNode, args: readonly string[]) => Promise<void>,

@@ -104,7 +104,7 @@ async function replyTo(lab: Lab, [name, ...args]: readonly string[]): Promise<st
   }
 }
 
-/** All other replies are the same in RESP2 and RESP3. */
+/** The reply to HELLO is the only one here that differs between RESP2 and RESP3. */
 function hello(protocol: string): string {
   if (protocol !== '2' && protocol !== '3') return '-NOPROTO unsupported protocol version\r\n';
   const fields = Object.entries({

@@ -68,8 +68,8 @@ async function runInteractive(name: TopologyName, words: readonly string[]): Pro
   const signalled = new Promise<void>((end) => {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => end());
   });
-  // The control port needs the servers to record commands, and they do not if `keepsProcess` is
-  // set. The display keeps the process alive in either case.
+  // The control port needs the servers to record commands, and setting `keepsProcess` turns that
+  // recording off. The display keeps the process alive even without `keepsProcess`.
   const keepsProcess = !words.includes('--control-port');
   const lab = await startLab(name, words, { port: defaultPort, keepsProcess });
   let control: ControlPort | undefined;

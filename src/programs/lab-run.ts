@@ -35,7 +35,7 @@ export async function runCommand(words: readonly string[]): Promise<number> {
   const defaults = {
     keepsProcess: false,
     ...(name === 'replicas' ? { replicas: 0 } : {}),
-    // Upstash's clients do not follow redirections.
+    // A cluster gets no REST API, because Upstash's clients do not follow redirections.
     ...(name === 'cluster' ? {} : { rest: true }),
   };
   const lab = await startLab(name, options, defaults);

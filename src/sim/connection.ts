@@ -47,7 +47,7 @@ export class SimConnection implements Connection {
   #isDeliveryDue = false;
 
   readonly #pending: Pending[] = [];
-  /** The pending bytes were written inside `batch`, and no send has been attempted yet. */
+  /** True if the pending bytes were written inside `batchWrites` and have not been tried yet. */
   #isPostponed = false;
   #pendingBytes = 0;
   /** Bytes sent from this end that are in flight or waiting at the peer. */
@@ -112,7 +112,7 @@ export class SimConnection implements Connection {
     return this.#pendingBytes === 0;
   }
 
-  /** Sends the bytes written inside `batch`, if they have not been sent yet. */
+  /** Sends the bytes written inside `batchWrites`, if they have not been sent yet. */
   sendPostponed(): void {
     if (!this.#isPostponed) return;
     this.#isPostponed = false;

@@ -120,7 +120,7 @@ export class FaultyDisk implements Disk {
     return this.#faultOf('replace', path)?.failure ?? this.#disk.replaceTextNow(path, text);
   }
 
-  /** Runs a call that has no result. A failing call takes time too, simulated by a `stat`. */
+  /** Runs a call that has no result. If the call is to fail, a `stat` supplies its usual delay. */
   #void(
     call: DiskCall,
     path: string,

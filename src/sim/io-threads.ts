@@ -4,8 +4,9 @@
  *   program ──orders──▶ thread ──▶ connection (`connection.ts`)
  *           ◀─reports──
  *
- * (1) Orders and reports are delayed, and those for all connections of a thread arrive in order as
- *     one batch. The program may therefore learn of a close late, and write to a peer that is gone.
+ * (1) Orders and reports are delayed. They arrive in order, in batches that cover all connections
+ *     of a thread. The program may therefore learn of a close late, and write to a peer that is
+ *     gone.
  * (2) A write is copied and accepted immediately, up to a limit, but its bytes still count as
  *     pending.
  * (3) A connection with nothing in transit may randomly move to another thread.

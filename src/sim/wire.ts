@@ -186,7 +186,7 @@ export class Wire {
     }
     const at = this.#inFlightEnd;
     this.#inFlightEnd += length;
-    // Avoid `copyBytes`, which creates a view per buffer. Most of these are used only once.
+    // Avoid `copyBytes`, which creates a view for each buffer. Most source buffers are used once.
     const flying = this.#inFlight;
     if (length > loopBytesMax) flying.set(bytes.subarray(start, start + length), at);
     else for (let i = 0; i < length; i++) flying[at + i] = bytes[start + i];

@@ -1,10 +1,11 @@
 /**
- * Faults that are attached to the next calls of a command: an error instead of running it, or a
- * connection that closes after it ran and before its reply is sent.
+ * Faults that are attached to the next calls of a command. Either the call returns an error without
+ * running, or it runs and the connection closes before the reply is sent.
  *
  * (1) The faults of one command apply in the order in which they were added.
- * (2) The handler is replaced only while a fault is pending. Each server has its own registry and
- *     looks the handler up for every request, so other servers and commands are not affected.
+ * (2) The command's handler is replaced only while a fault is pending. Each server has its own
+ *     registry and looks the handler up for every request, so other servers and commands are not
+ *     affected.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import type { Command, Handler } from '../engine/command.ts';

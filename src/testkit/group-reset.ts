@@ -5,7 +5,7 @@
  *     role, client connections stay open.
  * (2) Otherwise all nodes are started again from their original files. Failing back instead would
  *     leave epochs, votes and backoff timers behind for the next test.
- * (3) Cached scripts survive both, because clients remember which scripts they have loaded.
+ * (3) Cached scripts survive in both cases, because clients remember which scripts they loaded.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { Runtime } from '../server/runtime.ts';
@@ -34,7 +34,10 @@ export interface ResettableGroup {
   readonly becomeReady: () => Promise<void>;
 }
 
-/** Restores the nodes and their roles. The caller heals partitions first and resets data after. */
+/**
+ * Restores the nodes and their roles. The caller must heal partitions before this call, and reset
+ * the data after it.
+ */
 export async function restoreNodes(group: ResettableGroup): Promise<void> {
   const { layout, nodes } = group;
   const open = nodes.filter(({ isClosed }) => !isClosed);

@@ -16,7 +16,7 @@ export interface Fault {
 export interface Member<Node extends Runtime = Runtime> {
   readonly host: string;
   readonly port: number;
-  /** The current or most recent runtime. */
+  /** The current or most recent instance of the server or Sentinel. */
   readonly server: Node;
   readonly isRunning: boolean;
   /** True if the node is running and not paused. */

@@ -45,7 +45,10 @@ export class ScratchDirectory implements WorkingDirectory {
     return (isAbsolute(path) ? path : join(this.path, path)).startsWith(this.#own);
   }
 
-  /** Creates the directory. Also called before starting a thread, which only receives paths. */
+  /**
+   * Creates the directory. This is also called before a worker thread starts, because the thread
+   * only receives paths and so cannot trigger the creation on first use.
+   */
   make(): void {
     if (this.#state !== 'none') return;
     this.#state = 'made';

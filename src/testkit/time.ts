@@ -5,10 +5,11 @@
  *   stopped   only timers that are already due run; `moveTo` advances the clock
  *
  * (1) Timers run in order of their due time, whichever node started them.
- * (2) The monotonic clock never goes back and is not affected by jumps, because failure detection
- *     uses it. The time of day can be set to any value.
- * (3) With `hidesPauses`, the monotonic clock stops while the process is blocked for long, for
- *     example by a busy test. Otherwise the nodes would detect a stall and defer their decisions.
+ * (2) The time of day can be set to any value. The monotonic clock is not affected by such jumps
+ *     and never goes back, because failure detection uses it.
+ * (3) With `hidesPauses`, the monotonic clock stops while the process is blocked for a long time,
+ *     for example by a busy test. Otherwise the nodes would detect a stall and defer their
+ *     decisions.
  */
 import type { Clock, Timer } from '../platform/clock.ts';
 
@@ -82,8 +83,9 @@ export class Time {
   }
 
   /**
-   * Restarts the clock. With `catchesUp`, the time of day gains the real time spent stopped. The
-   * monotonic clock does not, because nodes would mistake the jump for a stall.
+   * Restarts the clock. With `catchesUp`, the time of day jumps forward by the real time that
+   * passed while the clock was stopped. The monotonic clock never jumps here, because nodes would
+   * mistake that for a stall.
    */
   resume(catchesUp: boolean): void {
     if (this.#frozenAtUs === undefined) return;

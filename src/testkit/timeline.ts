@@ -1,8 +1,9 @@
 /**
  * The event log of a group: the faults that a test injected, merged with the nodes' own journals.
  *
- * (1) A wait for a failover skips time without moving the time of day. Timestamps include the
- *     skipped time, so that events keep their order and the intervals between them.
+ * (1) Waiting for a failover skips time: it advances the monotonic clock but not the time of day.
+ *     The skipped time is added to the timestamps in this log, so that events keep their order and
+ *     the intervals between them.
  */
 
 import type { Runtime } from '../server/runtime.ts';

@@ -119,7 +119,7 @@ export class Wires {
     return this.#listeners.get(port);
   }
 
-  /** Clears a killed node's reserved ports when it is restarted or closed. */
+  /** Forgets a killed node's reserved ports when the node is restarted or closed. */
   up(place: NetworkHost): void {
     place.isDown = false;
     for (const [port, owner] of this.#listeners) if (owner === place) this.#listeners.delete(port);

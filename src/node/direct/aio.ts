@@ -1,6 +1,7 @@
 /**
- * A batch on Linux's older asynchronous I/O, for systems that forbid io_uring, such as Docker.
- * `io_submit` runs operations on sockets synchronously, and `io_getevents` fetches their results.
+ * Implements `Batch` with Linux's older asynchronous I/O interface, for systems that forbid
+ * io_uring, such as Docker. `io_submit` runs operations on sockets synchronously, and
+ * `io_getevents` fetches their results.
  */
 import { assert } from '../../base/assert.ts';
 import { Batch, operationsMax } from './batch.ts';

@@ -2,8 +2,8 @@
  * A socket that is read and written by direct system calls. It has the interface of Node's handles,
  * so connections work the same on both.
  *
- * A socket that Node has opened keeps Node's handle, which is idle and only owns the descriptor.
- * Node therefore closes it if the thread exits.
+ * If Node opened the socket, Node's handle is kept. That handle does no I/O, but it still owns the
+ * descriptor, so Node closes the socket if the thread exits.
  *
  * (1) After `close` or `release`, the descriptor is -1 and no callback is called.
  * (2) Input that was read in a batch just before `readStop` is held. It is delivered after
@@ -46,7 +46,9 @@ const noInput = (): undefined => undefined;
 export class DirectHandle implements Handle {
   fd: number;
   interest = 0;
-  /** True if the last read was long, so the next one should not go into a slot of a batch. */
+  /**
+   * True if the last read was long. The next read is then not batched, as its slot would be small.
+   */
   readsLong = false;
   take: TakeShortRead | undefined = undefined;
   token = 0;
@@ -54,7 +56,7 @@ export class DirectHandle implements Handle {
   /** Not used: reads go straight to `take` or `owner`. */
   onread = noInput;
   writeQueueSize = 0;
-  /** The most that one read may deliver. */
+  /** The maximum number of bytes that one read may deliver. */
   windowBytes = shortReadBytesMax;
   readonly #sockets: DirectSockets;
   readonly #nodeHandle: Handle | undefined;
@@ -96,7 +98,7 @@ export class DirectHandle implements Handle {
     return error;
   }
 
-  /** Reads once, after the `filled` bytes that are already in the inbox. */
+  /** Reads once into the shared receive buffer (the inbox), after its first `filled` bytes. */
   read(filled: number): void {
     const { inbox, system } = this.#sockets;
     const result = system.read(this.fd, inbox, filled, this.windowBytes);
@@ -149,7 +151,8 @@ export class DirectHandle implements Handle {
     if (this.fd < 0) return;
     this.#isReading = false;
     this.owner.read(error);
-    // Only a half-open connection is still watched.
+    // Update the watched events, unless the owner has closed the connection instead of keeping it
+    // half-open.
     if (this.interest !== 0) this.#watch();
   }
 
@@ -230,7 +233,9 @@ export class DirectHandle implements Handle {
 
   // Ending.
 
-  /** Direct sockets are used only where sockets keep the process alive. */
+  /**
+   * Does nothing: a network whose sockets must not keep the process alive has no direct sockets.
+   */
   unref(): void {}
 
   /** Returns Node's handle for the socket, or undefined if input would be lost. */

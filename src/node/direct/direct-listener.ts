@@ -21,7 +21,10 @@ const { ECONNABORTED, EMFILE, ENFILE } = constants.errno;
 
 type Accepted = (result: Handle | number) => void;
 
-/** A descriptor in reserve, for refusing clients when the process has no other. */
+/**
+ * A spare descriptor. If the process runs out of descriptors, this one is closed so that waiting
+ * clients can be accepted and then disconnected.
+ */
 let spare: number | Failure | undefined;
 
 function reserve(): void {
@@ -66,8 +69,9 @@ export class DirectListener {
 
   accept(): void {
     const { poller, system } = this.#sockets;
-    // Finding the queue empty is expensive, because the kernel first creates a socket. The number
-    // of attempts therefore grows only while the listener stays ready.
+    // An `accept` on an empty queue is expensive, because the kernel first creates a socket. The
+    // number of attempts therefore starts at 1, and doubles only if the listener was also ready in
+    // the previous poll.
     const isBurst = poller.round === this.#lastRound + 1;
     this.#lastRound = poller.round;
     this.#acceptsMax = isBurst ? Math.min(2 * this.#acceptsMax, acceptsMax) : 1;
@@ -101,7 +105,10 @@ export class DirectListener {
     this.#isSettled = false;
   }
 
-  /** Waiting clients would otherwise hang, and keep the event loop spinning. */
+  /**
+   * Accepts and closes waiting connections when the process is out of descriptors. Otherwise the
+   * clients would hang, and the listener would stay ready and keep the event loop spinning.
+   */
   #refuseWaiting(): void {
     const { system } = this.#sockets;
     if (spare !== undefined && !(spare instanceof Failure)) closeSync(spare);

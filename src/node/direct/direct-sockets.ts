@@ -6,8 +6,8 @@
  * The reads form one batch and the sends another. A long read or write makes its own system call,
  * because batching it would save less time than the extra copy takes.
  *
- * (1) The batch's memory holds one slot for each read, followed by a staging area for sends. Sends
- *     can happen while the reads are being delivered.
+ * (1) The batch's memory holds one slot for each read, followed by a staging area for sends. The
+ *     two are separate because a send can happen while the slots still hold undelivered input.
  * (2) After `stayMs`, control returns to the event loop, even if more sockets are ready.
  */
 import { shortReadBytesMax } from '../../platform/network.ts';
@@ -49,7 +49,7 @@ export class DirectSockets {
   readonly #sendResults = new Int32Array(operationsMax);
   #request: WriteRequest;
 
-  /** Throws if there is no epoll set. */
+  /** Throws if the epoll set cannot be created. */
   constructor(system: System, { internals, pipes, turn }: DirectGround, batch: Batch) {
     this.system = system;
     this.turn = turn;
@@ -64,7 +64,7 @@ export class DirectSockets {
     return this.#batch.name;
   }
 
-  /** Takes over the reading and writing of a handle that is doing neither. */
+  /** Takes over a handle's I/O. The handle must not be reading or writing at the time. */
   adopt(handle: Handle): Handle {
     const { fd = -1 } = handle;
     return handle instanceof DirectHandle || fd < 0 ? handle : new DirectHandle(this, fd, handle);
@@ -141,7 +141,7 @@ export class DirectSockets {
     if ((events & item.interest & writable) !== 0) item.writePending();
   }
 
-  /** Returns true if the handle may have input in a slot. */
+  /** Returns true if a batched read may have fetched input that the handle has not received yet. */
   hasReadAhead(handle: DirectHandle): boolean {
     return this.#readyCount > 0 && this.#ready.includes(handle);
   }
@@ -149,8 +149,9 @@ export class DirectSockets {
   // Sending.
 
   /**
-   * Sends the first `count` ranges, at most `operationsMax`, in order. No handle occurs twice or
-   * has pending output. A write that is incomplete or fails is reported to the handle's owner.
+   * Sends `ranges[i]` to `handles[i]` for the first `count` entries, in order. `count` is at most
+   * `operationsMax`. No handle may occur twice or have pending output. A write that is incomplete
+   * or fails is reported to the handle's owner.
    */
   sendAll(handles: readonly Handle[], ranges: readonly Uint8Array[], count: number): void {
     for (let from = 0; from < count; ) {
@@ -170,7 +171,10 @@ export class DirectSockets {
     }
   }
 
-  /** Sends writes from index `from` on in one system call. Returns the index after the last. */
+  /**
+   * Sends as many ranges as fit in one batch, starting at index `from`. Returns the index of the
+   * first range that was not included.
+   */
   #sendStaged(
     handles: readonly Handle[],
     ranges: readonly Uint8Array[],

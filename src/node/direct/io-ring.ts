@@ -1,4 +1,4 @@
-/** A batch on io_uring. */
+/** Implements `Batch` with io_uring. */
 import { Batch, operationsMax } from './batch.ts';
 import { type Pinned, type System, wouldBlock } from './system.ts';
 

@@ -2,11 +2,11 @@
  * An epoll set inside Node's event loop. The loop watches the set's descriptor like any other, so
  * nothing here ever waits, and timers, signals and messages are still served as usual.
  *
- * Node has no API for watching a descriptor. A pipe handle with an empty read buffer serves
- * instead: libuv then reports ENOBUFS whenever the descriptor is readable, and reads nothing.
+ * Node has no API for watching a descriptor, so the descriptor is opened as a pipe handle with an
+ * empty read buffer. libuv then reports ENOBUFS whenever it is readable, and reads nothing.
  *
- * (1) A descriptor that may have a duplicate, for example in another thread, is removed before it
- *     is closed. Closing alone would leave it in the set.
+ * (1) A descriptor that may have a duplicate, for example in another thread, is removed from the
+ *     set before it is closed. Closing alone would leave it in the set.
  */
 import type { Pipes } from '../io-threads/handle-pipe.ts';
 import type { Handle } from '../network/socket-internals.ts';
@@ -87,8 +87,8 @@ export class Poller<Item extends Watched> {
   }
 
   /**
-   * Stores the items that have events, and returns their number. They are looked up at once,
-   * because handling one event can close a descriptor and reuse its number.
+   * Stores the items that have events in `ready`, and returns their number. All items are looked up
+   * before any event is handled, because a handler can close a descriptor and reuse its number.
    */
   poll(ready: (Item | undefined)[]): number {
     const system = this.#system;

@@ -16,7 +16,10 @@ const message = Uint8Array.of(0, 255, 13, 10, 42);
 /** Reached only if nothing arrives; the test normally takes less than 1 ms. */
 const probeTimeoutMs = 2000;
 
-/** Returns the best backend that exists here, up to `wanted`, or undefined for libuv. */
+/**
+ * Opens direct sockets with the `wanted` backend. If io_uring is unavailable, tries aio instead.
+ * Returns undefined if libuv is to be used.
+ */
 export function openDirect(
   internals: SocketInternals,
   turn: Turn,

@@ -79,7 +79,8 @@ export function findSystem(): System | undefined {
 
 /**
  * Returns the free memory of the C heap to the kernel, if FFI and glibc are available. Compiling
- * the main script without a code cache leaves 50 MB there, which glibc would keep.
+ * the main script without a code cache leaves 50 MB of free memory in that heap, which glibc would
+ * otherwise keep.
  */
 export function trimCHeap(): void {
   withFfi((ffi) => {
@@ -103,7 +104,7 @@ function withFfi<T>(use: (ffi: Ffi) => T): T | undefined {
   }
 }
 
-/** An array with its address. Converting an array on each call would cost 100 ns. */
+/** An array with its address, which is cached because looking it up on each call costs 100 ns. */
 export interface Pinned {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
@@ -135,7 +136,8 @@ export class System {
 
   /** The address is valid as long as the result is referenced. */
   pin(bytes: Uint8Array): Pinned {
-    // Reading `buffer` first moves a small array out of the heap, where its address would change.
+    // A small array lives on V8's heap, where it can move. Reading `buffer` gives it a fixed
+    // address.
     const words = new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 2);
     return { bytes, words, address: this.#ffi.getRawPointer(bytes) };
   }
@@ -227,7 +229,7 @@ export class System {
     return this.#checked(this.#libc.epoll_create1(closeOnExec));
   }
 
-  /** Calls `epoll_ctl`. The descriptor is also the data of its events. */
+  /** Calls `epoll_ctl`. Stores `fd` as the event's user data, which `descriptorAt` returns. */
   control(poll: number, operation: number, fd: number, events: number): number {
     const { address, words } = this.#argument;
     words[0] = events;
@@ -266,8 +268,9 @@ export class System {
 }
 
 /**
- * V8 can overwrite `errno` before it is read, for example in a garbage collection. An error
- * therefore counts only if a second attempt confirms that the socket is broken.
+ * Chooses the result of a failed read or write that was retried. V8 can overwrite `errno` before it
+ * is read, for example in a garbage collection. The first `error` therefore counts only if the
+ * second result, `again`, confirms that the socket is broken.
  */
 function confirmed(error: number, again: number): number {
   return again > 0 || again === wouldBlock ? again : error;

@@ -1,13 +1,14 @@
 /**
- * The open connections of an HTTP listener: their limit, and the order of their requests.
+ * Tracks the open connections of an HTTP listener. Limits their number, and runs the requests of
+ * each connection one at a time.
  *
  * `node:http` starts all pipelined requests of a read at once and keeps every response in memory.
- * One packet could then ask for thousands of scrapes, so requests are queued here.
+ * One packet could then ask for thousands of metrics scrapes, so requests are queued here.
  */
 import type { Socket } from 'node:net';
 import type { HttpLimits } from './limits.ts';
 
-/** A request's use of its connection. */
+/** The callbacks through which a request reports its progress to its connection. */
 export interface RequestTurn {
   /** The request is complete, and the connection no longer counts as idle. */
   received(): void;

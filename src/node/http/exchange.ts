@@ -1,4 +1,7 @@
-/** One HTTP request and its response: reads the body within the limits, then calls the site. */
+/**
+ * One HTTP request and its response. Reads the body within the limits, then passes the request to
+ * its handler, the `HttpSite`.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type {
   HttpBody,
@@ -102,7 +105,8 @@ export class HttpExchange implements HttpReply {
   }
 
   /**
-   * After a refusal the rest is discarded: closing would reset the connection and lose the error.
+   * Buffers a piece of the body. Once the request is refused, the rest of the body is read and
+   * discarded. Closing instead would reset the connection, and the client could miss the response.
    */
   #take(piece: Buffer, bytesMax: number, refuse: () => void): void {
     if (!this.#mayRespond) return;

@@ -91,7 +91,7 @@ function serve(server: Server, { at, options, site }: Served, done: Done<Listeni
   server.on('request', take(false));
   server.on('checkContinue', take(true));
   let isListening = false;
-  // Once it listens, an error is a failed `accept`, and the server continues.
+  // Once the server is listening, an error means that an `accept` failed, and can be ignored.
   server.on('error', (error) => {
     if (!isListening) done(failureOf(error));
   });

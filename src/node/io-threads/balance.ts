@@ -1,7 +1,8 @@
 /**
  * Moves connections between the main thread and the I/O threads as the load changes. Under light
- * load the main thread serves them itself, which has lower latency. When it is busy, a few move to
- * I/O threads at each check. They move back after it has been idle for a while.
+ * load the main thread serves them itself, which has lower latency. When the main thread is busy, a
+ * few connections move to I/O threads at each check. They move back after the main thread has been
+ * idle for a while.
  *
  * (1) The check runs at the end of an event loop turn, so it does not wake an idle server. A timer
  *     is used only until the threads are started.

@@ -11,7 +11,7 @@
  *
  * (1) Node creates accepted pipes without IPC support, so a second pipe is opened on the same
  *     descriptor. Both are kept until the process exits, because closing either would close the
- *     descriptor of the other.
+ *     descriptor that they share.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -4,9 +4,9 @@
  *     write ──▶ ring ──▶ I/O thread ──▶ kernel
  *       └──▶ #left: the caller's ranges, queued while the window or the ring is full
  *
- * (1) The ring copies what it accepts, so the caller may reuse that range. At most `windowBytes`
- *     are in flight in addition to the kernel's buffers. At that limit, the I/O thread is asked to
- *     report when they have been written.
+ * (1) The ring copies the bytes that it accepts, so the caller may reuse that range. At most
+ *     `windowBytes` (the window) may have entered the ring without having reached the kernel. When
+ *     the window is full, the I/O thread is asked to report once it has written everything.
  * (2) Data that the I/O thread reported before it learned of a pause is kept until `resume`.
  */
 import { latin1 } from '../../base/bytes.ts';
@@ -34,7 +34,7 @@ export interface Left {
 /** The state that moves with a connection to another thread. */
 export interface CarriedState {
   readonly handle: Handle;
-  /** Unsent output. `kept` is the input that was received while paused. */
+  /** `ranges` is the unsent output, and `kept` is the input that was received while paused. */
   readonly ranges: readonly Left[];
   readonly kept: readonly Uint8Array[];
   readonly isEnding: boolean;
@@ -312,7 +312,8 @@ export class IoThreadConnection implements Connection {
   }
 
   /**
-   * Requests the handle back. `home` receives it, unless output is pending or the socket closes.
+   * Asks the I/O thread to return the socket's handle, and passes it to `home`. `home` is not
+   * called if output is pending or the socket closes.
    */
   leave(home: (rest: CarriedState) => void): void {
     if (!this.#isOpen || this.#isGone || this.#leftBytes > 0 || this.#home !== undefined) return;

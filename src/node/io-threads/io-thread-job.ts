@@ -1,9 +1,10 @@
 /**
  * The code of an I/O thread. It reads and writes sockets and leaves everything else to the main
- * thread. In each turn it writes received data to the report ring and executes the order ring. It
- * then sleeps until a socket or the main thread wakes it.
+ * thread. In each turn it writes received data to the report ring, and carries out the main
+ * thread's instructions from the order ring (see `port.ts`). It then sleeps until a socket or the
+ * main thread wakes it.
  *
- * (1) While the report ring is full, each socket is paused after the read that found it full.
+ * (1) While the report ring is full, each socket is paused after its next read.
  */
 
 import type { TLSSocket } from 'node:tls';

@@ -1,5 +1,6 @@
 /**
- * The main thread's side of an I/O thread and the connections that it serves.
+ * The main thread's side of an I/O thread and the connections that it serves. The main thread sends
+ * records called orders, and the I/O thread sends records called reports (see `port.ts`).
  *
  * (1) An ID identifies one connection from its `open` order until the I/O thread reports it closed.
  *     All other records for that connection come between the two, in order.

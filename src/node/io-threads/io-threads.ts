@@ -100,7 +100,7 @@ export class IoThreadPool implements Exchange {
         worker.terminate();
       }
     });
-    // Must follow `on('message')`, because adding that listener references the worker again.
+    // Must follow `on('message')`, because adding that listener undoes `unref`.
     worker.unref();
     worker.on('error', (error) => {
       why = error.message;

@@ -9,10 +9,10 @@
  * (1) Positions only increase, modulo 2^32. Published data does not change until the reader has
  *     freed it.
  * (2) A reader sets its sleep flag and then checks for data again; a writer publishes and then
- *     checks the flag. One of them therefore always sees the other. A writer that waits for space
- *     uses the same protocol.
- * (3) When the ring is full, mandatory records are queued in the writer's own memory. Other records
- *     are refused until that queue is empty.
+ *     checks the flag. Either the reader sees the data or the writer sees the flag, so no wake-up
+ *     is lost. A writer that waits for space uses the same protocol.
+ * (3) When the ring is full, mandatory records (`force`) are queued in the writer's own memory.
+ *     Other records (`write`) are refused until that queue is empty.
  */
 import { copyBytes } from '../../base/bytes.ts';
 

@@ -87,7 +87,7 @@ export class Served implements ConnectionHandler {
 
   // Orders from the main thread.
 
-  /** The range may be reused after this turn, unless `lose` was called for it. */
+  /** The caller may reuse the range after this turn, unless `IoThread.lose` was called for it. */
   send(bytes: Uint8Array, start: number, end: number): void {
     this.#sentBytes = (this.#sentBytes + end - start) | 0;
     this.#write(bytes, start, end);

@@ -26,8 +26,8 @@ import {
 } from './socket-internals.ts';
 
 /**
- * Upper bound for a write that is held back until the end of the turn. Sockets usually accept this
- * much at once.
+ * The maximum size of a write that is held back until the end of the turn. Sockets usually accept
+ * this many bytes at once.
  */
 const waitingBytesMax = 64 * 1024;
 
@@ -40,7 +40,7 @@ export class HandleConnection implements Connection, Owner {
   readonly descriptor: number;
   readonly #handle: Handle;
   readonly #internals: SocketInternals;
-  /** How many bytes of the inbox one read may fill. */
+  /** The read window: how many bytes of the shared receive buffer (the inbox) one read may fill. */
   #windowBytes: number;
   /** The number of writes that the kernel has not fully accepted. */
   #writesPending = 0;
@@ -56,8 +56,8 @@ export class HandleConnection implements Connection, Owner {
   staysHalfOpen = false;
   /**
    * Receives all short reads except the first. The first goes through `read`, so that V8 has seen
-   * that call before it optimizes `onread`. Otherwise V8 would recompile `onread` into slower code
-   * when the first connection closes.
+   * `onread` call `read` before it optimizes `onread`. Otherwise that call would first occur when a
+   * connection closes, and V8 would recompile `onread` into slower code.
    */
   #take: TakeShortRead | undefined;
   #failure: Failure | undefined;
@@ -113,7 +113,10 @@ export class HandleConnection implements Connection, Owner {
     this.#reportClosed();
   }
 
-  /** Handles a read that filled the window. Yields, or Node would read up to 32 times in a row. */
+  /**
+   * Handles a read that filled the window. Then yields to the event loop, because Node would
+   * otherwise read this socket up to 32 times in a row.
+   */
   #readMuch(): Uint8Array | undefined {
     if (!this.#isOpen) return undefined;
     const { bytes, window } = this.#internals.inbox;
@@ -248,9 +251,10 @@ export class HandleConnection implements Connection, Owner {
   }
 
   /**
-   * Reports the close. For a peer's close this is called immediately, because Node's callback runs
-   * only after all reads of the turn. Those reads could otherwise serve a client that has gone, for
-   * example by popping a job for a blocked worker.
+   * Tells the handler that the connection is closed. If the peer closed it, this is called
+   * immediately, because Node's close callback runs only after all reads of the turn. A command in
+   * one of those reads could otherwise serve the departed client: a push, for example, would hand
+   * its element to that client's BLPOP.
    */
   #reportClosed(): void {
     const { handler } = this;

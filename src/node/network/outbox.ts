@@ -2,8 +2,8 @@
  * Collects a batch of writes and sends them back to back.
  *
  * A system call leaves the TLB cold, and preparing a write touches about a dozen pages (session,
- * writer, buffers). All writes are therefore prepared first, with as little work as possible
- * between the system calls (docs/internals/network.md).
+ * writer, buffers). All writes are therefore prepared first, so that as little work as possible
+ * remains between the system calls (docs/internals/network.md).
  *
  * (1) A range must not change until it has been sent; see platform/network.ts (7).
  * (2) Writes are sent in the order in which they were added.

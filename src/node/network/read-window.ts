@@ -7,7 +7,10 @@
  * (1) Only reads that fill the window are measured; short reads have no overhead.
  */
 
-/** The window doubles after a full read faster than this, and halves above `tooLongMs`. */
+/**
+ * The window doubles if processing a read that filled it takes less time than this, and halves if
+ * it takes longer than `tooLongMs`.
+ */
 const longEnoughMs = 1;
 const tooLongMs = 4;
 const bytesMin = 4096;

@@ -51,7 +51,7 @@ export interface Handle {
 }
 
 export interface Owner {
-  /** Receives the length of a read, or a negative error number. Its result is that of `onread`. */
+  /** Receives the length of a read, or a negative error number. May return a new read buffer. */
   read(length: number): Uint8Array | undefined;
   /** Called if a write from the outbox is incomplete (`result` is its request) or has failed. */
   wasCut(range: Uint8Array, result: WriteRequest | number): void;
@@ -292,8 +292,9 @@ export function descriptorOf(server: Server): number {
 }
 
 /**
- * Closes a listening server and drops its callbacks. Minor garbage collections retain the handle
- * and everything that it references, which in a test would be every server that was started.
+ * Closes a listening server and drops its callbacks. A minor garbage collection does not free the
+ * handle or anything that it references. In a test, the callbacks would therefore keep every server
+ * that was started in memory.
  */
 export function closeListener(server: Server): void {
   const listener = (server as unknown as { _handle: Record<string, unknown> | null })._handle;

@@ -13,8 +13,8 @@ import {
 import { type ClusterOutcome, ClusterStage, type ClusterTrace } from './stage.ts';
 
 /**
- * Every seed that is a multiple of this uses the `addresses` profile. That profile is not drawn at
- * random, so that the other seeds keep their scenarios.
+ * Every seed that is a multiple of this uses the `addresses` profile. Adding that profile to the
+ * random choice instead would change the scenarios of the other seeds.
  */
 const addressSeedPeriod = 7;
 

@@ -35,7 +35,7 @@ export class Mover {
     this.#members = members;
   }
 
-  /** Returns true if commands for the slot are still pending, even if both ends have closed it. */
+  /** Returns true while the migration has commands pending, even if the slot is no longer open. */
   isMoving(slot: number): boolean {
     return this.#slots.has(slot);
   }
@@ -60,7 +60,8 @@ export class Mover {
   move(slot: number, from: ClusterMember, to: ClusterMember): void {
     const [fromId, toId] = [this.#idOf(from), this.#idOf(to)];
     if (fromId === '' || toId === '' || this.#slots.has(slot)) return;
-    // (2) also covers a migration that was interrupted: some keys are still on its target.
+    // Invariant (2) also applies after an interrupted migration, because some keys are still on
+    // that migration's target.
     const target = from.cluster?.slots.migratingTo.get(slot);
     if (target !== undefined && target.id !== toId) return;
     this.#slots.add(slot);

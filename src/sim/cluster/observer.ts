@@ -79,7 +79,10 @@ export class ClusterObserver {
   readonly #linked = new Set<ClusterMember>();
   /** Members of `#synced` that have neither restarted nor changed their primary since the sync. */
   readonly #loyal = new Set<ClusterMember>();
-  /** For each node, the lowest number of voters that it has known since it last sent packets. */
+  /**
+   * For each node, the lowest number of voters that it has known of since it last sent packets. A
+   * voter is a primary with slots.
+   */
   readonly #voters: (number | undefined)[] = [];
   /** The machine that has sent a packet since the last check. */
   #speaker: Machine | undefined;
@@ -117,7 +120,8 @@ export class ClusterObserver {
   }
 
   #checkEpoch({ currentEpoch, sender }: Header, atUs: number): void {
-    // Within a turn, packets are sent connection by connection, not in order of creation.
+    // Within a turn, packets are sent connection by connection, not in order of creation. A lower
+    // epoch is therefore a violation only if it is sent in a later turn.
     const before = this.#epochs.get(sender) ?? { epoch: 0, atUs };
     if (currentEpoch < before.epoch && before.atUs < atUs) {
       const text = `${sender.slice(0, 8)} announces epoch ${currentEpoch} after ${before.epoch}`;
@@ -231,7 +235,10 @@ export class ClusterObserver {
     return this.#loyal.has(member) && member.syncRecord.state !== 'flushed';
   }
 
-  /** I31. A node detects unreachable peers in its tick, which a short pause may delay. */
+  /**
+   * Checks I31. A node detects unreachable peers in its periodic tick, which a short pause may
+   * delay, so the silence is measured up to the latest tick.
+   */
   #checkWrite({ name, server }: ClusterMember, cluster: Cluster): void {
     const { members, myself, settings, ticks } = cluster;
     const nowMs = server?.cluster?.nowMs ?? 0;

@@ -9,8 +9,9 @@
  *
  * (1) The time counts from the latest start or end of a fault, since either may restart the
  *     failover.
- * (2) A recent vote concerning the same primary, or a split vote, adds four node timeouts (at least
- *     four seconds). This is allowed once.
+ * (2) The election may have to be repeated if the vote is split, or if a node has recently voted on
+ *     replacing the same primary. One repeat is allowed, which adds four node timeouts (at least
+ *     four seconds).
  * (3) One slot per shard is checked. If any shard has lost its data permanently, no slot is served
  *     (`cluster-require-full-coverage`).
  */

@@ -27,8 +27,8 @@ const voteUs = 1_000_000;
 const gossipUs = 300_000;
 const outageUs = 200_000;
 /**
- * With fewer voters, the others are not a majority when one fails, so it cannot be replaced
- * (docs/operations/cluster.md).
+ * A failed primary can be replaced only if the remaining voters are a majority, which requires at
+ * least this many voters (docs/operations/cluster.md).
  */
 const votersMin = 3;
 
@@ -147,7 +147,10 @@ export class RecoveryChecks {
     runs(() => world.nowUs > saidUs + gossipUs, handoverUsMax);
   }
 
-  /** Each takeover needs a new epoch, or the other nodes reject it. */
+  /**
+   * A replica takes over without votes, and then its former primary does the same. Each takeover
+   * needs a new epoch, or the other nodes reject it.
+   */
   #seize(): boolean {
     const { members, observer, tell } = this.#course;
     const [leader] = this.#leaders();

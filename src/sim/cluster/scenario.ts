@@ -10,10 +10,10 @@ import type { JobState } from '../../cluster/slot-migration/job.ts';
 export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failovers'] as const;
 /**
  * Profiles that must be requested by name:
- * - `handovers`: atomic slot migrations, with a fault on one end at some step.
+ * - `handovers`: atomic slot migrations, with a fault on the source or the target at some step.
  * - `rushes`: several replicas get CLUSTER FAILOVER at once, and their primary may hang.
- * - `losses`: nodes are partitioned with their writes while their slots are reassigned. No node
- *   restarts.
+ * - `losses`: nodes that have accepted writes are partitioned while their slots are reassigned. No
+ *   node restarts.
  * - `confirmed`: writes are semi-synchronous and persisted. If not all replicas must acknowledge,
  *   only one node fails at a time.
  * - `addresses`: nodes restart at new or reused addresses. Some seeds also choose this profile.
@@ -213,9 +213,9 @@ export function clusterScenarioOf(
 }
 
 /**
- * One replica keeps acknowledging the writes of a primary that is partitioned from the other
- * shards. The node timeout is the long default, since otherwise the primary would stop accepting
- * writes before the election ends.
+ * Builds a scenario in which one replica keeps acknowledging the writes of a primary that is
+ * partitioned from the other shards. It uses the default node timeout of 15 s. With a short
+ * timeout, the primary would stop accepting writes before the election ends.
  */
 function withApart(random: Prng, scenario: ClusterScenario): ClusterScenario {
   const nodeTimeoutMs = 15 * second;

@@ -164,7 +164,7 @@ export class ClusterStage {
     const files = nodesFiles(members, this.#scenario, world.forkRandom());
     for (const [i, member] of members.entries()) member.boot(files[i]);
     this.#run(() => members.every(({ server }) => server !== undefined), foundUsMax);
-    // Skip the start-up delay, since no other node can own their slots.
+    // Skip the nodes' start-up delay. In a new cluster, no other node can have taken their slots.
     for (const { cluster } of members) if (cluster !== undefined) cluster.health.isNew = true;
     const isReady = this.#runSlowly(
       () => observer.convergenceProblem(members) === undefined,
@@ -458,7 +458,10 @@ export class ClusterStage {
     });
   }
 
-  /** Whether no node restarts, in which case every lost write must be in a ledger. */
+  /**
+   * True if no node restarts. Every lost write must then be in the ledger of some node, the files
+   * in which it records the writes that it had to discard.
+   */
   get #keepsMemory(): boolean {
     const { profile } = this.#scenario;
     return profile === 'partitions' || profile === 'losses';

@@ -41,7 +41,10 @@ interface State {
 const second = 1_000_000;
 const directory = '/appendonlydir';
 const manifestPath = `${directory}/appendonly.aof.manifest`;
-/** A write waits at most two seconds for an fsync, and the next fsync is a second later (I20). */
+/**
+ * The loss that I20 allows: a write waits at most two seconds for a running fsync, and the next
+ * fsync follows a second later.
+ */
 const forgottenUsMax = 3.1 * second;
 /** A write may be postponed for two seconds while an fsync is in progress. */
 const putOffUsMax = 2.2 * second;

@@ -51,8 +51,8 @@ const usPerMs = 1000;
 /** Longer than any request may block. */
 const timeoutUs = 5_000_000;
 /**
- * A margin for network latency, and because lag is measured in whole seconds and only once a
- * second.
+ * The tolerance of the lag check. It allows for network latency, and for the server measuring lag
+ * in whole seconds and only once a second.
  */
 const lagToleranceMs = 2300;
 

@@ -1,6 +1,6 @@
 /**
- * Validates a replication stream (I7, I8). It must consist of complete units, with MULTI and EXEC
- * paired and not nested, and of commands that do not depend on randomness, a clock or a client.
+ * Validates a replication stream (I7, I8). Every command must be complete, and MULTI and EXEC must
+ * be paired and not nested. No command may depend on randomness, a clock or a client.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';

@@ -35,20 +35,20 @@ const lastBytes = 64;
 
 export class Journal {
   readonly member: Member;
-  /** Number of full syncs that it has received. */
+  /** The number of full syncs that the server has received. */
   fullSyncs = 0;
   readonly #stage: Stage;
   #linesRead = 0;
-  /** The replication ID and offset of its latest PSYNC. */
+  /** The replication ID and offset of the server's latest PSYNC. */
   #asked: readonly [id: string, offset: number] | undefined;
-  /** When it last had a replica or was one, in virtual time. */
+  /** The virtual time at which the server last had a replica or was a replica itself. */
   #followedUs = 0;
   #blockedBefore = false;
   #transfer: Transfer | undefined;
-  /** It has not synchronized since it was started. */
+  /** True if the server has not synchronized since it was started. */
   #isFresh = false;
   #heard = 0;
-  /** When it began waiting for its replicas at shutdown. */
+  /** When the server began waiting for its replicas at shutdown. */
   #endsSinceUs = 0;
 
   constructor(member: Member, stage: Stage) {
@@ -72,7 +72,7 @@ export class Journal {
     if (line.includes('(request ')) {
       const [, id = '', offset] = asking.exec(line) ?? [];
       const isAhead = Number(offset) - 1 > (member.follows?.server?.replication.offset ?? 0);
-      // A replica that is ahead of its primary has diverged.
+      // A replica that is ahead of its primary has diverged, so a full sync is expected.
       this.#asked = isAhead ? undefined : [id, Number(offset)];
     } else if (line.includes('Full resync from master: ')) {
       this.fullSyncs++;

@@ -1,6 +1,7 @@
 /**
- * Inspects every server after every event, maintains the oracle of replication histories, and
- * reports violated invariants. They are numbered as in docs/internals/simulation.md.
+ * Inspects every server after every event, maintains the expected replication histories
+ * (`streams.ts`), and reports violated invariants. The invariants are numbered as in
+ * docs/internals/simulation.md.
  *
  * (1) The observer only reads a server's replication ID, offset, backlog and data set. It changes
  *     nothing and draws no random numbers.
@@ -191,8 +192,8 @@ export class Observer {
   compareData(member: Member, server: Server): void {
     const { replication } = server;
     const { backlog, stream } = this.lastSeenOf(member);
-    // Without a backlog it has no position, and in the middle of a turn its data is ahead of its
-    // offset.
+    // A server without a backlog has no position. In the middle of a turn, its data may be ahead of
+    // its offset. Neither state can be compared.
     if (backlog === undefined || backlog !== replication.history.backlog) return;
     if (stream === undefined || replication.stream.length > 0) return;
     const position = positionOf(stream, replication.history.offset);

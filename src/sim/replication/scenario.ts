@@ -35,7 +35,10 @@ export interface CallerPlan {
   readonly requests: number;
   readonly pipelineMax: number;
   readonly restMsMax: number;
-  /** Aligns requests to multiples of this, so that they coincide with each other and with ticks. */
+  /**
+   * Aligns requests to multiples of this, so that they coincide with each other and with the
+   * servers' periodic ticks.
+   */
   readonly beatMs: number;
 }
 

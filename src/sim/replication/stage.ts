@@ -281,7 +281,8 @@ export class Stage implements SharedState {
   /** Replaces the primary with the replica that has the highest offset, and repoints the others. */
   #promote(how: 'kill' | 'crash' | 'switch', forMs: number): void {
     const before = this.primary;
-    // To lose nothing, wait until the previous promotion has completed.
+    // The `promotion` profile must lose no write, so skip this promotion if the previous one has
+    // not completed.
     if (this.#scenario.profile === 'promotion' && !this.#areAllAt(this.#promotedAt)) return;
     if (how !== 'switch') this.#end(before, how, forMs);
     const furthest = this.#furthest(before);

@@ -1,12 +1,13 @@
 /**
- * The oracle of replication histories. For each replication ID, it records the bytes that the owner
- * wrote and where the stream branched from its parent.
+ * The expected replication histories, against which servers are checked. Each replication ID has a
+ * stream, whose owner is the primary that writes to it. A stream records the bytes that its owner
+ * wrote and where it forked from its parent.
  *
  *     aaaa  0 ──────────── 1000 ─────────▶          parent of bbbb: aaaa at 1000
  *                            └── bbbb ──────▶
  *
- * (1) A position is a stream and an offset. At or before the fork it belongs to the parent, so
- *     `positionOf` returns the same result for every ID that shares that point in history.
+ * (1) A position is a stream and an offset. A position at or before the fork belongs to the parent,
+ *     so `positionOf` returns the same result for every ID that shares that point in history.
  * (2) Only the owner supplies a stream's bytes. What other servers apply is compared with them.
  */
 
@@ -20,7 +21,7 @@ export interface StreamPosition {
 
 export class Stream {
   readonly id: string;
-  /** The server run that appends to it. */
+  /** The server that appends to this stream, and which of its runs (`Member.life`). */
   readonly owner: string;
   readonly parent: StreamPosition | undefined;
   readonly number: number;
@@ -29,7 +30,7 @@ export class Stream {
   end: number;
   /** Whether it is fully known, starting from an empty data set or from its fork. */
   isWhole = true;
-  /** Whether `from` is where a unit begins. */
+  /** Whether a command or a transaction begins at offset `from`. */
   beginsWithUnit = true;
   #bytes = new Uint8Array(bytesMin);
 

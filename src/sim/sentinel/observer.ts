@@ -48,7 +48,10 @@ interface Watching {
   readonly sinceMs: number;
 }
 
-/** Tolerance for an early retry, as an attempt's start time has up to a second of random delay. */
+/**
+ * Tolerance for a retry that seems early: Sentinel adds up to a second at random to the start time
+ * that it records for a failover attempt.
+ */
 const desyncMs = 1000;
 /** Allows for the gap between the last reply and the next PING, and for reconnecting. */
 const noticeMs = 5000;
@@ -249,8 +252,8 @@ export class Observer {
       // A replica with an unanswered INFO may be hung, and is not waited for.
       const isReported = isFresh(infoMs) && infoMs >= other.infoAskedMs;
       const isFit = isThere && isReported && linkDownMs <= freshMs && priority !== 0 && isOwn;
-      // While the primary is fenced, the offset takes precedence over the priority; I53 checks
-      // that.
+      // While replicas are fenced (src/sentinel/fence.ts), the offset takes precedence over the
+      // priority. I53 checks that, so only replicas at the same position are compared here.
       const isAsFar = positionOf(other) === positionOf(chosen);
       if (isFit && (primary.fence === undefined || isAsFar) && isBetter(other, chosen)) {
         this.report('I52', `${key}: ${chosen.name} is chosen, ${other.name} is better`);
@@ -278,8 +281,8 @@ export class Observer {
     if (state.isTilted && sentinel.isPrimaryDown(address.ip, serverPort, 0, '*').isDown) {
       this.report('I50', `${key}: reports the primary as down in TILT mode`);
     }
-    // Restart the timer after a restart, a switch, a pause or TILT. Two switches in one event may
-    // lead back to the same address, but not to the same contact.
+    // Restart the timer after a restart, a switch of primary, a pause or TILT. Switches are
+    // detected by the `contact` object, as two in one event may lead back to the same address.
     const since = this.#watching.get(key);
     const isSame = since?.life === sentinel && since.contact === primary.contact;
     if (!isSame || state.isTilted || machine.isPaused) {

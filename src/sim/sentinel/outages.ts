@@ -98,8 +98,9 @@ export class Outages {
     const replicas = shard.servers.filter(({ machine, server }) => {
       return reportedPrimary.has(machine.address) && server?.replication.isReplica === true;
     });
-    // It is a handover only if the demoted server replicates from the new primary, and all these
-    // Sentinels know that server. An unknown one might belong to another group.
+    // A demotion counts as a handover only if the demoted server replicates from the new primary
+    // and all these Sentinels know the new primary. A server that they do not know might belong to
+    // another group.
     const hasHandedOver = replicas.every(({ follows }) => {
       const successor = shard.servers.find(({ machine }) => machine.address === follows);
       const isKnown = able.every(({ node }) => {
@@ -138,6 +139,7 @@ function hasData({ servers }: Shard, member: DataMember): boolean {
   if (state === 'flushed') return false;
   // It has received writes or messages, or produced them as a primary.
   if (member.hasKeys || member.server?.replication.offset !== 0) return true;
-  // An empty replica of an empty primary is complete, but must not replace data.
+  // An empty replica that has synced with an empty primary has all the data. It does not count if
+  // another server has keys, which promoting it would erase.
   return state === 'synced' && !servers.some(({ hasKeys }) => hasKeys);
 }

@@ -104,8 +104,8 @@ const second = 1000;
 const stepsMax = 10;
 const rushesMax = 4;
 /**
- * Longer than any election in progress, so that a Sentinel that has lost its state cannot vote
- * twice in one epoch.
+ * The minimum downtime of a Sentinel that loses its state. It outlasts any election in progress, so
+ * that the Sentinel cannot vote twice in one epoch.
  */
 const renewalMsMin = 11 * second;
 

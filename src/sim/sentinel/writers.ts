@@ -3,10 +3,11 @@
  *
  *   I53  every acknowledged write exists, or is in a ledger of lost writes
  *
- * (1) A ledger entry is not enough if no member ever hung, or if all replicas had to acknowledge
- *     the write (`repl-sync-replicas`). If k replicas had to acknowledge it, the write must exist
- *     unless more than k servers were unavailable at once. A server with priority 0 always counts
- *     as unavailable.
+ * (1) In these cases the write must exist, and a ledger entry is not enough:
+ *     - No member ever hung.
+ *     - All replicas had to acknowledge the write (`repl-sync-replicas`).
+ *     - k replicas had to acknowledge it (k > 0), and at most k servers were unavailable at once. A
+ *       server with priority 0 always counts as unavailable.
  */
 import { RequestClient } from '../cluster/request-client.ts';
 import type { DataMember, Group, SentinelMember, Shard } from './group.ts';
