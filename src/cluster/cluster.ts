@@ -181,8 +181,8 @@ export class Cluster {
 
   /**
    * Like `changed`, but also fsyncs. Used for state that must survive a power failure: epochs,
-   * votes, the role and new slots. Other nodes would otherwise wait for this node to serve a slot
-   * that it has forgotten.
+   * votes, the role and newly assigned slots. If this node forgot such a slot, the other nodes
+   * would still expect it to serve that slot.
    */
   changedDurably(): void {
     this.#isUnsynced = true;

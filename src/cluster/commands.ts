@@ -68,7 +68,7 @@ export function clusterFamily(service: () => ClusterService | undefined): Comman
       session.readsReplicas = is;
       reply.ok();
     };
-    // Without cluster mode, only clients that a replica would redirect may use the command.
+    // Without cluster mode, the command is allowed only after CLIENT CAPA redirect.
     return (ctx) => (ctx.session.takesRedirects ? set(ctx) : inCluster(set)(ctx));
   };
   return family(clusterRows, {
@@ -166,7 +166,7 @@ function orders(give: (ctx: Context, operator: Operator) => string | undefined):
   };
 }
 
-/** Like `orders`, but propagates FLUSHALL if a replica has become an empty primary. */
+/** Like `orders`, but propagates FLUSHALL if the command made this replica an empty primary. */
 function empties(give: (ctx: Context, operator: Operator) => string | undefined): Act {
   return (ctx, service) => {
     const { myself } = service.cluster;
@@ -238,7 +238,8 @@ function setSlot(ctx: Context, service: ClusterService): void {
   orders((_ctx, operator) => {
     const refusal = operator.setSlot(slot, order);
     if (refusal === undefined || !isTold) return refusal;
-    // Gossip will supply what we are missing. Later replicated commands do not depend on this one.
+    // The command probably names a node that we do not know yet, and gossip will bring us up to
+    // date. Skipping it is safe, because later replicated commands do not depend on it.
     cluster.log('notice', `Ignoring the primary's command for slot ${slot}: ${refusal}`);
     return undefined;
   })(ctx, service);
@@ -304,8 +305,8 @@ function countReports({ args, reply }: Context, { cluster }: ClusterService): vo
 }
 
 /**
- * On a replica without cluster mode, ignores the failover request that its primary sends when it
- * shuts down.
+ * A primary that shuts down sends CLUSTER FAILOVER to its replicas. Wraps `handler` so that a
+ * replica without cluster mode ignores that request.
  */
 function unlessStandaloneReplica(
   service: () => ClusterService | undefined,

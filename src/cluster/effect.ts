@@ -30,7 +30,7 @@ export type Effect =
   /** Pauses writing clients for at most `forMs`. */
   | { readonly do: 'pause'; readonly forMs: number }
   | { readonly do: 'unpause' }
-  /** Saves local writes to these slots, which their new owner may not have. */
+  /** Keeps a copy of our writes to these slots, because their new owner may not have them. */
   | { readonly do: 'saveWrites'; readonly slots: readonly number[] }
   /** Deletes the keys of slots that now belong to another node. */
   | { readonly do: 'deleteKeys'; readonly slots: readonly number[] }
@@ -74,7 +74,7 @@ export interface Settings {
   readonly busPort: number;
   readonly hostname: string;
   readonly humanName: string;
-  /** Address views in serialized form. */
+  /** The value of `cluster-announce-views`: addresses for specific client networks (views.ts). */
   readonly views: string;
 }
 

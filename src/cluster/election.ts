@@ -22,7 +22,7 @@ import { electionMs, votePauseMs } from './voter.ts';
 const delayMs = 500;
 const delayJitterMs = 500;
 const rankMs = 1000;
-/** Time for the delays before a sibling's first and second elections, and for the voting. */
+/** Allowance for a sibling's delays before its two elections, and for the voting. See (3). */
 const secondElectionMs = 5000;
 /** Time within which any node that grants a vote is expected to reply. */
 const answerMs = 500;
@@ -224,8 +224,8 @@ export class Election {
 
   /**
    * Returns how long to wait after a lost election. The nodes that voted for us refuse to vote
-   * again for a while, and a refusal costs a whole election. So we wait for them unless the
-   * remaining voters form a quorum.
+   * again for a while, and asking them too early would waste another election. So we wait until
+   * they can vote again, unless the other voters alone form a quorum.
    */
   #pauseMs(): number {
     const { health, members, nowMs } = this.#cluster;
@@ -264,7 +264,8 @@ export class Election {
     const attempt = this.#attempt;
     const counts = attempt !== undefined && attempt.epoch !== 0 && epoch >= attempt.epoch;
     if (!counts) return;
-    // A new primary's vote can arrive before we learn of its promotion.
+    // Record the vote even if the sender is not a voter in our view. It may be a new primary whose
+    // promotion we have not heard of yet.
     attempt.spent.add(voter);
     attempt.votedMs = cluster.nowMs;
     if (!voter.isVoter) return;

@@ -1,7 +1,8 @@
 /**
  * A replica does not acknowledge semi-synchronous writes from a primary that is marked as failed.
- * That primary may be alive, partitioned only from the other shards, and still accepting writes. A
- * write that we acknowledge while a sibling wins the election would be missing on the winner.
+ * That primary may be alive, partitioned only from the other shards, and still accepting writes. If
+ * we acknowledged a write while a sibling (another replica of that primary) was winning the
+ * election, the new primary could lack that write.
  *
  * (1) This state is called the fence. It is raised before we announce our offset to the siblings.
  *     Any sibling at or past that offset therefore has every write that we acknowledged.

@@ -151,7 +151,7 @@ export class Gossip {
     const address = this.#addressOf(entry);
     const isUseful = node.isPfailOrFail && (entry.flags & nodeFlags.noAddress) === 0;
     if (!isUseful || address.host === '' || isSameAddress(address, node.address)) return;
-    // A node that is talking to us reports its own address, and the gossip may be stale.
+    // If the node has contacted us recently, trust the address that it reported over the gossip.
     const isActive = cluster.nowMs - node.dataReceivedMs < cluster.settings.nodeTimeoutMs / 2;
     if (!isActive || node.is(nodeFlags.noAddress)) members.relocate(node, address);
   }

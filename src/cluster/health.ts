@@ -1,6 +1,6 @@
 /**
  * The cluster state as this node sees it. The state is ok if every slot has an owner that has not
- * failed and a majority of the voters is reachable.
+ * failed and a majority of the voters (the primaries with slots) is reachable.
  *
  * (1) A primary that rejoins from a minority partition waits before it serves clients. Another node
  *     may have taken over its slots and needs time to announce that.

@@ -5,7 +5,7 @@
  *   MEET ──▶ handshake under a random ID ──▶ the reply carries the real ID ──▶ member
  *
  * (1) Gossip cannot re-add a forgotten node for `banMs`. MEET re-adds it immediately.
- * (2) `all` holds the values of the map, in insertion order.
+ * (2) `all` holds the values of `#nodes`, in insertion order.
  */
 import type { Cluster } from './cluster.ts';
 import { ClusterNode, type Link, type NodeAddress, nodeFlags } from './node.ts';

@@ -81,7 +81,7 @@ export class Migration {
 
   constructor(host: MigrationHost) {
     this.#host = host;
-    // Later versions also accept the format of Redis 7.0.
+    // Use the RDB version of Redis 7.0, which later versions of Redis accept too.
     this.#writer = new PayloadWriter(host.engine.keyspace, rdbVersions.redis70);
   }
 
@@ -237,7 +237,7 @@ class Move {
       platform.clock.soon(() => this.#migration.host.event(() => this.send()));
       return;
     }
-    // The link reports why it was lost only after it has failed all pending requests.
+    // Wait for `lossReason`: the link reports it only after failing all pending requests.
     platform.clock.soon(() => this.#migration.host.event(() => this.#settle(cached)));
   }
 

@@ -1,5 +1,5 @@
 /**
- * This node's record of a cluster node, and the links between the two.
+ * Our record of a node in the cluster, and our links to that node.
  *
  * Each pair of nodes has two connections, one opened by each side. Our pings and their replies use
  * our outbound link, and only those replies show that the node is reachable.
@@ -25,7 +25,10 @@ export const nodeFlags = {
   noAddress: 64,
   /** Send MEET instead of PING to this node. */
   meet: 128,
-  /** Eligible for replica migration: it had replicas, or replaced a primary that did. */
+  /**
+   * May receive a replica through replica migration, because it has had replicas or has replaced a
+   * primary that had some.
+   */
   migrationTarget: 256,
   noFailover: 512,
   /** The node supports ping extensions. */
@@ -103,7 +106,7 @@ export class ClusterNode {
   humanName = '';
   /** Alternative addresses announced to clients in specific networks. */
   views: readonly AddressView[] = [];
-  /** For our primary: the open slots that it last announced (open-slots.ts). */
+  /** If it is our primary: the migrating and importing slots that it last announced. */
   openSlots = '';
   /** Whether it is a Starling node. */
   isStarling = false;
@@ -182,7 +185,7 @@ export class ClusterNode {
     return this.replicas.filter((replica) => !replica.hasFailed).length;
   }
 
-  /** Sets its primary and updates both primaries' replica lists. */
+  /** Sets its primary, and updates the replica lists of the old and the new primary. */
   setPrimary(primary: ClusterNode | undefined): void {
     if (this.primary === primary) return;
     if (this.primary !== undefined) {

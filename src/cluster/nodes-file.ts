@@ -73,7 +73,10 @@ function extraFields({ settings }: Cluster, node: ClusterNode): string {
 
 // Reading.
 
-/** Matches up to the next field, as Redis does not escape spaces, commas or newlines in names. */
+/**
+ * Matches a node name by reading up to the `shard-id` field that follows it, because Redis does not
+ * escape spaces, commas or newlines in names.
+ */
 const namesOfNodes = /(?<=,nodename=).*?(?=,shard-id=[0-9a-f]{40} )/gs;
 
 /** Loads the file into a new state machine. Returns false if the file is corrupt. */

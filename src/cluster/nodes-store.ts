@@ -19,7 +19,7 @@ export class NodesStore {
   #syncedSum = '';
   #recent: File | undefined;
   #recentBytes = 0;
-  /** When nodes.conf was first seen to be stale since the last save, or 0. */
+  /** When `isBehind` first found nodes.conf stale, or 0. Every save resets it. */
   #behindMs = 0;
 
   constructor(disk: Disk, path: string) {

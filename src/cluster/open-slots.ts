@@ -1,13 +1,13 @@
 /**
- * Preserves unfinished slot migrations when the source or the target fails over. The new primary
- * inherits the MIGRATING and IMPORTING states, so clients still find the keys on both sides and
- * `--cluster fix` can finish the migration.
+ * Preserves unfinished slot migrations when the source or the target fails over. A slot is open
+ * while it is in the MIGRATING or IMPORTING state. The new primary inherits these states, so
+ * clients still find the keys on both sides and `--cluster fix` can finish the migration.
  *
  *   [7->-id]  migrating to that node        [7-<-id]  importing from it
  *
  * (1) A primary announces its open slots to its replicas, which have no other way to learn them.
- * (2) The node at the other end learns of the new primary from its slot claim, like all other
- *     nodes.
+ * (2) The node at the other end of the migration needs no special message. Like all other nodes, it
+ *     learns of the failover when the new primary claims the slots.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { Cluster } from './cluster.ts';
@@ -77,8 +77,8 @@ export class OpenSlots {
   }
 
   /**
-   * If `claimer` claims all slots of another node in its shard, it replaces that node as the other
-   * end of our open slots.
+   * Detects that the node at the other end of an open slot has failed over: `claimer` is in the
+   * same shard and claims all of that node's slots. The migration then continues with `claimer`.
    */
   claimed(claimer: ClusterNode, epoch: number, claimedBits: Uint8Array): void {
     const { importingFrom, migratingTo } = this.#cluster.slots;

@@ -149,9 +149,9 @@ export class Operator {
   }
 
   /**
-   * Sets IMPORTING on other nodes' slots that have keys here, so that `--cluster fix` finds them.
-   * Such keys are left by an unfinished migration. A promoted replica may have them without knowing
-   * of the migration.
+   * If we have keys in a slot that another node owns, sets the slot to IMPORTING, so that
+   * `--cluster fix` finds them. Such keys are left by an unfinished migration. A promoted replica
+   * may have them without knowing of the migration.
    */
   reopen(): void {
     const cluster = this.#cluster;
@@ -241,8 +241,8 @@ export class Operator {
     const { primary } = myself;
     if (myself.isPrimary) return 'ERR You should send CLUSTER FAILOVER to a replica';
     if (primary === undefined) return "ERR I'm a replica but my master is unknown to me";
-    // Taking over from a replica would make us a primary with keys but no slots. The exception is
-    // two nodes that replicate from each other.
+    // If our primary is itself a replica, taking over would make us a primary with keys but no
+    // slots. We allow it only if that node and this one replicate from each other.
     if (primary.primary !== undefined && primary.primary !== myself) {
       return 'ERR My master is a replica itself, and has no slots to take over';
     }

@@ -101,17 +101,18 @@ export class Reception {
   }
 
   /**
-   * Updates the sender's config epoch. The epoch in a replica's header is ignored, because it
-   * belongs to its primary. If we gave that epoch to a demoted primary that we still list as the
-   * owner of slots, the new primary's claim to those slots would not win.
+   * Updates the sender's config epoch. The epoch in a replica's header is ignored, because it is
+   * the epoch of that replica's primary. Consider an old primary that has become a replica, but
+   * that we still list as the owner of its slots. If we gave it the new primary's epoch, the new
+   * primary's claim to those slots would not win.
    */
   #learnEpoch(sender: ClusterNode, { configEpoch, primary, slots }: Header): void {
     if (primary !== '' || configEpoch <= sender.configEpoch) return;
     sender.configEpoch = configEpoch;
     if (!sender.isPrimary) return;
     this.#cluster.changed();
-    // We advertise the sender's slots together with its epoch. So any packet that raises the epoch,
-    // even a vote or FAIL, must also update which slots the sender still claims.
+    // Our own packets may report the sender's slots together with its epoch. So any packet that
+    // raises the epoch, even a vote or FAIL, must also update which slots the sender still claims.
     this.#cluster.slots.disclaim(sender, slots);
   }
 
@@ -124,7 +125,7 @@ export class Reception {
       this.#sendAddressViews(sender);
   }
 
-  /** Sends our address views immediately, because the node needs them to redirect clients. */
+  /** Sends our address views (views.ts) immediately. The node needs them to redirect clients. */
   #sendAddressViews({ link }: ClusterNode): void {
     const { gossip, settings } = this.#cluster;
     if (settings.views !== '') gossip.sendHeartbeat(link, 'pong');
@@ -148,8 +149,8 @@ export class Reception {
     if (sender === undefined) return;
     sender.set(nodeFlags.noFailover, (header.flags & nodeFlags.noFailover) !== 0);
     if (body.is === 'ping' && !sender.isInHandshake) this.#hasMoved(sender, link, header);
-    // Drop a stale packet's gossip too. The sender was a replica when it sent these failure
-    // reports, and they would now count as those of a voter.
+    // Drop a stale packet's gossip too. The sender was a replica when it sent the failure reports
+    // in that gossip, but we would now count them as the reports of a primary.
     if (this.#isStalePacket(sender, header)) return;
     this.#learnRole(sender, header);
     this.#learnSlots(sender, header);
@@ -235,9 +236,10 @@ export class Reception {
 
   /**
    * Detects a packet that the sender sent as a replica before it was promoted; see (3). Accepting
-   * it would leave the sender's slots unassigned, permanently if the sender then died. A real
-   * demotion carries a higher config epoch, or comes a while after the promotion. A packet whose
-   * current epoch predates the sender's config epoch is always stale.
+   * it would leave the sender's slots unassigned, permanently if the sender then died. If the
+   * sender has really become a replica again, the packet carries a higher config epoch or arrives
+   * at least a node timeout after the promotion. However, a packet whose current epoch is lower
+   * than the sender's config epoch is stale no matter when it arrives.
    */
   #isStalePacket(sender: ClusterNode, { configEpoch, currentEpoch, primary }: Header): boolean {
     const { nowMs, settings } = this.#cluster;

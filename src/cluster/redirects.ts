@@ -28,7 +28,7 @@ const tryAgain = 'TRYAGAIN Multiple keys request during rehashing of slot';
 export interface RedirectSettings {
   readonly readsWhenDown: boolean;
   readonly publishesWhenDown: boolean;
-  /** Whether the state machine has missed its ticks for too long, as of this event. */
+  /** Whether, at the time of the current event, the cluster tick has not run for too long (3). */
   readonly wasSuspended: boolean;
   viewOf(session: Session): ClientView;
 }
@@ -39,11 +39,11 @@ interface KeySummary {
   /** -1 without keys. */
   slot: number;
   isCrossSlot: boolean;
-  /** Whether there are at least two distinct keys. Computed only for an open slot. */
+  /** Whether there are at least two distinct keys. Computed only while the slot is migrating. */
   isMultiple: boolean;
   missing: number;
   present: number;
-  /** For an open slot, the first key, as a range of its request. */
+  /** The position of the first key in its request. Set only while the slot is migrating. */
   first: { readonly bytes: Uint8Array; readonly start: number; readonly end: number } | undefined;
 }
 
@@ -195,7 +195,7 @@ export class Redirects {
     return isServed ? undefined : this.#redirect('MOVED', slot, owner, session);
   }
 
-  /** Postpones the command until the slot handover is decided. */
+  /** Postpones the command until it is decided whether the migration's target takes the slot. */
   #wait(session: Session, command: Command): string {
     // A running script cannot wait.
     if (session.isScript) return tryAgain;

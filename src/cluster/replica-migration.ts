@@ -2,10 +2,10 @@
  * Replica migration: a primary that has lost all of its replicas receives one from the primary that
  * has the most.
  *
- * (1) The donor keeps `cluster-migration-barrier` working replicas that have its data, because a
- *     replica that has just joined could not replace it. If nothing has been written yet, offsets
- *     do not show which replicas have synced. We then wait until we hear from the primary at least
- *     `copyMs` after the last replica joined.
+ * (1) The primary that gives up a replica keeps `cluster-migration-barrier` working replicas. Only
+ *     replicas that have its data count, because one that has just joined could not replace it. If
+ *     nothing has been written yet, offsets do not show which replicas have synced. We then assume
+ *     that all have, once we hear from the primary at least `copyMs` after the last replica joined.
  * (2) The candidate with the smallest ID migrates. Each replica decides independently, so two may
  *     migrate at once; the next round corrects that.
  * (3) The target must have been orphaned for a while, because after a failover replicas need time
@@ -66,7 +66,7 @@ export class ReplicaMigration {
     return isOrphan;
   }
 
-  /** Returns the replica with the smallest ID among the primaries with the most replicas. */
+  /** Returns the replica with the smallest ID whose primary has `most` working replicas. */
   #firstOf(most: number): ClusterNode {
     const { members, myself } = this.#cluster;
     let first = myself;

@@ -4,8 +4,9 @@
  * (1) A slot belongs to the node that claims it with the highest epoch. Slots that this node is
  *     importing change owner only by command.
  * (2) Only a primary's claim for its own slots counts.
- * (3) After a command assigns us a slot, the former owner may not know yet, and may have gained a
- *     higher epoch for another slot. The keys are here, so we bump our epoch instead of deleting
+ * (3) After a command assigns us a slot, the former owner may not know yet and may still claim it.
+ *     That claim can have a higher epoch than ours, if the former owner has just imported another
+ *     slot. The keys are here, so we bump our epoch instead of giving up the slot and deleting
  *     them.
  * (4) A replica receives MIGRATING and IMPORTING states from its primary. They are cleared when the
  *     slot changes owner.
@@ -82,9 +83,9 @@ export class Roles {
 
   /**
    * The offset that we advertise. It is 0 until we have our shard's data, and while replication is
-   * stalled, so that siblings rank before us and clients are not sent here. With semi-synchronous
-   * writes a stalled replica advertises its true offset, since it may be the only one that
-   * acknowledged some writes.
+   * stalled, so that other replicas rank before us in an election and clients are not sent here.
+   * With semi-synchronous writes a stalled replica advertises its true offset, since it may be the
+   * only replica that acknowledged some writes.
    */
   get offset(): number {
     const { dataState, myself, settings } = this.#cluster;
@@ -185,8 +186,8 @@ export class Roles {
         'notice',
         `Configuration change detected. Reconfiguring myself as a replica of ${claimer.shown}`,
       );
-      // If the claimer is in our shard, nothing needs saving here: it has the shard's data, and
-      // reports where our histories diverged.
+      // If the claimer is in our shard, we need not save our writes to the lost slots here. It has
+      // the shard's data, and reports where our histories diverged when we replicate from it.
       if (claimer.shardId !== myself.shardId) this.#save(taken);
       this.replicateFrom(claimer);
     } else if (!this.leaveReplica() && lost.length > 0) {
@@ -214,8 +215,8 @@ export class Roles {
   }
 
   /**
-   * If our primary is itself a replica, switches to that node's primary, unless we are that
-   * primary.
+   * If our primary is itself a replica, starts replicating from that replica's primary. Does
+   * nothing if that would be this node.
    */
   leaveReplica(): boolean {
     const cluster = this.#cluster;

@@ -5,8 +5,8 @@
  *
  *     mark-{tag}-position        the tag selects the slot; the scan resumes at the position
  *
- * (1) A position is valid only on the server that issued it. On another server, or after a restart,
- *     the mark, which identifies the server, does not match and the slot is scanned from the start.
+ * (1) A position is valid only on the server that issued it, which the mark identifies. On another
+ *     server, or after a restart, the mark does not match and the slot is scanned from the start.
  *     Keys may then be returned twice, but none is missed.
  */
 import { latin1Bytes } from '../base/bytes.ts';

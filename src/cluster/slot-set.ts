@@ -2,7 +2,10 @@
 import { slotCount } from '../base/crc16.ts';
 import { slotBytes } from './bus/fields.ts';
 
-/** Shared by all sets that never had a slot, since about half of the nodes are replicas. */
+/**
+ * An empty bitmap, shared by all sets that never had a slot. This saves memory, because about half
+ * of the nodes are replicas and have no slots.
+ */
 const noBits = new Uint8Array(slotBytes);
 
 export class SlotSet {

@@ -4,8 +4,8 @@
  *
  * (1) Each node is pinged at least every half node timeout, so a failure is detected within 1.5
  *     timeouts. Any packet from a node counts as a sign of life, not only a pong.
- * (2) Reconnecting does not reset an outstanding ping. Neither does a stall of this process, unless
- *     it was long enough for other nodes to replace us.
+ * (2) Reconnecting does not restart the timer of an unanswered ping. Neither does a stall of this
+ *     process, unless it was long enough for other nodes to replace us.
  * (3) A replica announces immediately when it gains or loses its data, because only replicas with
  *     data are listed for clients.
  */
@@ -20,7 +20,10 @@ const sleepMsMin = 500;
 /** Once a second, sample this many nodes and ping the one with the oldest pong. */
 const drawsPerSecond = 5;
 
-/** Nodes that are not monitored. A node without an address is monitored as unreachable. */
+/**
+ * Flags of the nodes that are not monitored. A node without an address is still monitored, so that
+ * it is found to be unreachable.
+ */
 const unasked = nodeFlags.myself | nodeFlags.handshake;
 
 export class Ticks {
@@ -204,7 +207,7 @@ export class Ticks {
     const { nowMs, settings } = this.#cluster;
     const { nodeTimeoutMs } = settings;
     if (nowMs - createdMs <= nodeTimeoutMs) return false;
-    // The SYN was lost while the node was down, and the kernel would be slow to retransmit it.
+    // Still connecting. The SYN was probably lost, and the kernel would be slow to retransmit it.
     if (!isOpen) return true;
     if (pingSentMs === 0) return false;
     const waitedMs = nowMs - pingSentMs;

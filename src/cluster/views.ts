@@ -4,9 +4,10 @@
  *
  *   cluster-announce-views "172.18.0.1/32=127.0.0.1:7001 10.0.0.0/8=10.1.2.3"
  *
- * (1) Each node announces its own views. A client that matches none gets the address that nodes
- *     use.
- * (2) A view takes precedence over a host name, which may resolve only in the other network.
+ * (1) Each node announces its own views. A client that matches no view gets the address at which
+ *     the other nodes reach that node.
+ * (2) A view takes precedence over the node's announced host name, which may not resolve in the
+ *     client's network.
  */
 import { addressBytes } from './host-address.ts';
 import type { NodeAddress } from './node.ts';

@@ -1,11 +1,12 @@
 /**
- * The voter's side of a failover election. The candidate's side is in election.ts.
+ * The voter's side of a failover election. The candidate's side is in election.ts. Siblings are
+ * replicas of the same primary.
  *
- * (1) A primary grants one vote per epoch, and fsyncs its state before it sends the vote.
- * (2) After voting, it grants no vote concerning the same primary for two node timeouts. A request
- *     that arrives during this pause is answered when the pause ends. Otherwise, if two siblings
- *     stood in turn, each would be refused by the nodes that had just voted for the other, and
- *     neither would win a majority.
+ * (1) A voter grants one vote per epoch, and fsyncs its state before it sends the vote.
+ * (2) After voting for a replica, it refuses all replicas of the same primary for two node
+ *     timeouts. A request that arrives during this pause is answered when the pause ends.
+ *     Otherwise, if two siblings stood in turn, each would be refused by the nodes that had just
+ *     voted for the other, and neither would win a majority.
  */
 import { slotCount } from '../base/crc16.ts';
 import { type Header, marks } from './bus/packet.ts';

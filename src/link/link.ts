@@ -25,7 +25,7 @@ import { encodeRequest, type RequestWord } from '../resp/request-writer.ts';
 import { type BackOff, backOffMs } from './back-off.ts';
 
 export type Words = readonly RequestWord[];
-/** Undefined: the connection was lost first, and the request may have run or not. */
+/** `reply` is undefined if the connection was lost first. The request may or may not have run. */
 export type Replied = (reply: Reply | undefined) => void;
 
 export interface LinkListener {

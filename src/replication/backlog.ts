@@ -4,15 +4,16 @@
  *     [ block ][ block ][ block   |  free ]
  *     ^ start              sent ^   ^ end            offsets: bytes since the history began
  *
- * A lagging replica and a reconnecting one are both just an offset into the backlog.
+ * For a lagging or reconnecting replica, only its offset into the backlog needs to be known.
  *
- * (1) It holds `end - start` bytes, and at least `bytesWanted` once that many have been appended.
+ * (1) The backlog holds `end - start` bytes, and at least `bytesWanted` once that many have been
+ *     appended.
  * (2) Written bytes never change while their block is in the backlog, so they are sent in place.
- * (3) Only whole blocks are dropped, from the front, and never one that `keptFrom` still needs. The
+ * (3) Only whole blocks are dropped, from the front, and never one that a replica still needs. The
  *     last dropped block is reused, because at full speed hundreds are filled per second.
- * (4) Blocks that pile up for a slow replica are cut from large regions, whose memory returns to
- *     the operating system when they are garbage collected. `resp/reply-regions.ts` explains why
- *     the memory of small blocks does not.
+ * (4) Blocks that pile up for a slow replica are cut from large buffers, called regions. A region's
+ *     memory returns to the operating system when it is garbage collected. `resp/reply-regions.ts`
+ *     explains why the memory of small blocks does not.
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';

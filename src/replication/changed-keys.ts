@@ -1,6 +1,6 @@
 /**
- * Tracks which keys may have changed since histories diverged. Each promotion starts a *record*: a
- * bitmap in which every later change sets one bit, chosen by the hash of the key.
+ * Tracks which keys may have changed since replication histories diverged. Each promotion starts a
+ * *record*: a bitmap in which every later change sets one bit, chosen by the hash of the key.
  *
  *     promotion at 700            promotion at 1500
  *     ├── record since 700 ───────┼── record since 1500 ──────▶
@@ -8,8 +8,8 @@
  *
  * (1) There are no false negatives. The false positive rate is 2% with 100,000 changed keys and 21%
  *     with a million.
- * (2) At most `recordsMax` records exist; adding another merges the two oldest. They are saved with
- *     the data set.
+ * (2) At most `recordsMax` records exist; adding another merges the two oldest. The records are
+ *     saved with the data set.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { halfSipHash } from '../base/half-siphash.ts';

@@ -197,7 +197,7 @@ function refuseSync(machine: ReplicationMachine, session: Session, isTooEarly: b
   const refusal = machine.syncRefusal();
   if (refusal !== undefined) fail(refusal);
   if (isTooEarly) fail('ERR SYNC and PSYNC are invalid with pending output');
-  // A filtered payload must be diskless: as a file it would replace the complete RDB file.
+  // A payload without keys must be diskless. As a file it would replace the complete RDB file.
   const { takesMarkedEnd, wantsNoKeys } = machine.preferences(session);
   if (wantsNoKeys && !takesMarkedEnd) fail('ERR Filtered replica requires EOF capability');
 }

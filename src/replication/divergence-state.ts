@@ -1,7 +1,8 @@
 /**
- * State kept about diverged histories so that lost writes can be replayed safely: which writes were
- * replayed, which keys have changed since, and which streams the data descends from. It belongs to
- * the data set and is saved and replicated with it:
+ * State that is needed to safely replay lost writes, which are writes that a server discarded
+ * because its history had diverged from its new primary's. It records which writes were replayed,
+ * which keys have changed since the divergence, and which streams the data descends from. It
+ * belongs to the data set and is saved and replicated with it:
  *
  *   RDB files, full syncs     aux fields
  *   stream, AOF               PING with an argument, which other servers treat as a plain PING
@@ -45,7 +46,10 @@ export class DivergenceState {
     else this.#observers.remove(this.changed);
   }
 
-  /** Records a value produced by a replay. A later replay of the same stream may build on it. */
+  /**
+   * Records a value produced by a replay. While the key keeps this value, a later replay of the
+   * same stream does not treat the key as changed.
+   */
   made(database: number, key: Uint8Array, value: ReplayedValue): void {
     const name = `${database}:${latin1(key, 0, key.length)}`;
     this.#made.delete(name);

@@ -24,7 +24,10 @@ export class Fence {
     return this.isUp && nowUs >= this.#untilUs;
   }
 
-  /** Returns the offset beyond which nothing was acknowledged, or undefined if not fenced. */
+  /**
+   * Returns the offset beyond which nothing was acknowledged, or undefined if not fenced. The
+   * argument is the current position, whose offset is used if the replication ID has changed.
+   */
   offsetIn({ id, offset }: StreamPosition): number | undefined {
     if (this.#position === undefined) return undefined;
     return this.#position.id === id ? this.#position.offset : offset;

@@ -8,14 +8,16 @@
  *           ├──▶ +FULLRESYNC id offset
  *           └──▶ an error: fall back to SYNC, or retry later
  *
- * INFO reveals where the primary's history diverged from ours, in case a full sync is needed.
+ * INFO reveals where the primary's history diverged from ours. If a full sync follows, this tells
+ * us which of our writes it discards.
  *
- * In a cluster the replica also sends its own node ID, and the one that it expects of the primary.
- * After a restart another node may have the primary's address, and its data must not replace ours.
+ * In a cluster the replica also sends its own node ID, and the ID that it expects the primary to
+ * have. After a restart another node may have the primary's address, and that node's data must not
+ * replace ours.
  *
  * A replica that reconnects for a partial resync pipelines the whole handshake into one round trip.
- * A primary that needs a full sync refuses a PSYNC while earlier replies are unsent (Redis always
- * does), and the replica then repeats the PSYNC.
+ * A primary may refuse a PSYNC while its earlier replies are still unsent. Redis always does so,
+ * and Starling does if a full sync is needed. The replica then repeats the PSYNC.
  *
  * Empty lines keep the connection alive while the primary prepares its reply.
  */

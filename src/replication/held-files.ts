@@ -1,6 +1,7 @@
 /**
- * Ledger files that are held in memory because the directory is not writable. In that case the data
- * set itself was only in memory too. The files are written to disk as soon as that is possible.
+ * Files of lost writes (ledger-file.ts) that are held in memory because the directory is not
+ * writable. This is no less durable than the data set, which could not be saved there either. The
+ * files are written to disk as soon as that is possible.
  */
 import type { Disk } from '../platform/disk.ts';
 import type { Failure } from '../platform/failure.ts';

@@ -1,7 +1,7 @@
 /**
  * Finds data that not every replica can load, and remembers the replicas that disconnected without
- * an ACK after receiving it. Such a replica is most likely an older Redis, which would immediately
- * request another full sync.
+ * an ACK after receiving it. Such a replica is most likely an older Redis that failed to load the
+ * data. It would immediately request another full sync, which would fail too.
  *
  * (1) A replica may retry after a minute, since it may have been upgraded. The delay doubles with
  *     each failure.
@@ -90,7 +90,10 @@ export class IncompatibleReplicas {
     return last !== undefined && nowMs - last.atMs < last.pauseMs;
   }
 
-  /** Records that the replica cannot load Redis 8.8's stream format and needs the portable one. */
+  /**
+   * Records that the replica cannot load streams in the RDB format of Redis 8.8, and needs the
+   * older format.
+   */
   addBefore88(name: string): void {
     if (this.#before88.size === namesMax) this.#before88.clear();
     this.#before88.add(name);

@@ -6,7 +6,10 @@
  */
 import type { Continuation, History } from './history.ts';
 
-/** `oldProtocol`: the replica used SYNC. `refused`: our primary refused; only it knows why. */
+/**
+ * `oldProtocol` means that the replica used SYNC. `refused` means that our primary refused a
+ * partial resync, for a reason that we cannot see.
+ */
 export type ResyncReason = Continuation | 'oldProtocol' | 'refused';
 
 /** The names used in INFO and REPLICATION JOURNAL. */

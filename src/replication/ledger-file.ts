@@ -1,12 +1,13 @@
 /**
- * A ledger file holds requests as a client would send them. The first request gives the stream
- * position of every write. It is a PING, so any server accepts it (docs/formats/ledger.md).
+ * A ledger file holds the writes that a server lost when its history diverged from its new
+ * primary's. They are stored as requests, as a client would send them. The first request gives the
+ * stream position of every write. It is a PING, so any server accepts it (docs/formats/ledger.md).
  *
  *     PING "starling:lost aaaa…:700 aaaa…:jq,1f" ∙ SELECT 0 ∙ SET a 1 ∙ MULTI ∙ INCR b ∙ EXEC
  *
  * A *unit* is one atomic write: a command or a transaction.
  *
- * (1) If that request is missing or lists the wrong number of units, the units have no positions.
+ * (1) If the PING is missing or lists the wrong number of units, the units have no positions.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import type { KeptRequest } from '../engine/args.ts';

@@ -1,6 +1,7 @@
 /**
- * Slots that other cluster nodes have taken over from this one. The commands that delete their keys
- * are in the stream but are not lost writes: replaying them would delete the new owner's keys.
+ * Slots that other cluster nodes have taken over from this one. This node then deletes their keys,
+ * and those deletions are in its replication stream. They must not be saved as lost writes, because
+ * replaying them would delete the new owner's keys.
  */
 import { keySlot } from '../base/crc16.ts';
 import type { KeptRequest } from '../engine/args.ts';

@@ -6,7 +6,7 @@
  *     theirs  bbbb, before aaaa   └ 700 ──▶        only we have our last 200 bytes
  *
  * Every Redis since 4.0 reports these IDs in INFO. The handshake sends INFO before PSYNC, so the
- * IDs that it reads are older than the reply to PSYNC.
+ * primary's IDs may have changed by the time it replies to PSYNC.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { readAncestors } from './ancestors.ts';

@@ -27,7 +27,7 @@ export type LinkEffect =
   | { readonly do: 'connect'; readonly isQuiet: boolean }
   /** Close the connection and discard any partial payload. */
   | { readonly do: 'disconnect' }
-  /** A unit was only partly applied, so the data matches no state of the primary. */
+  /** A transaction was only partly applied, so the data matches no state of the primary. */
   | { readonly do: 'forget' }
   | { readonly do: 'log'; readonly level: 'debug' | 'notice' | 'warning'; readonly text: string };
 

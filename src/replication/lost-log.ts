@@ -1,12 +1,13 @@
 /**
- * Finds the lost writes of a restarted server. Its backlog is gone, but the AOF has the same
- * commands, with annotations that record stream positions.
+ * Finds the writes of a restarted server that its new primary does not have. The server's backlog
+ * is gone, but the AOF has the same commands, with annotations that record stream positions.
  *
  *     *3 … SET a 1 ∙ #REPL:1000:aaaa… ∙ *3 … SET b 2 ∙ *1 … MULTI … EXEC ∙ *3 … SET c 3
  *                                                ^ 1031            ^ 1112        ^ 1143
  *
- * (1) An annotation gives the end offset of the preceding unit. A unit without one has the same
- *     length in the AOF as in the stream.
+ * (1) An annotation gives the end offset of the preceding unit (a command or a transaction). A unit
+ *     without an annotation has the same length in the AOF as in the stream, so its offset can be
+ *     computed.
  * (2) Commands before the first annotation belong to no stream.
  */
 import { latin1 } from '../base/bytes.ts';

@@ -6,7 +6,8 @@
  *                ^ landmark: database 0        ^ end
  *
  * The backlog can start in the middle of a command, and commands do not name their database.
- * *Landmarks* are offsets at which a unit begins and the database is known.
+ * Parsing therefore starts at a *landmark*: an offset at which a unit (a command or a transaction)
+ * begins and the database is known.
  *
  * (1) Landmarks are sorted by offset and at least `bytesBetween` apart, unless the database
  *     changes.

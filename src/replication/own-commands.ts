@@ -39,7 +39,7 @@ export interface ReplicationRecords {
 const countDefault = 10;
 const all = -1;
 const fenceMsMax = 60_000;
-/** A file's contents start with `*`; its name does not. */
+/** The byte `*`. A file's contents start with it, but a file name never does. */
 const star = 42;
 const noFile = 'ERR No such lost-writes file';
 

@@ -26,8 +26,8 @@ export class Preferences {
   /** `rdb-filter-only`: wants a payload without keys. */
   wantsNoKeys = false;
   /**
-   * The newest RDB version that it is known to load. Redis 7.2 does not announce that it loads 11,
-   * and Valkey 9 does not load Redis's version 12.
+   * The newest RDB version that it is known to load. Redis 7.2 loads version 11 but does not
+   * announce that. Valkey 9 does not load Redis's version 12.
    */
   rdbVersion: RdbVersion = rdbVersions.redis70;
   /** What it is known to load: `fieldExpiryCapability`, and capabilities of registered types. */
@@ -136,8 +136,8 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
 }
 
 /**
- * Called for a replica that has identified itself. Such a replica loads RDB version 11, and
- * announces every other capability that it has.
+ * Called for a replica that has identified itself as Starling or Valkey. Such a replica loads RDB
+ * version 11, and announces every other capability that it has.
  */
 function isKnown(preferences: Preferences): void {
   preferences.rdbVersion = rdbVersions.redis72;

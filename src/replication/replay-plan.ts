@@ -1,5 +1,6 @@
 /**
- * Decides which units of a ledger can be replayed safely, and why the others cannot.
+ * Decides which units of a ledger can be replayed safely, and why the others cannot. A ledger is a
+ * file of lost writes (ledger-file.ts), and a unit is one command or transaction in it.
  *
  *   SET a 1 ∙ SET b 2 ∙ MULTI b c EXEC ∙ SET d 3        three groups: a ∙ b and c ∙ d
  *

@@ -1,8 +1,9 @@
 /**
  * Implements REPLICATION PREVIEW and REPLAY.
  *
- * (1) A replay is one transaction, with a mark that identifies the replayed writes. Replicas and
- *     the AOF get all of it or nothing, so the writes are never partial or separated from the mark.
+ * (1) A replay is one transaction. It includes a mark: a PING that lists the replayed writes.
+ *     Replicas and the AOF get the whole transaction or nothing, so they never have only some of
+ *     the writes, or the writes without the mark.
  * (2) A preview runs the commands on copies of their keys, which no other client sees.
  */
 

@@ -1,6 +1,6 @@
 /**
  * The set of lost writes that have been replayed. A write is identified by its original replication
- * ID and its end offset, which are the same in every server's ledger.
+ * ID and its end offset, which are the same on every server that has saved that write.
  *
  *   aaaa   (700, 812]  (850, 900]        a write that ends at 731 was replayed, one at 840 was not
  *

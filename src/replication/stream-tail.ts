@@ -5,8 +5,9 @@
  *   starling-stream <id> <offset> <own since> <first> <database> <id>:<to>,… <sum>\n
  *   the bytes of the stream from <first> to <offset>
  *
- * (1) It is valid only for the data set at exactly this replication ID and offset.
- * (2) `first` is the start of a unit, and `database` is the database selected there.
+ * (1) The file is valid only for the data set at exactly this replication ID and offset.
+ * (2) `first` is the start of a command or transaction, and `database` is the database selected
+ *     there.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { Crc64 } from '../base/crc64.ts';

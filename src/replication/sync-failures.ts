@@ -4,8 +4,9 @@
  *   a payload fails to load    retry immediately, then after 1, 2, 4 … 300 s
  *   a command cannot be run    stop replicating until an operator intervenes
  *
- * (1) The backoff leaves the primary time for its clients, however often full syncs fail.
- * (2) After such a failure a replica has incomplete data and must not be promoted.
+ * (1) The backoff keeps repeated full syncs from taking up the time that the primary needs for its
+ *     clients.
+ * (2) After either kind of failure, a replica has incomplete data and must not be promoted.
  */
 const firstPauseMs = 1000;
 const pauseMsMax = 300_000;

@@ -1,8 +1,8 @@
 /**
  * Selects the replica to promote. It must be reachable and have a recent INFO reply. Its link must
  * not have gone down long before the primary did. Among the eligible replicas, the lowest priority
- * wins, then the highest offset, then the smallest run ID. During a fence (fence.ts), the offset
- * comes before the priority.
+ * wins, then the highest offset, then the smallest run ID. While the replicas are fenced, that is,
+ * told to stop acknowledging writes (fence.ts), the offset is compared before the priority.
  *
  * (1) A replica that lacks some of its primary's data reports priority 0. It is chosen only if
  *     there is no other, and only in the cases that `tiers` lists.
@@ -62,8 +62,8 @@ export function isCandidate({ nowMs, periods }: State, replica: Replica): boolea
 }
 
 /**
- * Returns true if the replica has swapped roles with the primary. It then reports no priority,
- * because only replicas do.
+ * Returns true if the replica has swapped roles with the primary. Its INFO then has no priority,
+ * because a server reports one only while it is a replica.
  */
 function hasSwappedRoles({ primary, role }: Replica): boolean {
   return role === 'master' && primary.role === 'slave';

@@ -5,10 +5,11 @@
  * (1) A Sentinel votes once per primary and epoch, even across restarts: a vote is sent or counted
  *     only after it is saved. A candidate therefore saves its own vote before it requests others.
  * (2) Only votes from the same epoch are counted together. If the failover of another primary
- *     raises the epoch, the candidate stands again in the new one.
+ *     raises the epoch, the candidate stands again in the new epoch.
  * (3) Simultaneous candidates may split the vote so that none can win. No failover is in progress
- *     then, so each retries after a short random delay. A Sentinel that replied without a vote is
- *     not waited for, because its disk may be full.
+ *     then, so each retries after a short random delay. To detect a split, we assume that a
+ *     Sentinel that replied without a vote will not vote later: it may be unable to save its vote
+ *     because its disk is full.
  */
 import { askInfoNow } from './health.ts';
 import type { State } from './state.ts';
@@ -119,8 +120,8 @@ export function takeDownAnswer(state: State, peer: Peer, answer: DownAnswer): vo
   peer.answeredMs = state.nowMs;
   peer.reportsDown = answer.isDown;
   if (answer.leader === '*') {
-    // A peer abstains only if it reports the primary as down. Otherwise it may have voted and
-    // already switched to the new primary.
+    // Count the missing vote as an abstention only if the peer reports the primary as down.
+    // Otherwise it may have voted and already switched to the new primary.
     if (answer.isVoteWanted && answer.isDown) peer.abstainedEpoch = peer.primary.failoverEpoch;
     return;
   }

@@ -8,12 +8,12 @@
  *
  * (1) The promotion takes effect when the replica itself reports that it is a primary. From then on
  *     the failover is not aborted, and the new address is announced.
- * (2) No server is made a replica of itself. The other replicas are reconfigured once, and not
- *     while the promoted one is down: another leader may be replacing it, and we would undo its
- *     work.
+ * (2) No server is made a replica of itself. The other replicas are reconfigured only once. They
+ *     are left alone while the promoted replica is down, because another leader may be replacing it
+ *     and we would undo that leader's work.
  * (3) A primary that is marked as down because it reports the replica role is queried again before
- *     it is replaced. Another leader may have promoted it since then, and we would not notice,
- *     because the primary's address would stay the same.
+ *     it is replaced. Another leader may have promoted it again since that report. We would not
+ *     notice otherwise, because the primary's address would stay the same.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
@@ -192,7 +192,10 @@ function isPrimaryAgain({
   return isPromoted && failover === 'select_slave' && !isForced;
 }
 
-/** Aborts if the fence has lapsed, as replicas may have acknowledged writes since the selection. */
+/**
+ * Aborts if the fence (fence.ts) has expired. The replicas may then have acknowledged more writes,
+ * which the selected replica may lack.
+ */
 function abortIfFenceExpired(state: State, primary: Primary): boolean {
   if (!hasFenceExpired(state, primary)) return false;
   state.event('warning', '-failover-abort-fence-lapsed', primary);
@@ -224,7 +227,10 @@ function waitForStart(state: State, primary: Primary): void {
   state.event('warning', '+failover-state-select-slave', primary);
 }
 
-/** Returns true if another primary's failover has raised the epoch, so ours gets no more votes. */
+/**
+ * Returns true if the failover of another primary has raised the epoch, so that we can get no more
+ * votes in the epoch of our election.
+ */
 function isEpochOutdated({ currentEpoch, myId }: State, primary: Primary): boolean {
   const { failoverEpoch, leader, leaderEpoch } = primary;
   return currentEpoch > failoverEpoch && leaderEpoch === failoverEpoch && leader === myId;
@@ -237,8 +243,8 @@ function selectReplica(state: State, primary: Primary): void {
   }
   if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
-  // While the replicas are fenced, we choose by offset. The exception is an old primary that has
-  // reported, during this attempt, which server it now replicates from.
+  // If the old primary has swapped roles with a replica, prefer that replica. While the replicas
+  // are fenced, do so only if the old primary has reported this during the current attempt.
   const isTrusted = primary.fence === undefined || primary.infoMs >= primary.attemptSinceMs;
   const replica =
     (isTrusted ? swappedPrimary(state, primary) : undefined) ??
@@ -367,7 +373,7 @@ function waitForPromotion(state: State, primary: Primary): void {
 export function promotionSeen(state: State, primary: Primary, replica: Replica): void {
   if (abortIfSuperseded(state, primary) || abortIfFenceExpired(state, primary)) return;
   primary.fence = undefined;
-  // Planned failovers need no votes, so the previous failover may have used our epoch.
+  // Planned failovers need no votes, so the previous failover may have used the same epoch.
   if (primary.configEpoch === primary.failoverEpoch) {
     state.epochIs(state.currentEpoch + 1, primary);
     primary.failoverEpoch = state.currentEpoch;
@@ -384,7 +390,8 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
     dropClients(state, primary);
     dropClients(state, replica);
   } else if (primary.isForced) {
-    // The old primary may be alive or resume later. Demoting it now limits the lost writes.
+    // The old primary may be alive or resume later. Demote it now, so that it accepts fewer writes
+    // that will be lost.
     sendReplicaOf(state, primary, replica.address);
   }
   sendHellosSoon(state, primary);
@@ -465,7 +472,8 @@ function switchPrimary(state: State, primary: Primary): void {
 }
 
 function abortIfTimedOut(state: State, primary: Primary, limitMs: number): void {
-  // No write is acknowledged during a fence, so do not wait for a replica that is down.
+  // While the replicas are fenced, no write is acknowledged, so give up at once if the selected
+  // replica is down.
   const isInVain = primary.fence !== undefined && primary.promoted?.isDown === true;
   if (!isInVain && state.nowMs - primary.failoverStateMs <= limitMs) return;
   state.event('warning', '-failover-abort-slave-timeout', primary);
@@ -474,7 +482,7 @@ function abortIfTimedOut(state: State, primary: Primary, limitMs: number): void 
 }
 
 function abortFailover(state: State, primary: Primary): void {
-  // The pending reply would be mistaken for the reply to the next request.
+  // Drop the connection, or the pending reply to FAILOVER would be taken for the next one's.
   if (primary.handover === 'asked') closeChannel(state, primary.contact, 'commands');
   // No other Sentinel is working on a forced failover, so the next attempt need not wait.
   if (primary.isForced) primary.failoverStartMs = 0;

@@ -1,7 +1,8 @@
 /**
- * Fencing for a failover without a handover, when writes are semi-synchronous
- * (`repl-sync-replicas`). If k of the n replicas acknowledge each write, then any set of n - k + 1
- * replicas includes one that has every acknowledged write:
+ * Fencing makes the replicas stop acknowledging the old primary's writes during a failover. It is
+ * used if writes are semi-synchronous (`repl-sync-replicas`) and the primary does not hand over its
+ * role itself (handover.ts). If k of the n replicas acknowledge each write, then any set of n - k +
+ * 1 replicas includes one that has every acknowledged write:
  *
  *   REPLICATION FENCE ──▶ replicas stop acknowledging ──▶ report offsets ──▶ promote the highest
  *
@@ -70,7 +71,8 @@ function hasReported({ infoMs, refusesFence, role, standing }: Replica, sinceMs:
 
 /**
  * Returns the replicas with the most data. Offsets from different replication histories are not
- * comparable: a former primary may have the highest, yet lack every write since it was replaced.
+ * comparable: a former primary may have the highest offset, yet lack every write since it was
+ * replaced. So only the replicas with the latest history are compared.
  */
 export function furthest(primary: Primary, replicas: readonly Replica[]): readonly Replica[] {
   const all = [primary, ...primary.replicas.values()].flatMap(({ standing }) => standing ?? []);

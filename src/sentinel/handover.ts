@@ -1,6 +1,6 @@
 /**
- * Decides the next step of a planned failover if the primary is a Starling server, which can hand
- * over with the FAILOVER command and lose no writes:
+ * Decides the next step of a planned failover (SENTINEL FAILOVER) if the primary is a Starling
+ * server. Such a primary can hand over its role with the FAILOVER command and lose no writes:
  *
  *   wanted ──▶ asked ──▶ promised ──▶ the replica is promoted
  *     ▲          │           │
@@ -8,9 +8,9 @@
  *
  * (1) While the primary answers, no replica is promoted until the primary has agreed, or has kept
  *     refusing for as long as this Sentinel would take to mark it as down.
- * (2) A hung primary delays the failover by at most `silenceMsMax`. It refuses a request that it
- *     reads later than that, because the request carries a deadline on the primary's own clock.
- * (3) If another failover is in progress on the primary, this one joins it.
+ * (2) A hung primary delays the failover by at most `silenceMsMax`. If it reads our request later
+ *     than that, it refuses it, because the request carries a deadline on the primary's own clock.
+ * (3) If another failover is already in progress on the primary, this Sentinel adopts its result.
  */
 import { chooseReplica } from './choose-replica.ts';
 import { isSemiSync } from './fence.ts';
@@ -34,7 +34,10 @@ export type HandoverStep =
   | { readonly do: 'reselect' }
   /** Ask the primary to hand over to this replica. */
   | { readonly do: 'ask'; readonly successor: Replica }
-  /** The primary already replicates from `leader`. `hangs` means `leader` has not confirmed it. */
+  /**
+   * The primary already replicates from `leader`. `hangs` is true if `leader` is silent and has not
+   * confirmed its promotion.
+   */
   | { readonly do: 'join'; readonly leader: Replica; readonly hangs: boolean }
   /** Fall back to an ordinary failover. `reason` is empty if the primary is not Starling. */
   | { readonly do: 'skipHandover'; readonly reason: string }
@@ -160,8 +163,8 @@ export function handoverRequest(
 
 /**
  * Returns the replica that the primary has handed over to, if that replica has been silent since.
- * The replica must have been promoted, because a primary steps down only after the promotion. If it
- * hangs, it is failed over like any other primary.
+ * The replica must have been promoted, because a primary steps down only after the promotion. If
+ * the replica hangs, a later failover replaces it like any other primary.
  */
 function silentLeader(state: State, primary: Primary): Replica | undefined {
   const leader = reportedPrimary(state, primary);

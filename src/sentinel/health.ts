@@ -85,7 +85,10 @@ export function sendPeriodicCommands(state: State, about: AnyWatched): void {
   if (nowMs - about.helloSentMs > periods.publishMs && !holdsWrites(about)) sendHello(state, about);
 }
 
-/** During a handover, PUBLISH would block on the primary and delay all later requests. */
+/**
+ * Returns true while the primary is handing over its role and has paused writes. A PUBLISH would
+ * then block and delay all our later requests.
+ */
 function holdsWrites(about: AnyWatched): boolean {
   return about.kind === 'primary' && about.handover !== 'none' && !about.hasSwitched;
 }
@@ -147,7 +150,10 @@ export function checkHealth(state: State, about: AnyWatched): void {
   state.event('warning', isDown ? '+sdown' : '-sdown', about, '', reasonOf(state, about));
 }
 
-/** Times out a connect. The kernel's backoff would be slow to notice a host that is back. */
+/**
+ * Aborts a connection attempt that takes too long. The kernel retries with growing delays, so it
+ * would be slow to notice that the host is back.
+ */
 function giveUpConnecting(
   state: State,
   { contact, downAfterMs }: AnyWatched,
@@ -195,7 +201,7 @@ function isNoPrimary(state: State, primary: Primary): boolean {
   const { nowMs, periods } = state;
   const { downAfterMs, isRebooting, rebootDownAfterMs, rebootedMs, role, roleSinceMs } = primary;
   if (role === 'slave' && nowMs - roleSinceMs > downAfterMs) {
-    // If a Sentinel had promoted the other server, its hello would arrive within one period.
+    // Allow time for a hello. If a Sentinel caused the role swap, it sends one within one period.
     const waitMs = swappedPrimary(state, primary) ? periods.publishMs : periods.infoMs * 2;
     if (nowMs - roleSinceMs > downAfterMs + waitMs) return true;
   }

@@ -10,9 +10,9 @@
  *     server that reports the primary role wins. If both report that role, the smaller address wins
  *     and gets a new epoch.
  * (2) A message is ignored unless all of its fields are valid.
- * (3) A Sentinel that has lost its configuration file receives hellos for all primaries that it
- *     monitored before the loss. Without them it could not find the successor of a dead primary,
- *     because it knows none of that primary's replicas.
+ * (3) A Sentinel that has lost its configuration file comes back with a new ID. We send it hellos
+ *     for all primaries that it monitored under its old ID. Without them it could not find the
+ *     successor of a dead primary, because it knows none of that primary's replicas.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { parseSafeInteger } from '../base/number.ts';

@@ -14,7 +14,7 @@ export interface Report {
   readonly clockMs: number | undefined;
   /** Number of commands that a former primary acknowledged but its successor does not have. */
   readonly lostWrites: number;
-  /** Number of lost commands that it cannot save to its ledger. It keeps its data until it can. */
+  /** Number of lost commands that it cannot save to disk. It keeps its data until it can. */
   readonly unsavedWrites: number;
   /** Undefined unless writes are semi-synchronous. */
   readonly standing: ReplicationPosition | undefined;

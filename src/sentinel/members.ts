@@ -63,7 +63,10 @@ function replicaName(state: State, address: Address): string {
   return shown.includes(':') ? `[${shown}]:${address.port}` : `${shown}:${address.port}`;
 }
 
-/** Removes a replica whose newly resolved name duplicates a known server. Returns true if so. */
+/**
+ * Removes a replica whose host name has resolved to the address of a server that we already know.
+ * Returns true if it was removed.
+ */
 export function removeIfDuplicate(state: State, replica: Replica): boolean {
   const { primary } = replica;
   const others = [primary, ...primary.replicas.values()].filter((other) => other !== replica);

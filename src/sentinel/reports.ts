@@ -5,7 +5,7 @@
  * (1) A role is corrected only after a delay, during which a newer configuration may arrive, and
  *     only if the known primary looks healthy.
  * (2) A server that lists the known primary as its replica is not demoted until that primary has
- *     confirmed its role again. Otherwise they would replicate from each other.
+ *     confirmed its role again. Otherwise the two servers could end up replicating from each other.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { isHost, isPort } from './address.ts';
@@ -59,10 +59,10 @@ function settleRivals(state: State, { replicas }: Primary): void {
 }
 
 /**
- * Disconnects the clients of a former primary that has handed over. That server closed their
- * connections at the handover, but this Sentinel kept giving out its address, so clients may have
- * reconnected and would have every write refused. A server that is still a primary closes its
- * client connections when it is demoted.
+ * Disconnects the clients of a former primary that has handed over its role. That server closed
+ * their connections at the handover, but this Sentinel kept giving out its address, so clients may
+ * have reconnected and would have every write refused. If the server still reports the primary
+ * role, nothing is needed here, because its clients are disconnected when it is demoted.
  */
 function disconnectFormerPrimaryClients(
   state: State,
@@ -88,9 +88,9 @@ function noteRunId(state: State, about: Primary | Replica, runId: string): void 
 }
 
 /**
- * Records a server's priority. A replica that synchronized with an empty primary cannot know that
- * the primary had lost its data in a restart. Such a replica gets priority 0 while another server
- * of the group has keys.
+ * Records a server's priority. A primary may lose its data in a restart. A replica that then
+ * synchronizes with it is empty too, but cannot know that data is missing. We treat such a replica
+ * as having priority 0 while the primary or another replica has keys.
  */
 function notePriority(about: Primary | Replica, report: Report): void {
   const { hasKeys, isLinkUp, isStarling, offset, priority, withheldPriority } = report;

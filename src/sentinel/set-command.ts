@@ -1,6 +1,6 @@
 /**
- * SENTINEL SET: changes settings of a primary. As in Redis, the settings before a bad one are kept
- * and written.
+ * SENTINEL SET: changes settings of a primary. As in Redis, if one setting is invalid, those before
+ * it in the command are still applied and saved.
  */
 import type { Context } from '../engine/context.ts';
 import { fail } from '../engine/reply-error.ts';

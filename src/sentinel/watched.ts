@@ -90,7 +90,10 @@ abstract class DataServer extends Watched {
   linkDownMs = 0;
   /** 0 means that it must not be promoted. */
   priority = 100;
-  /** The configured priority, if its last report as a replica showed missing data; else 0. */
+  /**
+   * Its configured priority, if it reports priority 0 only because it lacks its primary's data.
+   * Otherwise 0. Taken from its last INFO as a replica.
+   */
   withheldPriority = 0;
   /** According to its latest INFO. */
   hasKeys = false;
@@ -204,7 +207,10 @@ export class Replica extends DataServer {
   isAnnounced = true;
   /** It was the primary, and has not replied to INFO since the switch. */
   wasJustPrimary = false;
-  /** It is a primary that lists our primary as its replica. We are awaiting our primary's INFO. */
+  /**
+   * It reports the primary role and lists our primary as its replica. We wait for our primary's
+   * INFO before we demote it.
+   */
   isRival = false;
   primaryHost = '';
   primaryPort = 0;
@@ -248,7 +254,7 @@ export class Peer extends Watched {
   leaderEpoch = 0;
   /** The epoch in which it was asked for a vote but could not give one. */
   abstainedEpoch = 0;
-  /** The primaries that its predecessor at this address monitored. */
+  /** The primaries that were monitored by the Sentinel that had this address before it. */
   formerPrimaries: readonly Primary[] = [];
 
   constructor(options: WatchedOptions, primary: Primary) {

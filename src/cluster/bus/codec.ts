@@ -90,7 +90,10 @@ export function decodePacket(bytes: Uint8Array): Packet | Unread {
   return body === undefined ? 'broken' : { header, body };
 }
 
-/** Unrolled `readFields`: a node in a large cluster reads a thousand headers per second. */
+/**
+ * Reads the header without the generic loop of `readFields`, for speed. A node in a large cluster
+ * reads a thousand headers per second.
+ */
 export function readHeader(bytes: Uint8Array): Header | undefined {
   const fields = headerFields;
   const sender = nodeIds.read(bytes, fields.sender.at);

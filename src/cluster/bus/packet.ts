@@ -107,7 +107,10 @@ export interface Extensions {
   readonly shardId: string;
   /** Address views (../views.ts). Sent only between Starling nodes. */
   readonly views: string;
-  /** A primary's open slots, for its replicas (../open-slots.ts). Starling nodes only. */
+  /**
+   * The slots that a primary is migrating or importing, sent to its replicas (../open-slots.ts).
+   * Sent only between Starling nodes.
+   */
   readonly openSlots: string;
   readonly forgotten: readonly ForgottenNode[];
 }
@@ -118,7 +121,7 @@ export type PublishType = 'publish' | 'publishshard';
 export interface Heartbeat {
   readonly is: HeartbeatType;
   readonly gossip: readonly Gossip[];
-  /** Undefined if the packet has no extension data, so the known values stay. */
+  /** Undefined if the packet has no extension data. The receiver then keeps the values it has. */
   readonly extensions: Extensions | undefined;
 }
 

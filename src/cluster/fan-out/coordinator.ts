@@ -1,5 +1,5 @@
 /**
- * Runs one query over all shards.
+ * Runs one query over all shards. Each shard returns a partial result, called a part.
  *
  *   ask the owners ──▶ ask the targets of migrating slots, if any ──▶ merge
  *        ▲────── backoff ◀── a slot is covered twice or not at all
@@ -105,7 +105,7 @@ export class Coordinator<Part> {
     }
   }
 
-  /** Waiting does not count as an attempt. */
+  /** Runs the query again after `waitMs`, and resets the count of attempts. */
   #wait(): void {
     const { host, isWanted } = this.#options;
     this.#attempts = 0;

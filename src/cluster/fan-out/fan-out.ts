@@ -1,6 +1,7 @@
 /**
- * Connects queries over all shards to sessions. For a client, this node is the coordinator. For a
- * session that has sent SHARDSCOPE, it is a shard and replies with its encoded result.
+ * Runs a session's query over all shards. If the session is a normal client, this node coordinates
+ * the query. If the session has sent SHARDSCOPE, another node is the coordinator, and this node
+ * replies with the encoded result of its own shard.
  */
 import { access } from '../../engine/acl/selector.ts';
 import type { Context } from '../../engine/context.ts';
@@ -107,7 +108,8 @@ export class FanOut {
         if (isWanted()) engine.unblock(session, typeof outcome === 'string' ? outcome : undefined);
       },
     });
-    // A session cannot be unblocked by the command that blocks it.
+    // Start after this command has returned, because the coordinator may finish immediately and a
+    // session cannot be unblocked by the command that blocks it.
     this.#host.platform.clock.soon(() => this.#host.event(() => coordinator.start()));
   }
 

@@ -56,7 +56,7 @@ export class ShardLinks {
     const shard = this.#links.get(address) ?? this.#open(address, this.#endpointOf(node));
     const wasOpen = shard.waiting === undefined;
     const { config, platform } = this.#host;
-    // A link that fails later than this has probably timed out, and a retry would time out too.
+    // If the link fails after `lateUs`, it has probably timed out, and a retry would time out too.
     const lateUs =
       platform.clock.monotonicUs() + (1000 * config.integer('cluster-node-timeout')) / 2;
     const replied = (reply: Reply | undefined): void => {
@@ -65,7 +65,7 @@ export class ShardLinks {
         answered(reply ?? unreachable(address));
         return;
       }
-      // An idle link does not notice that the other host has restarted.
+      // The other host may have restarted while the link was idle. Retry once on a new link.
       if (this.#links.get(address) === shard) this.#links.delete(address);
       this.send(node, { ...message, isIdempotent: false }, answered);
     };
@@ -88,7 +88,10 @@ export class ShardLinks {
     return `${host}:${port}`;
   }
 
-  /** A node does not know its own address until another one has connected to it. */
+  /**
+   * Falls back to the loopback address, because this node does not know its own address until
+   * another node has connected to it.
+   */
   #endpointOf({ address }: ClusterNode): { host: string; port: number; isTls: boolean } {
     const isTls = this.#host.config.bool('tls-cluster') && address.tlsPort !== 0;
     return { host: address.host || '127.0.0.1', port: address[isTls ? 'tlsPort' : 'port'], isTls };

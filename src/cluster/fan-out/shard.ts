@@ -105,7 +105,7 @@ function migratingSlots(cluster: Cluster, { keyspace }: Engine, database: Databa
     });
 }
 
-/** The keys of these slots that the source did not cover. */
+/** Returns a test for the keys in these slots that were not in the source's result. */
 function importedKeys({ myself, slots }: Cluster, imports: readonly OpenSlot[]): KeyTest {
   const covered = new Map<number, ReadonlySet<string>>();
   for (const { keys, slot, sourceId } of imports) {

@@ -35,8 +35,8 @@ export class ClusterShards implements Shards {
   }
 
   /**
-   * Even this node is reached through a link, so that a write passes the same checks (gates) on
-   * every node.
+   * Even this node is reached through a link, so that a write passes the same checks before it runs
+   * on every node.
    */
   primaries(): Primary[] {
     const { cluster, links } = this.#options;

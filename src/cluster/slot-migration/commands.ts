@@ -21,7 +21,7 @@ const noSlot = 'ERR Invalid or out of range slot';
 
 export interface ImportEnd {
   readonly job: SlotJob;
-  /** Answers the source's progress probe. */
+  /** Echoes the marker that the source sends to measure how far this node lags behind. */
   sendMarkBack(): void;
 }
 

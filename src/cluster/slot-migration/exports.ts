@@ -7,14 +7,18 @@
  *     REQUEST-FAILOVER ─▶ failover-granted   reads wait too
  *     the target claims the slots ─▶ success
  *
+ * The grant is our FAILOVER-GRANTED message, which allows the target to take the slots.
+ *
  * (1) Before the grant, any failure aborts the migration and leaves this node unchanged.
- * (2) After the grant, the target may own the slots without our knowing. We resume serving them
- *     once the target answers a ping sent after the grant expired, or once the target has been
- *     silent for so long that the majority would ignore it too. Time during which this node was
- *     suspended does not count, because the target's packets may still be unread.
+ * (2) After the grant, the target may own the slots without our knowing. We resume serving them in
+ *     two cases. Either the target answers a ping sent after the grant expired and still does not
+ *     claim them, or it has been silent for so long that the majority would ignore it too. Time
+ *     during which this node was suspended does not count as silence, because the target's packets
+ *     may still be unread.
  * (3) The target rejects a grant that arrives more than `grantMsMax` after its request.
  * (4) We never claim granted slots with a higher epoch than the one that we had at the grant.
- *     Otherwise each node would yield to the other's claim, and the slots would have no owner.
+ *     Otherwise the target would yield to our newer claim while we yield to its claim, and the
+ *     slots would have no owner.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';
@@ -57,7 +61,7 @@ export class Exports {
     return job.state === 'failover-granted' ? 'all' : 'writes';
   }
 
-  /** Returns true if we have granted the slot to this node, so its claim wins with any epoch. */
+  /** Returns true if we have granted the slot to the given node, whose claim then always wins. */
   gives(slot: number, { id }: ClusterNode): boolean {
     return this.#held.get(slot)?.targetId === id && this.holds(slot) === 'all';
   }

@@ -97,7 +97,10 @@ export class SlotJob {
     return !this.isFinished && this.#state !== 'cleaning-up';
   }
 
-  /** Whether the job has no source here: it runs on our primary, or predates a restart. */
+  /**
+   * Whether we know of the job only from our primary or from data loaded after a restart. Such a
+   * job has no connection to a source.
+   */
   get isTold(): boolean {
     return this.sourceId === '';
   }

@@ -10,8 +10,9 @@ export interface MigrationLogin {
 }
 
 /**
- * A cluster without replicas needs no `masterauth`. Its nodes normally share `requirepass`, because
- * clients use one password for all of them.
+ * Returns `masteruser` and `masterauth`, or else this node's `requirepass`. A cluster without
+ * replicas may have no `masterauth`, but its nodes normally share `requirepass`, because clients
+ * use one password for all of them.
  */
 export function migrationLogin(config: Config): MigrationLogin {
   const password = config.text('masterauth');

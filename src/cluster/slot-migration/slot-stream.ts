@@ -1,7 +1,8 @@
 /**
  * The change stream for the target of a migration, filtered to the migrating slots.
  *
- * (1) Units need not be atomic, because the keys stay hidden until all have arrived.
+ * (1) The writes of one command, script or transaction (a unit) need not be applied atomically,
+ *     because the target hides the keys until all have arrived.
  * (2) Commands without a key in these slots are dropped, except SELECT. A command that flushes the
  *     database ends the migration.
  */
