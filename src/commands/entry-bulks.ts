@@ -43,7 +43,7 @@ const stoppedAt = 32_768;
 const fromAt = 65_536;
 const toAt = 139_264;
 const pieceBytesMax = 65_536;
-/** With two listpacks, the pieces share the input area. */
+/** When pairs are written, the pieces of the two listpacks share the module's input area. */
 const secondAt = fromAt + 24_576;
 const firstBytesMax = 24_576 - 32;
 const secondBytesMax = 40_960;
@@ -51,7 +51,7 @@ const secondBytesMax = 40_960;
 /** Room for any string that the module writes. If less is left, the reply starts a new buffer. */
 const roomBytesMin = 4096 + 16;
 
-/** `null` until first use, which saves a few milliseconds at start-up. */
+/** The module is instantiated on first use, which saves a few milliseconds at start-up. */
 let parts: ReturnType<typeof makeParts> | null = null;
 
 function makeParts() {
@@ -102,7 +102,7 @@ export function writeMany(
   let left = most;
   while (left > 0) {
     const to = reply.roomFor(roomBytesMin);
-    // Shared memory is copied word by word only if source and target are aligned alike.
+    // Shared memory is copied word by word only if source and target have the same alignment.
     const piece = fromAt + ((source.byteOffset + from) & 7);
     const length = Math.min(end - from, pieceBytesMax);
     bytes.set(source.subarray(from, from + length), piece);
@@ -168,7 +168,7 @@ function pieceOf(
 ): number {
   const source = arena.bytes(listpack);
   const from = arena.base(listpack) + at;
-  // Shared memory is copied word by word only if source and target are aligned alike.
+  // Shared memory is copied word by word only if source and target have the same alignment.
   const piece = place + ((source.byteOffset + from) & 7);
   pieceBytes = Math.min(byteLength(arena, listpack) - 1 - at, most);
   bytes.set(source.subarray(from, from + pieceBytes), piece);

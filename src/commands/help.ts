@@ -1,4 +1,7 @@
-/** The reply to a container's HELP subcommand: a header, the container's lines and a footer. */
+/**
+ * The reply to the HELP subcommand of a container command such as CLIENT: a header, the command's
+ * own help lines and a footer.
+ */
 import { asciiUpper } from '../base/ascii.ts';
 import type { Context } from '../engine/context.ts';
 

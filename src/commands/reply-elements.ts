@@ -36,7 +36,7 @@ const lineEnd = carriageReturn | (newline << 8);
 /** The first byte of a listpack string of 64 to 255 bytes. The second byte holds the length. */
 const mediumHead = 0xe0;
 const shortKeyMax = 255;
-/** The largest such bulk string: type byte, three digits, CRLF, data, CRLF. */
+/** The size of a 255-byte bulk string: type byte, three digits, CRLF, data, CRLF. */
 const bulkBytesMax = 255 + 8;
 
 const element = new Element();
@@ -86,7 +86,7 @@ function replyOne(reply: ReplyWriter, arena: Arena, listpack: number, at: number
   return at + entryBytes(arena.bytes(listpack), arena.base(listpack) + at);
 }
 
-/** Like `writeManyPairs`, but stops at the first pair that is not short. */
+/** Like `writeManyPairs`, but in JavaScript. Stops at a pair with an entry that fails `isShort`. */
 function writePairs(
   reply: ReplyWriter,
   arena: Arena,
@@ -209,7 +209,7 @@ export function writeRun(
   return most - left;
 }
 
-/** Like `writeRun`, but backwards. `run.end` is 0 after the listpack's first entry. */
+/** Like `writeRun`, but backwards. Sets `run.end` to 0 once it has written the first entry. */
 export function writeRunBack(
   reply: ReplyWriter,
   arena: Arena,

@@ -25,7 +25,10 @@ export interface ScriptEnvironment {
 /** All the globals through which a script can reach `setfenv`. */
 const reflectionNames = ['_G', 'getfenv', 'load', 'loadstring', 'setfenv'];
 
-/** Returns undefined if the chunk is not a script, or if (2) cannot be guaranteed. */
+/**
+ * Returns undefined if the chunk is not a script, or if it names a global through which it could
+ * reach `setfenv` and break (2).
+ */
 export function bindingsOf(
   { globalNames }: Chunk,
   script: ScriptEnvironment | undefined,
@@ -36,7 +39,7 @@ export function bindingsOf(
 
 export class Bindings {
   readonly globals: LuaTable;
-  /** The inputs that the script uses, and the static variables that hold them. */
+  /** Maps each input that the script uses to the static variable that holds its value. */
   readonly usedInputs = new Map<string, string>();
   readonly #inputs: readonly string[];
   readonly #values = new Map<Variable, LuaObject>();
@@ -95,7 +98,10 @@ export class Bindings {
     this.#functions.add(variable);
   }
 
-  /** Returns the static variable that holds a global, or undefined if it is not an input. */
+  /**
+   * Returns the static variable that holds the global `name`, or undefined if that global is not
+   * one of the script's inputs.
+   */
   input(name: string): string | undefined {
     const index = this.globals.isReadOnly ? this.#inputs.indexOf(name) : -1;
     if (index < 0) return undefined;
@@ -120,7 +126,7 @@ export class Bindings {
     return this.#statics.map((name) => `var ${name};`).join('') + this.#definitions.join('');
   }
 
-  /** Generates the code for (1). */
+  /** Generates the code that clears the static variables (1). */
   clearing(): string {
     return this.#statics.map((name) => `${name}=void 0;`).join('');
   }

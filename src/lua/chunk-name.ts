@@ -1,6 +1,6 @@
 /**
- * Formats a chunk's name for messages. A name that starts with `@` is a file name, one that starts
- * with `=` is shown as is, and any other is the source text of the chunk.
+ * Formats a chunk's name for messages. A name that starts with `@` is a file name. A name that
+ * starts with `=` is shown as is, without the `=`. Any other name is the source text of the chunk.
  */
 
 /** The space available for the name in syntax errors and in run-time errors. */

@@ -22,7 +22,7 @@ export interface CompiledChunk {
 
 export interface Compiler {
   readonly linkage: Linkage;
-  /** See `writer.ts`. */
+  /** True to generate pausable code, false to generate the faster plain code (`writer.ts`). */
   readonly canPause: boolean;
   /** Notified of each line. Tracing requires `canPause`. */
   readonly tracer: Tracer | undefined;
@@ -55,7 +55,7 @@ export function translate(text: string, name: string, options: Translation): Chu
       traces,
       canPause ? undefined : bindingsOf(chunk, script),
     );
-    // Site 0 is the position of a function that has not reached any other site yet.
+    // Sites are the source positions that errors report. Site 0 is a function's initial position.
     writer.site(1, undefined);
     const main = writeMain(writer, chunk.body);
     return { code: `'use strict';${writer.declarations()}return [${main}];`, writer };

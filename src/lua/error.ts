@@ -2,9 +2,9 @@
  * A Lua error that is propagating through a script's functions. It does not extend `Error`, because
  * capturing a JavaScript stack trace costs more than running most scripts.
  *
- * Lua prefixes a message with the position at which the error was raised. Here only the running
- * function knows its position, so the error collects it while unwinding: each Lua function calls
- * `pass` with the site that it was executing.
+ * Lua prefixes a message with the position at which the error was raised. In our compiled code, a
+ * position is known only inside the Lua function that it belongs to. The error therefore collects
+ * its position while unwinding: each Lua function calls `pass` with the site that it was executing.
  */
 import { numberText } from './number-text.ts';
 import type { LuaValue } from './value.ts';
@@ -21,10 +21,10 @@ export interface Name {
 /** A position in a script at which an error can occur. */
 export interface Site {
   readonly line: number;
-  /** The operands' names, or that of the called function. */
+  /** The names of the two operands. For a call, `first` is the name of the called function. */
   readonly first: Name | undefined;
   readonly second: Name | undefined;
-  /** True for an explicit call, whose function may have a name. A metamethod has none. */
+  /** True for an explicit call, whose function may have a name. Metamethod calls have no name. */
   readonly isCall: boolean;
 }
 
@@ -95,7 +95,10 @@ function textOf(value: string | number): string {
   return typeof value === 'number' ? numberText(value) : value;
 }
 
-/** Settles an error that propagates through a library function from a function that it called. */
+/**
+ * Calls `settle` on a Lua error. A library function uses this when a function that it called has
+ * thrown, so that no position is added to the message later.
+ */
 export function settled(thrown: unknown): unknown {
   return thrown instanceof LuaError ? thrown.settle() : thrown;
 }

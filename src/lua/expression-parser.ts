@@ -101,8 +101,8 @@ export abstract class ExpressionParser {
   }
 
   /**
-   * Sets the expression's line to that of the last token, which is where PUC Lua emits the
-   * instruction that loads it.
+   * Sets the expression's line to the line of the last token read. Call this at the point where PUC
+   * Lua emits the instruction that loads the expression, so that the line numbers match.
    */
   protected load(expression: Expression | undefined): void {
     const { lastLine } = this.lexer;
@@ -303,7 +303,10 @@ export abstract class ExpressionParser {
     return { is: 'table', items, line: lastLine, endLine: lexer.lastLine };
   }
 
-  /** A keyed item is stored immediately. A list item is loaded after the next token. */
+  /**
+   * Sets the line of a list item, which PUC Lua loads only after reading the next token. A keyed
+   * item is stored immediately, so its line does not change.
+   */
   #loadItem(item: TableExpression['items'][number] | undefined): void {
     if (item?.key === undefined) this.load(item?.value);
   }
@@ -369,8 +372,9 @@ function folded(
 }
 
 /**
- * Builds an `and` or `or` expression. If a constant left operand selects the right operand, Lua
- * drops the constant, and error messages still use the right operand's name.
+ * Builds an `and` or `or` expression. If the left operand is a constant that does not
+ * short-circuit, as in `true and x`, Lua drops the constant. Error messages then use the name of
+ * the right operand.
  */
 function either(is: 'and' | 'or', left: Expression, right: Expression): Expression {
   const isDecided = left.is === 'constant' && isTrue(left.value) === (is === 'and');

@@ -91,7 +91,10 @@ export abstract class ExpressionWriter {
     return known === undefined ? `l${expression.variable.id}` : this.chunk.constant(known);
   }
 
-  /** Like `value`, for an operand that Lua's instruction refers to directly, without a load. */
+  /**
+   * Like `value`, but generates no line event for a constant or a local variable that is not an
+   * upvalue. PUC Lua's instructions refer to such operands directly, without loading them first.
+   */
   #direct(expression: Expression): string {
     const isNamed = expression.is === 'constant' || isOwn(expression);
     return isNamed ? this.#operand(expression) : this.value(expression);
@@ -137,7 +140,10 @@ export abstract class ExpressionWriter {
     return { code, called };
   }
 
-  /** Generates the call of `called`. Its site is recorded last, after those of the arguments. */
+  /**
+   * Generates the call of `called`. The arguments may record sites of their own, so the call's site
+   * is recorded after they have been evaluated.
+   */
   #run(called: string, self: string, args: readonly Expression[], site: string): string {
     const start = self === '' ? '' : `${self}${args.length > 0 ? ',' : ''}`;
     const last = args.at(-1);
@@ -164,7 +170,8 @@ export abstract class ExpressionWriter {
 
   /**
    * Generates a JavaScript boolean that is true unless the value is nil or false. `jumpsIf` is the
-   * outcome on which Lua jumps; Lua emits no instruction for a constant that never jumps.
+   * outcome on which PUC Lua would jump. A constant with the other outcome never causes a jump, so
+   * PUC Lua emits no instruction for it and it gets no line event.
    */
   condition(expression: Expression, jumpsIf = false): string {
     switch (expression.is) {
@@ -212,7 +219,7 @@ export abstract class ExpressionWriter {
     return this.chunk.canPause ? `((T=${operator})===Q?${finish}:T)` : operator;
   }
 
-  /** As `#finishing`, for a comparison: a JavaScript boolean. */
+  /** Like `#finishing`, for a comparison. The code evaluates to a JavaScript boolean. */
   #deciding(operator: string): string {
     this.calls = true;
     return this.chunk.canPause ? `((T=${operator})===Q?yes(yield R.steps):T)` : operator;
@@ -262,8 +269,9 @@ export abstract class ExpressionWriter {
   }
 
   /**
-   * Prepares an operand that the code uses several times, storing it in a temporary unless it is a
-   * stable name. `next` is evaluated before the operand is used.
+   * Prepares an operand that the generated code uses several times. The operand is stored in a
+   * temporary, unless it is a constant or a variable that can safely be read later (`isSteady`).
+   * `next` is the expression that is evaluated between this operand and its use.
    */
   #hold(
     operand: Expression,
@@ -405,8 +413,9 @@ function hasNoSite({ is }: Expression): boolean {
 }
 
 /**
- * Returns true if the operand can be read after `next` has been evaluated. As in Lua, a function's
- * own local variable is read when the operator runs.
+ * Returns true if the operand needs no temporary, because it is correct to read it only after
+ * `next` has been evaluated. This holds for every local variable that is not an upvalue, because
+ * PUC Lua also reads such a variable only when the operator runs.
  */
 function isSteady(
   operand: Expression,
@@ -445,8 +454,9 @@ export function nameOf(expression: Expression): Name | undefined {
 }
 
 /**
- * PUC Lua finds a name by following the first jump in the code. In `(a and b) or c` the jump leads
- * to `c`; in `a or c` it skips `c`.
+ * Returns true if error messages name an `and` or `or` expression after its right operand. PUC Lua
+ * finds the name by following the first jump in the expression's bytecode. In `(a and b) or c` that
+ * jump leads to `c`, so the name of `c` is used. In `a or c` it skips `c`, so there is no name.
  */
 function jumpsToRight(is: 'and' | 'or', left: Expression): boolean {
   const other = is === 'and' ? 'or' : 'and';

@@ -2,8 +2,8 @@
  * Generates JavaScript for functions and statements. `writer.ts` explains the names in the
  * generated code.
  *
- * Lua variables become `let` variables in the corresponding blocks, so each loop iteration has its
- * own, as closures require.
+ * Lua variables become `let` variables in the corresponding blocks. Each loop iteration therefore
+ * has its own variables, which matters when closures capture them.
  */
 import type { Bindings } from './bindings.ts';
 import { ExpressionWriter } from './expression-writer.ts';
@@ -24,7 +24,7 @@ import type { ChunkWriter } from './writer.ts';
 const frameSlots = 24;
 /** The stack limit in slots. It is half of Node's stack, because the host needs room too. */
 const slotsMax = 60_000;
-/** Generated code of this length counts as one step of the budget. */
+/** Generated code costs one extra step of the budget (see `#count`) per this many characters. */
 const stepCodeLength = 256;
 const stepsMax = 2000;
 
@@ -51,9 +51,9 @@ class FunctionWriter extends ExpressionWriter {
   }
 
   /**
-   * Generates the budget check for a call or loop iteration whose code is `body`. If the script is
-   * stopped there, the error names `line`. Long code counts as several steps, because it can
-   * allocate more (`heap.ts`).
+   * Generates the budget check for a call or loop iteration whose code is `body`. The budget is the
+   * number of steps until the next clock check. If the script is stopped at this check, the error
+   * reports `line`. A long body counts as several steps, because it can allocate more (`heap.ts`).
    */
   #count(line: number, body: string, isVariadic = false): string {
     this.calls = true;
@@ -289,8 +289,8 @@ class FunctionWriter extends ExpressionWriter {
   }
 
   /**
-   * Handles `if a or b then break`. If `a` is true, Lua jumps out of the loop directly, and there
-   * is no line event for the `break`.
+   * Generates `if a or b then break` for a traced chunk, and returns undefined for anything else.
+   * If `a` is true, Lua jumps out of the loop directly, so there is no line event for the `break`.
    */
   #leaves(condition: Expression, [first]: Block): [test: string, code: string] | undefined {
     if (!this.chunk.traces || first?.is !== 'break' || condition.is !== 'or') return undefined;
@@ -368,7 +368,8 @@ class FunctionWriter extends ExpressionWriter {
     }
     const { code, called } = this.call(only);
     if (!this.chunk.canPause) return `return ${code}`;
-    // A call of a library function is not a tail call, because its errors name this function.
+    // Returning a library function's results is not a tail call, because its errors must report the
+    // position in the calling function.
     const given = `${called}.suspends?${called}.isNative?yield T:`;
     if (mark === '') return `return ${code},${given}(R.steps=T,W):T`;
     const arrives = `T=${called}.suspends?yield T:T,${mark}T`;

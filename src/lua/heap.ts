@@ -1,12 +1,14 @@
 /**
- * Accounts for the memory of scripts. JavaScript does not report what it frees, so this counts
- * allocations and asks the host, which measures the heap, for a new allowance when the current one
- * is used up.
+ * Accounts for the memory of scripts. JavaScript does not report what it frees, so this module
+ * counts allocations against an allowance. When the allowance is used up, it asks the host for a
+ * new one, and the host measures the heap.
  *
- * (1) Every string that a script can hold is flat. V8 concatenates lazily: a rope takes 32 bytes
- *     until something reads it, so the host would measure far less than a script can later use.
+ * (1) Every string that a script can hold is flat. V8 concatenates lazily, and the resulting rope
+ *     takes only 32 bytes until something reads it. With ropes, the host would measure far less
+ *     memory than the script's strings can later occupy.
  * (2) An allocation whose size depends on data is counted before it is made.
- * (3) All other allocations are proportional to the code that runs. `chargeTick` covers them.
+ * (3) All other allocations are proportional to the amount of code that runs. `chargeTick` counts
+ *     an estimate for them at each *tick*, which is when a script has used up its budget of steps.
  */
 import { stringBytesMax } from '../base/bytes.ts';
 import { Stop } from './stop.ts';
@@ -16,15 +18,15 @@ import type { LuaObject, LuaValue } from './value.ts';
 export const objectBytes = { table: 120, slot: 8, node: 32, closure: 120, thread: 400 } as const;
 
 const firstBytes = 1024 * 1024;
-/** What the code between two ticks may allocate without counting it: 128 bytes for each step. */
+/** The estimate for uncounted allocations between two ticks (3): 128 bytes for each step. */
 const tickBytes = 1280 * 1024;
 /** A script is stopped at a tick if fewer than this many bytes are available to it. */
 const tickRoomBytes = 16 * 1024;
 
 /**
- * `flat` stores the character that it reads here. The optimizer would drop the read if the result
- * were unused, or were used only in a comparison whose outcome follows from the range of character
- * codes.
+ * `flat` flattens a string by reading a character, and stores that character here. The optimizer
+ * would drop the read if the result were unused, or were used only in a comparison whose outcome
+ * follows from the range of character codes.
  */
 const lastRead = new Uint16Array(1);
 
@@ -41,7 +43,9 @@ export function flat(text: string): string {
 export type Allowance = (wanted: number) => number;
 
 export class Heap {
-  /** Large, emptied hash parts for reuse, keyed by length. See `table.ts`. */
+  /**
+   * Large hash parts that tables have outgrown, emptied for reuse (`table.ts`). Keyed by length.
+   */
   readonly outgrown = new Map<number, LuaValue[]>();
   /**
    * Keeps alive one instance of each class whose objects last only for a library call. Otherwise
@@ -95,7 +99,7 @@ export class Heap {
     if (this.#spare < 0) this.#refill(tickRoomBytes);
   }
 
-  /** Objects are numbered when their address is first asked for. */
+  /** Returns the object's pseudo-address, a serial number that is assigned on first use. */
   addressOf(object: LuaObject): number {
     if (object.address === 0) object.address = ++this.#lastAddress;
     return object.address;

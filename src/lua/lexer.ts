@@ -181,8 +181,8 @@ export class Lexer {
   }
 
   /**
-   * Reads a bracket and the `=` signs after it. Returns the number of signs if the same bracket
-   * follows, or else -1 minus that number. The second bracket is not consumed.
+   * Reads a bracket and the `=` signs after it. If the same bracket follows the signs, returns
+   * their count. Otherwise returns `-count - 1`. The second bracket is not consumed.
    */
   #bracket(): number {
     const text = this.#text;

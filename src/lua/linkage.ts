@@ -41,9 +41,9 @@ export interface Linkage {
   readonly list: (table: LuaTable, values: LuaValue[]) => LuaTable;
   readonly arg: (values: readonly LuaValue[]) => LuaTable;
   readonly count: (value: LuaValue, which: 0 | 1 | 2) => number;
-  /** Called when a plain script has used up its budget. */
+  /** Called when a script in plain mode has used up its budget of steps between clock checks. */
   readonly tick: () => void;
-  /** Called when a plain script exceeds the stack limit. */
+  /** Called when a script in plain mode exceeds the stack limit. */
   readonly deep: () => never;
   readonly seek: (table: LuaTable, place: number, key: LuaValue) => number;
   readonly next: LuaFunction;
@@ -115,8 +115,9 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
 }
 
 /**
- * Returns the next position in a loop over `next`, or -1 at the end. `place` is the position after
- * `key`. If a change to the table has moved the key, the key is looked up again.
+ * Returns the table position of the next entry in a loop over `next`, or -1 at the end. `key` is
+ * the previous key, and `place` is the position after it. If a change to the table has moved that
+ * key, it is looked up again.
  */
 function seek(table: LuaTable, place: number, key: LuaValue): number {
   const isThere = place === 0 ? key === undefined : table.keyAt(place - 1) === key;

@@ -35,7 +35,7 @@ export interface LuaOptions {
   /** Notified at the start of each line. Requires `canPause`. */
   readonly listener?: LineListener;
   readonly allowance: Allowance;
-  /** Polled while a plain script runs. Returns true to stop it. */
+  /** Polled while a script that cannot pause is running. Returns true to stop the script. */
   readonly isOver: () => boolean;
   readonly json: JsonSettings;
   readonly random: Random;
@@ -126,7 +126,7 @@ export class Lua {
     }
   }
 
-  /** Charges the budget for work equivalent to `loops` iterations, to check the clock sooner. */
+  /** Counts other work as `loops` loop iterations, which brings the next clock check closer. */
   spend(loops: number): void {
     this.#state.budget -= loops;
   }

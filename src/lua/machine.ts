@@ -145,7 +145,10 @@ export class Machine {
     }
   }
 
-  /** Discards the script. The error records the current line, but the script cannot catch it. */
+  /**
+   * Discards the script. `error` is first thrown into the innermost function, only so that it
+   * records the current line. The script cannot catch it.
+   */
   abort(error: LuaError): void {
     try {
       this.#thread.frames.at(-1)?.throw(error);
@@ -197,7 +200,10 @@ function* starting(body: LuaFunction, args: readonly LuaValue[]): Steps {
   return body.suspends ? ((yield results) as Results) : (results as Results);
 }
 
-/** Wraps a library function for plain scripts, so that it runs all its steps in one call. */
+/**
+ * Wraps a library function that can suspend, for use by scripts that cannot pause. The wrapper runs
+ * the function's generator to completion in one call.
+ */
 export function driven(called: LuaFunction): LuaFunction {
   if (!called.suspends) return called;
   const run = (...args: LuaValue[]): Results => {
@@ -215,6 +221,6 @@ export function driven(called: LuaFunction): LuaFunction {
 export function errorValue(thrown: unknown, heap: Heap): LuaValue {
   if (!(thrown instanceof LuaError)) throw thrown;
   const { value } = thrown.settle();
-  // The message is a rope of its position and a string that the script chose.
+  // The position was concatenated with a string of any length, so count and flatten the result.
   return typeof value === 'string' ? heap.flatten(value) : value;
 }

@@ -35,9 +35,10 @@ export function writeNumber(value: number, target: Uint8Array, start: number): n
 }
 
 /**
- * Rounds by scaling to a 14-digit integer. The scale is exact and the product is off by less than
- * 0.01, so the rounding can be wrong only for a value that close to a tie. Returns -1 for such a
- * value, and the caller must then use the exact method.
+ * Writes a number with a fraction, rounding it by scaling it to a 14-digit integer. The scale
+ * factor is exact and the product is off by less than 0.01, so the rounding can be wrong only if
+ * the product is within that distance of a tie. In that case it returns -1, and the caller must use
+ * the exact method.
  */
 function writeFixed(size: number, target: Uint8Array, at: number): number {
   let places = 0;
@@ -81,7 +82,8 @@ export function shortDecimal(text: string, start: number, end: number): number {
 function longText(value: number): string {
   const shortest = value.toExponential();
   const at = shortest.indexOf('e');
-  // With more than 15 digits the value cannot be a tie between two 14-digit results.
+  // A final 5 may be a tie between two 14-digit results, which needs exact rounding. A value with
+  // more than 15 digits cannot be such a tie.
   if (at <= precision + 2 && shortest[at - 1] === '5')
     return formatGeneral(value, precision, false);
   const text = value.toExponential(precision - 1);

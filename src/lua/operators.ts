@@ -2,8 +2,9 @@
  * The slow paths of Lua's operators: other types, metatables and string-to-number coercion.
  * Compiled code handles numbers inline and calls these for everything else.
  *
- * (1) An operator never runs the body of a function that can suspend. For such a metamethod it
- *     returns `pending`, and the caller runs the steps.
+ * (1) An operator never runs the body of a metamethod that can suspend. Instead it stores the
+ *     metamethod's generator in `State.steps` and returns `pending`. The caller runs that
+ *     generator.
  */
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
@@ -28,7 +29,7 @@ export type Arithmetic = '__add' | '__sub' | '__mul' | '__div' | '__mod' | '__po
 
 const eventHashes = new Map<string, number>();
 
-/** The value of an event in a metatable. */
+/** Returns the metamethod for an event such as `__index`, or nil if the metatable has none. */
 function metaEvent(meta: LuaTable | undefined, event: string): LuaValue {
   if (meta === undefined) return undefined;
   let hash = eventHashes.get(event);
@@ -96,8 +97,8 @@ export class Operators {
   }
 
   /**
-   * Returns the function to run when the value is called. For a value that is not callable, that
-   * function throws the error, because the arguments must be evaluated first.
+   * Returns the function to run when the value is called. If the value is not callable, returns a
+   * function that throws the error. This delays the error until the arguments have been evaluated.
    */
   callable(value: LuaValue): LuaFunction {
     if (value instanceof LuaFunction) return value;
@@ -202,7 +203,10 @@ export class Operators {
     return typeof result === 'string' ? flat(result) : result;
   }
 
-  /** As `concat`, for the right operand of another `..`, which flattens the whole chain once. */
+  /**
+   * Like `concat`, but does not flatten the result. It is used for the right operand of another
+   * `..`, so that a chain of concatenations is flattened only once, by the outermost one.
+   */
   concatInner(a: LuaValue, b: LuaValue): LuaValue {
     if (isText(a) && isText(b)) {
       const left = typeof a === 'string' ? a : numberText(a);
@@ -241,7 +245,10 @@ export class Operators {
     return this.#order('__lt', a, b) ?? failToCompare(a, b);
   }
 
-  /** Like `less`. Without `__le` it computes `not (b < a)`, negating a pending result later. */
+  /**
+   * Like `less`, for `<=`. Without `__le` it computes `not (b < a)`. If that comparison is pending,
+   * its result is negated when it arrives.
+   */
   lessEqual(a: LuaValue, b: LuaValue): LuaValue {
     if (typeof a === 'number' && typeof b === 'number') return a <= b;
     if (typeof a === 'string' && typeof b === 'string') return a <= b;
@@ -284,7 +291,8 @@ export function isText(value: LuaValue): value is string | number {
 function failToCompare(a: LuaValue, b: LuaValue): never {
   const left = typeName(a);
   const right = typeName(b);
-  // PUC Lua compares only the third letter, so a string and a thread are "two string values".
+  // PUC Lua compares only the third letter of the type names, so its message calls a string and a
+  // thread "two string values".
   throw LuaError.inRun(
     left[2] === right[2]
       ? `attempt to compare two ${left} values`

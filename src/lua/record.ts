@@ -1,7 +1,8 @@
 /**
  * Builds the tables of decoded JSON objects and MessagePack maps. Scripts can observe the order of
  * a table's keys, so the table must grow as it does in PUC Lua, with a rehash at each power of two.
- * Most documents have the same keys as an earlier one, so the resulting layouts are cached.
+ * Most documents have the same keys as an earlier document, so the resulting layout (the position
+ * of each key in the hash part) is cached.
  *
  * (1) A layout depends only on the keys, their order, and which values are nil.
  * (2) A script cannot tell whether the cache was used, not even by the memory that is counted.

@@ -55,7 +55,8 @@ export class Scopes {
   }
 
   /**
-   * Creates a variable that is not in scope yet. `pending` is the number of other such variables.
+   * Creates a variable that is not in scope until `show` is called. `pending` is the number of
+   * earlier variables in the same declaration, which are not in scope yet either.
    */
   create(name: string, pending: number): Variable {
     const { body, visible, hidden } = this.#scope;

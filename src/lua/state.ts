@@ -17,7 +17,7 @@ export interface State {
   budget: number;
   /** The steps that `pending` and `tail` refer to. */
   steps: Steps | undefined;
-  /** JavaScript stack slots in use by the functions of a plain script. */
+  /** JavaScript stack slots in use by the functions of a script in plain mode (`writer.ts`). */
   slots: number;
   readonly heap: Heap;
   /** The metatable that all strings share. */

@@ -39,8 +39,8 @@ export interface FunctionBody {
 export type Block = readonly Statement[];
 
 /**
- * A constant or variable has the line of the instruction that loads it, which PUC Lua may emit only
- * after reading the next token.
+ * The `line` of a constant or variable is the line of the instruction that loads it. PUC Lua may
+ * emit that instruction only after reading the next token, so the parser may update the line.
  */
 export type Expression =
   | { readonly is: 'constant'; readonly value: LuaValue; line: number }
@@ -68,7 +68,7 @@ export interface IndexExpression {
 export interface CallExpression {
   readonly is: 'call';
   readonly called: Expression;
-  /** For `object:method()`, where `called` is the object. */
+  /** The method name in `object:method()`. In that case `called` is the object. */
   readonly method: string | undefined;
   readonly args: readonly Expression[];
   readonly line: number;

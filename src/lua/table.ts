@@ -6,12 +6,13 @@
  * values and positions therefore match PUC Lua 5.1, with Redis's string hash.
  *
  * The hash part is a chained scatter table. `nodes` holds four elements per node: the key, the
- * value, the index of the next node in the chain, and the key's hash. The array part is allocated
- * only as far as it was filled; `size` is its logical length.
+ * value, the index of the next node in the chain, and the key's hash. A key's *main position* is
+ * the node that its hash selects. The array part is allocated only as far as it was filled; `size`
+ * is its logical length.
  *
  * (1) A key that belongs in the array part is never in the hash part.
- * (2) A node outside its main position is moved when a key with that main position is inserted, so
- *     chains of different main positions never merge.
+ * (2) If a new key's main position is occupied by a key with a different main position, that other
+ *     key is moved to a free node. Chains of different main positions therefore never merge.
  * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` needs
  *     it.
  * (4) Sizes are stored as 32-bit integers. Storing a double in one table would change V8's layout
@@ -34,8 +35,8 @@ const emptyNodes: LuaValue[][] = [noNodes];
 for (let i = 1; i <= 6; i++) emptyNodes.push([...emptyNodes[i - 1], ...emptyNodes[i - 1]]);
 
 /**
- * Outgrown hash parts in this range of lengths are kept for reuse, 8 MiB at most. V8 gives each
- * such array fresh memory, which is slow to touch.
+ * Outgrown hash parts in this range of lengths are kept for reuse, 8 MiB at most. V8 allocates
+ * fresh memory for each array of this size, and the first write to such memory is slow.
  */
 const keptLengths = [2 ** 14, 2 ** 19] as const;
 
@@ -45,7 +46,7 @@ const blank: readonly undefined[] = Array.from({ length: 4096 }, () => undefined
 const arraySizeMax = 2 ** 26;
 /** More nodes do not fit one JavaScript array. */
 const nodesMax = 2 ** 24;
-/** Filling a long array part is counted in steps of this many slots. */
+/** While a long array part is being filled, memory is counted once per this many slots. */
 const growthSlots = 2 ** 16;
 
 const doubles = new Float64Array(1);
@@ -105,8 +106,8 @@ export class LuaTable implements LuaObject {
   }
 
   /**
-   * `fields` alternates the keys that the layout was made for with their values. The caller counts
-   * the memory of the nodes.
+   * Creates a table with a cached layout. `fields` holds alternating keys and values, and the keys
+   * must be those that the layout was made for. The caller counts the memory of the nodes.
    */
   static ofLayout(heap: Heap, layout: Layout, fields: readonly LuaValue[]): LuaTable {
     const { free, places } = layout;
@@ -201,7 +202,10 @@ export class LuaTable implements LuaObject {
     return false;
   }
 
-  /** Returns the same border as PUC Lua: an n with `t[n + 1]` nil and `t[n]` not nil, or 0. */
+  /**
+   * The length operator `#`. Returns 0, or an n for which `t[n]` is not nil and `t[n + 1]` is nil.
+   * If there are several such borders, it returns the same one as PUC Lua.
+   */
   get length(): number {
     const array = this.#array;
     const size = this.#size;
@@ -294,7 +298,7 @@ export class LuaTable implements LuaObject {
 
   #extend(index: number, value: LuaValue): void {
     const array = this.#array;
-    // Count the copy that V8 makes to grow an array, long after its logical size was charged.
+    // V8 copies the array to grow it. Count that copy; the logical size was charged long before.
     if (index >= growthSlots && (index % growthSlots === 0 || index - array.length >= blank.length))
       this.#heap.reserve(index * objectBytes.slot);
     if (index > array.length) {
@@ -507,9 +511,9 @@ function stretched(array: LuaValue[], length: number): LuaValue[] {
 }
 
 /**
- * Allocates a hash part that is too large for a template; copying one would cost twice as much. It
- * reuses an outgrown hash part if possible, because writing to new memory takes several times as
- * long.
+ * Allocates a hash part that is larger than the `emptyNodes` templates. At this size, copying a
+ * template would cost twice as much as filling the array. An outgrown hash part is reused if
+ * possible, because writing to new memory takes several times as long.
  */
 function manyNodes(count: number, { outgrown }: Heap): LuaValue[] {
   const length = count * width;

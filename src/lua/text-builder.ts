@@ -1,12 +1,13 @@
 /**
- * Builds a string of any length from pieces, and counts its memory while it grows. An array of all
- * pieces, a rope or `String.replace` would take up to 32 times the size of the result, uncounted.
+ * Builds a string of any length from pieces, and counts its memory while it grows. The alternatives
+ * (an array of all pieces, a rope or `String.replace`) would take up to 32 times the size of the
+ * result, and that memory would not be counted.
  */
 import { stringBytesMax } from '../base/bytes.ts';
 import { flat, type Heap } from './heap.ts';
 import { Stop } from './stop.ts';
 
-/** Pieces are copied together once they have this length. */
+/** Pieces are flattened into one chunk once their total length reaches this. */
 const chunkBytes = 16 * 1024;
 
 export class TextBuilder {
@@ -31,7 +32,10 @@ export class TextBuilder {
     if (this.#tail.length >= chunkBytes) this.#endChunk();
   }
 
-  /** Adds `text` converted in windows. `convert` must treat each character independently. */
+  /**
+   * Converts `text` one chunk at a time and adds it. `convert` must treat each character
+   * independently.
+   */
   addConverted(text: string, convert: (window: string) => string): void {
     for (let at = 0; at < text.length; at += chunkBytes) {
       this.add(convert(text.slice(at, at + chunkBytes)));

@@ -2,9 +2,10 @@
  * Generates the tracing code of a function (`trace.ts`): line events, and the variables in scope.
  * For a chunk that is not traced it generates nothing.
  *
- * (1) Line events match PUC Lua, whose compiler omits two kinds of instruction: loading nil into a
- *     register that is already nil, and a jump that is the target of another jump. For the latter,
- *     `J` records at run time that control arrived by a jump.
+ * (1) Line events match PUC Lua, which skips two kinds of instruction and has no events for them.
+ *     One loads nil into a register that is already nil. The other is a jump that is reached
+ *     directly from another jump. To detect that case, the generated variable `J` records at run
+ *     time whether control arrived by a jump.
  */
 import type { FunctionBody, Variable } from './syntax.ts';
 import type { ChunkWriter } from './writer.ts';
@@ -74,17 +75,17 @@ export class TraceWriter {
     return isLeftOut ? '' : this.#chunk.mark(line, ';');
   }
 
-  /** A jump at the end of a block. */
+  /** Generates the line event for the jump at the end of a block, unless it is skipped (1). */
   jump(line: number): string {
     return this.isOn ? `${this.scope()}if(J)J=0;else ${this.mark(line)}` : '';
   }
 
-  /** A jump out of the current block. */
+  /** Like `jump`, and records that the code after the block is reached by a jump. */
   leave(line: number): string {
     return this.jump(line) + this.arrives(true);
   }
 
-  /** The test for another loop iteration. */
+  /** Generates the line event for the test that starts another loop iteration. */
   round(line: number): string {
     return this.scope() + this.arrives(false) + this.mark(line);
   }
@@ -94,12 +95,12 @@ export class TraceWriter {
     return this.isOn ? `J=${byJump ? 1 : 0};` : '';
   }
 
-  /** A backward jump, after which there is always a line event. */
+  /** Generates code for a backward jump, which forces a line event at the next instruction. */
   back(): string {
     return this.isOn ? 'G.line=0;' : '';
   }
 
-  /** The implicit return, at which the function's variables are out of scope. */
+  /** Generates the line event for the implicit return, at which no variables are in scope. */
   end({ endLine }: FunctionBody): string {
     return this.scope([]) + this.mark(endLine);
   }

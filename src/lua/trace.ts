@@ -86,7 +86,7 @@ export class Tracer {
 /** The tracing interface that a chunk's generated code calls. */
 export class ChunkTrace {
   readonly tracer: Tracer;
-  /** Its name, as errors show it. */
+  /** The chunk's name, as errors show it. */
   readonly source: string;
   readonly sites: readonly Site[];
   readonly scopes: readonly (readonly string[])[];

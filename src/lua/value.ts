@@ -39,7 +39,7 @@ export class LuaFunction implements LuaObject {
   readonly suspends: boolean;
   /** The table of its global variables. */
   env: LuaTable | undefined;
-  /** Written in TypeScript: it has no environment or lines of its own. */
+  /** True for a function written in TypeScript. It has no environment or line numbers. */
   readonly isNative: boolean;
 
   constructor(run: Run, suspends: boolean, env: LuaTable | undefined, isNative: boolean) {
@@ -82,7 +82,7 @@ export function many(results: Results): readonly LuaValue[] {
   return Array.isArray(results) ? results : [results as LuaValue];
 }
 
-/** Returns V8's canonical copy of a string. Two such copies are compared by their addresses. */
+/** Returns V8's internalized copy of a string. V8 compares internalized strings by address. */
 export function internalized(text: string): string {
   const names: Record<string, boolean> = Object.create(null);
   names[text] = true;

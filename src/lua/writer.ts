@@ -1,5 +1,6 @@
 /**
- * Shared state for generating a chunk's JavaScript: constants, sites and temporary variables.
+ * Shared state for generating a chunk's JavaScript: constants, temporary variables and *sites*,
+ * which are the source positions that errors report.
  *
  * (1) No name, string or number from the script ever appears in the generated code. Constants come
  *     from an array, locals are numbered, and everything else is a fixed template. This is what
@@ -9,15 +10,17 @@
  * `t2` is a temporary. `T` carries a value from one step of an expression to the next, `S` is the
  * number of the current site, and `V` holds the varargs. Other upper-case letters and words are the
  * names in `Linkage`. In a traced script, `D` is its `ChunkTrace` and `G` the `Frame` of the
- * running function. `c3` and `g0` are a function and an input of a script (`bindings.ts`).
+ * running function. `c3` is a function that all runs of a script share, and `g0` is a global that
+ * the host sets before each run (`bindings.ts`).
  *
- * A chunk is generated in one of two modes:
+ * A script's *budget* is the number of loop iterations and calls left until the next clock check. A
+ * chunk is generated in one of two modes:
  *
  * - plain: functions are ordinary JavaScript functions, which is 3 to 10 times as fast. Such a
  *   script cannot pause. When its budget is used up, `tick` may abort it.
- * - pausable: a function that calls anything is a generator. It yields the steps of each callee and
- *   receives their results, and it yields undefined when the budget is used up. `Machine` drives
- *   it.
+ * - pausable: a function that calls anything is a generator, which `Machine` drives. To make a
+ *   call, it yields the callee's generator (its *steps*) and receives the results. It yields
+ *   undefined when the budget is used up.
  */
 import type { Bindings } from './bindings.ts';
 import type { Name, Site } from './error.ts';
@@ -103,7 +106,10 @@ export class ChunkWriter {
     return id;
   }
 
-  /** Generates the declarations of all constants. Unlike `const`, `var` is read without a check. */
+  /**
+   * Generates the declarations of all constants. They use `var`, because V8 checks on each read of
+   * a `const` that it has been initialized.
+   */
   declarations(): string {
     const names = this.constants.map((value, id) =>
       typeof value === 'string' ? `k${id}=K[${id}],h${id}=H[${id}]` : `k${id}=K[${id}]`,

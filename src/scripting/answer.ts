@@ -38,7 +38,10 @@ export function answerFailure(engine: Engine, run: ScriptRun, lua: Lua, error: u
   tell(engine, run, message + place, isCounted);
 }
 
-/** `isCounted` is true if the error statistics already include it, from a `redis.call`. */
+/**
+ * Replies with an error. `isCounted` is true if the error came from a `redis.call`, in which case
+ * the error statistics already include it.
+ */
 function tell(engine: Engine, run: ScriptRun, text: string, isCounted: boolean): void {
   const { caller, command } = run;
   if (isCounted) engine.stats.commands.failed[command.id]++;

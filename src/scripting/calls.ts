@@ -1,6 +1,6 @@
 /**
- * Executes the commands that scripts call. They run in a separate session, within the frame of the
- * command that runs the script, and with the calling client's permissions.
+ * Executes the commands that scripts call. They run in a separate session, with the calling
+ * client's permissions. They are nested in the command that runs the script (engine/frame.ts).
  */
 import { denialText } from '../engine/acl/acl.ts';
 import type { Command } from '../engine/command.ts';
@@ -21,7 +21,7 @@ const carrier: Carrier = { ...noCarrier, remoteAddress: 'lua' };
 
 const noArguments = 'Please specify at least one argument for this redis lib call';
 const argumentTypeError = 'Lua redis lib command arguments must be strings or integers';
-/** These errors occur before there is a command, so the statistics do not count them. */
+/** These errors occur before a command is looked up, so the error statistics do not count them. */
 export const argumentErrors: ReadonlySet<string> = new Set([noArguments, argumentTypeError]);
 
 const crossed = 'Script attempted to access keys that do not hash to the same slot';
@@ -158,7 +158,7 @@ export class ScriptCalls {
     const { stats } = this.#engine;
     if (command !== undefined) stats.commands.rejected[command.id]++;
     countError(this.#engine, why.startsWith('-') ? why.slice(1) : `ERR ${why}`);
-    // Attribute the error to this command, because the script may still succeed.
+    // Mark the error as attributed, so it does not count against the script, which may succeed.
     stats.errorsAttributed = stats.errorReplies;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Loads function libraries and calls their functions. All libraries live in one pausable Lua state.
- * A function cannot be restarted as a script can, because its library keeps variables between
- * calls.
+ * An EVAL script starts in the faster plain mode and restarts if it has to pause (`scripts.ts`). A
+ * function cannot be restarted, because its library keeps variables between calls.
  */
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';

@@ -32,7 +32,7 @@ export class FlagGuard implements ScriptGuard {
 
   refusal(session: Session, command: Command, args: Args): string | undefined {
     const flags = this.#flags(command, args);
-    // For a script without flags, the other gates decide based on the command itself.
+    // A script without flags is not refused here. The engine's checks of the command itself apply.
     return (flags & compatible) !== 0 ? undefined : refusalOf(this.#engine, session, flags);
   }
 

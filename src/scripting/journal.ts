@@ -1,8 +1,8 @@
 /**
- * Records the external inputs of a script in order. A script starts in the fast plain mode and may
- * have to restart in the pausable mode (`lua/stop.ts`). The commands that it has already run are
- * not executed again: the journal replays their results. Everything else in a script is
- * deterministic.
+ * Records, in order, the external inputs of a script, such as the replies to its commands. A script
+ * starts in the fast plain mode and may have to restart in the pausable mode (`lua/stop.ts`). The
+ * commands that it has already run are not executed again: the journal replays their results.
+ * Everything else in a script is deterministic.
  *
  *   off ── plain run ──▶ writing ─── restart ───▶ reading ── no more entries ──▶ off
  */
@@ -21,7 +21,7 @@ export type Entry = LuaValue | Uint8Array | CallError | { readonly status: 'OK' 
 /** The most common reply of write commands. */
 export const okEntry: Entry = { status: 'OK' };
 
-/** A marker that precedes the length of a reply stored in `Journal.#replies`. */
+/** Marks a reply whose bytes are in `Journal.#replies`. The next entry is the reply's length. */
 const replyEntry: Entry = { error: '', isCounted: false };
 
 const entriesMax = 1_000_000;

@@ -22,13 +22,13 @@ export interface ScriptHost {
   readonly journal: Journal;
   /** The running script. */
   readonly run: ScriptRun;
-  /** Aborts a plain script whose journal is full, so that it restarts in the pausable mode. */
+  /** Aborts a script in plain mode when its journal is full, so that it restarts as pausable. */
   readonly restartPausable: () => never;
   /** Reports the errors of library functions to the debugger. */
   readonly failed?: (text: string) => void;
 }
 
-/** The cost of a command, in loop iterations. */
+/** A command counts as this many loop iterations towards the script's next clock check. */
 const loopsPerCall = 100;
 
 const levels = ['debug', 'verbose', 'notice', 'warning'] as const;
@@ -37,7 +37,10 @@ const colon = 58;
 const minus = 45;
 const plus = 43;
 
-/** Wraps a function so that a restarted script gets its journaled result (`journal.ts`). */
+/**
+ * Wraps a function so that each call runs only once. If the script restarts, it gets the earlier
+ * result from the journal (`journal.ts`).
+ */
 function once(host: ScriptHost, run: (args: Args) => LuaValue): LuaFunction {
   return plain((...args) => {
     const { journal } = host;

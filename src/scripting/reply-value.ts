@@ -112,7 +112,7 @@ export class ReplyReader {
     return isNegative ? -value : value;
   }
 
-  /** Like `#length`, but rounds only once for integers beyond 2^53. */
+  /** Like `#length`, but parses an integer beyond 2^53 again so that it is rounded only once. */
   #integer(): number {
     const start = this.#at;
     const value = this.#length();

@@ -6,7 +6,10 @@ import { Stop } from '../lua/stop.ts';
 import type { LuaValue } from '../lua/value.ts';
 
 const bytesMin = 4096;
-/** The default of client-query-buffer-limit. A script can pass one string many times. */
+/**
+ * The size limit of a request, which is the default of client-query-buffer-limit. A limit is needed
+ * because a script can pass the same string many times.
+ */
 const bytesMax = 1024 * 1024 * 1024;
 /** A larger buffer is not reused. */
 const bytesKept = 1024 * 1024;

@@ -18,7 +18,10 @@ export interface ScriptRun {
   /** For a function, the request that FUNCTION STATS shows. */
   readonly request: QueuedCommand | undefined;
   readonly isReadOnly: boolean;
-  /** True if `maxmemory` was exceeded at the start. A first write that needs memory is refused. */
+  /**
+   * True if `maxmemory` was exceeded when the script started. Commands that need memory are then
+   * refused, unless the script has already written.
+   */
   readonly isOutOfMemory: boolean;
   readonly startedUs: number;
   /** The time that the script sees throughout its run. */

@@ -1,6 +1,7 @@
 /**
- * Runs scripts and functions, and manages their frame, time and reply. A slow script runs in
- * slices, between which the server replies BUSY to other clients.
+ * Runs scripts and functions. It sets up the context for their nested commands (engine/frame.ts),
+ * freezes the time that they see, and sends their reply. A slow script runs in slices, between
+ * which the server replies BUSY to other clients.
  *
  * (1) Only one script runs at a time, and its changes are propagated to replicas and the AOF as one
  *     unit.
@@ -44,7 +45,7 @@ export class ScriptRunner {
   #kill: (() => void) | undefined;
   readonly #host: ScriptHost;
   #run: ScriptRun | undefined;
-  /** The pausable Lua state in use, and the pending reply of a script that finished in it. */
+  /** `#lua` is the pausable Lua state in use. `#answer` sends the reply of a finished script. */
   #lua: Lua | undefined;
   #answer: (() => void) | undefined;
   #thresholdUs = 0;

@@ -3,7 +3,10 @@ import { asciiLower } from '../base/ascii.ts';
 import type { Args } from '../engine/args.ts';
 import type { LuaFunction } from '../lua/value.ts';
 
-/** Limit on scripts cached by EVAL alone, because some clients generate a new one per call. */
+/**
+ * The limit on cached scripts that were sent with EVAL and never with SCRIPT LOAD. Some clients
+ * generate a new script for each call.
+ */
 const evalScriptsMax = 500;
 const recentSlots = 128;
 
@@ -14,7 +17,10 @@ export interface Script {
   /** The source code without the shebang. */
   readonly body: string;
   readonly flags: number;
-  /** Compiled code belongs to one Lua state. A copy of the cache may be used with another. */
+  /**
+   * The compiled script in plain mode. It belongs to one Lua state, so it must be compiled again if
+   * a copy of the cache is used with a different state.
+   */
   plain: LuaFunction;
   /** The pausable version, compiled on demand. */
   pausing: LuaFunction | undefined;

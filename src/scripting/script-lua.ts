@@ -12,8 +12,8 @@ import {
 } from './redis-library.ts';
 
 /**
- * Valkey 8's alias for the `redis` table. Libraries that use it can arrive through replication or
- * in files from Valkey.
+ * Valkey 8's alias for the `redis` table. Function libraries that use this name can arrive from
+ * Valkey through replication or in its files.
  */
 export const valkeyTable = 'server';
 

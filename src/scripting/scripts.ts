@@ -1,9 +1,9 @@
 /**
  * Compiles and runs EVAL scripts.
  *
- * A script first runs in the fast plain mode. If it exceeds `busy-reply-threshold`, or needs
- * coroutines or a deeper stack, it restarts in a second, pausable Lua state. The journal replays
- * the results that it has already received.
+ * A script first runs in the fast plain mode, in which it cannot pause. If it exceeds
+ * `busy-reply-threshold`, or needs coroutines or a deeper stack, it restarts in a second, pausable
+ * Lua state. Its earlier commands do not run again, because the journal replays their results.
  *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
@@ -99,7 +99,7 @@ export class Scripts {
     }
   }
 
-  /** Compiles and admits a script that the debugger will run. */
+  /** Compiles a script that the debugger will run, and checks that it is allowed to start. */
   prepare(ctx: Context, text: string): { readonly body: string; readonly run: ScriptRun } {
     const script = this.take(text);
     return { body: script.body, run: this.#admit(ctx, script) };

@@ -10,12 +10,15 @@ export const scriptFlags = {
   'allow-cross-slot-keys': 16,
 } as const;
 
-/** Marks a script without a shebang. Each of its calls is checked separately, as before Redis 7. */
+/**
+ * Marks a script without a shebang. As before Redis 7, each command that it calls is checked
+ * separately, instead of checking the script's flags before it starts.
+ */
 export const compatible = 32;
 
 /**
- * Upstash's extensions, which its rate limiter sends. Both are ignored: the flag only permits finer
- * locking, and scripts here always run alone.
+ * Upstash's shebang extensions, which its rate limiter sends. Both are ignored. The flag only
+ * permits finer locking, which has no effect here because scripts always run alone.
  */
 const upstashLockingFlag = 'allow-key-locking';
 const upstashNameOption = 'script_name=';

@@ -27,7 +27,9 @@ const invalidType =
 const signedLetter = 0x69;
 const unsignedLetter = 0x75;
 
-/** Up to this width, adding an increment of at most 2^52 is exact. */
+/**
+ * For a field of up to this many bits, adding an increment of at most 2^52 is exact in a double.
+ */
 const narrowBitsMax = 48;
 const narrowIncrementMax = 2 ** 52;
 
@@ -226,7 +228,7 @@ function fittedWide(value: bigint): bigint | undefined {
   if (overflow === 'wrap') return wrapped;
   const span = 1n << BigInt(bits);
   const max = (isSigned ? span / 2n : span) - 1n;
-  // Redis's 64-bit subtraction overflows, so a SET far below the minimum saturates upwards.
+  // As in Redis, where `max - value` overflows int64, a SET far below the minimum gives `max`.
   const isFarBelow = kind === 'set' && max - value > int64Max;
   if (value > max || isFarBelow || isUnsignedSet(kind, isSigned)) return max;
   return isSigned ? -span / 2n : 0n;

@@ -54,7 +54,7 @@ export function bitop(ctx: Context): void {
   }
   if (length === 0) removeTarget(ctx);
   else storeResult(ctx, operation, refs, length);
-  // Older servers and tools do not know the newer operations.
+  // Older servers and tools do not know the newer operations, so propagate their result instead.
   if (ctx.isFed && !(plainOperations as readonly string[]).includes(operation)) {
     propagateResult(ctx, length);
   }
@@ -142,7 +142,10 @@ function combine(
   }
 }
 
-/** Records the bits that were already set, and ORs the operand into the result. */
+/**
+ * For ONE: adds the bits that both the result and the operand have to `gatheredWords`, then ORs the
+ * operand into the result.
+ */
 function gatherRepeated(words: number): void {
   for (let i = 0; i < words; i++) {
     gatheredWords[i] |= resultWords[i] & operandWords[i];

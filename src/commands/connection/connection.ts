@@ -39,7 +39,10 @@ function ping(ctx: Context): void {
   }
 }
 
-/** Handles the metadata that Starling propagates as PING messages, which other servers ignore. */
+/**
+ * Handles a PING from the primary or the AOF. Starling propagates its own metadata as PING
+ * messages, because other servers ignore those.
+ */
 function passAnnotations(ctx: Context): void {
   const { args, engine } = ctx;
   const text = args.longText(1);

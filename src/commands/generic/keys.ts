@@ -10,7 +10,7 @@ import { copyExpiry, expires, typeNames, typeOf } from '../../values/value.ts';
 import { int32Argument } from '../int32-argument.ts';
 
 const star = 0x2a;
-/** If expired keys cannot be deleted, RANDOMKEY returns one after this many attempts. */
+/** If expired keys cannot be deleted, RANDOMKEY returns an expired key after this many attempts. */
 const randomTriesMax = 100;
 
 /** DEL key [key ...] */

@@ -45,7 +45,10 @@ function encoding(ctx: Context): void {
   if (ref !== 0) ctx.reply.bulkText(encodingNameOf(ctx.keyspace.arena, ref));
 }
 
-/** OBJECT REFCOUNT key. No value is shared, but small integers are reported as Redis does. */
+/**
+ * OBJECT REFCOUNT key. Starling shares no values, but for small integers it reports the same count
+ * as Redis, which shares them.
+ */
 function refcount(ctx: Context): void {
   const ref = found(ctx);
   if (ref !== 0) ctx.reply.integer(isSharedInRedis(ctx, ref) ? sharedCount : 1);

@@ -129,8 +129,8 @@ function typeNumber(args: Args, index: number): number {
 }
 
 /**
- * Parses the cursor at argument `index`. Accepts what strtoul() does: a sign, an empty string,
- * anything after a NUL, and 64-bit values, although our cursors have only 32 bits.
+ * Parses the cursor at argument `index`. Like strtoul(), it accepts a sign, an empty string and
+ * anything after a NUL. It also accepts 64-bit values, of which only the low 32 bits are used.
  */
 export function scanCursor(args: Args, index: number): number {
   const { bytes } = args;

@@ -19,9 +19,9 @@ import { type Compare, sortPartly } from './sort-partial.ts';
 /** An element being sorted, with its own copy of the bytes. */
 export interface Sorted {
   readonly bytes: Uint8Array;
-  /** Without ALPHA. */
+  /** The number to sort by. It is used only without ALPHA. */
   score: number;
-  /** With ALPHA and BY. */
+  /** The value that the BY pattern found. It is used only with ALPHA. */
   weight: Uint8Array | undefined;
 }
 

@@ -7,8 +7,8 @@ import { encodings, types } from '../../values/value.ts';
 import { replyElement } from '../reply-element.ts';
 
 /**
- * Deletes the expired fields among every `step`th argument in [first, end). Returns the hash, or 0
- * if its last field was deleted. `ref` may be 0.
+ * Deletes the named fields that have expired. The names are every `step`th argument in [first,
+ * end). Returns the hash, or 0 if its last field was deleted. `ref` may be 0.
  */
 export function liveFields(
   { args, db, keyspace }: Context,
@@ -43,8 +43,8 @@ export function hashToFill(
 }
 
 /**
- * Creates a hash from all pairs of the request if it can share its field names with other hashes.
- * Returns 0 otherwise.
+ * Creates a hash from all pairs of the request, in the encoding that shares field names between
+ * hashes (values/form.ts). Returns its record, or 0 if that encoding cannot be used.
  */
 export function filledHash({ args, db, keyspace }: Context): number {
   const { bounds, bytes, count } = args;
@@ -75,8 +75,8 @@ export interface FieldRange {
 }
 
 /**
- * Reads `FIELDS count ...` at `index`, which options may precede or follow. Each field takes `step`
- * arguments; `earlier` is the result of an earlier call for the same request.
+ * Reads `FIELDS count ...` at `index`. Options may precede or follow it. Each field takes `step`
+ * arguments. `earlier` is set if the request already had a FIELDS clause, which is an error.
  */
 export function fieldsAt(
   args: Args,

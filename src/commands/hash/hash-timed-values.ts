@@ -173,7 +173,10 @@ export function hsetex(ctx: Context): void {
   else propagateSet(ctx, options, fields);
 }
 
-/** Propagates HSETEX KEEPTTL without conditions, in the order Redis 8.0 and Valkey require. */
+/**
+ * Propagates HSETEX KEEPTTL without its conditions, and with the arguments in the order that Redis
+ * 8.0 and Valkey require.
+ */
 function propagateKeeping({ args, db, engine }: Context, { end, first }: Options): void {
   const parts: FeedPart[] = ['HSETEX', args.copy(1), 'KEEPTTL', 'FIELDS', (end - first) / 2];
   for (let i = first; i < end; i++) parts.push(args.copy(i));

@@ -2,8 +2,8 @@
  * Hash field expiry: HEXPIRE, HTTL, HPERSIST and related commands, in seconds or milliseconds, as a
  * relative or Unix time.
  *
- * (1) Expired fields that a write names are deleted before it runs. The command therefore has the
- *     same effect on a replica, which never expires fields itself.
+ * (1) If a write command names expired fields, they are deleted before it runs. The command
+ *     therefore has the same effect on a replica, which never expires fields itself.
  * (2) Changed fields are propagated with an absolute time (HPEXPIREAT), or as HDEL if that time has
  *     passed.
  */
@@ -108,7 +108,7 @@ export function fieldTimeAt(
   const time = args.integer(index);
   if (time < 0) fail('ERR invalid expire time, must be >= 0');
   const atMs = time * unitMs + baseMs;
-  // Valkey accepts later times. Clamp them to the maximum, which is in the year 4199.
+  // A Valkey primary or AOF may have later times. Clamp them to our maximum, in the year 4199.
   if (atMs > timeMaxMs && session.repeats) return timeMaxMs;
   return atMs > timeMaxMs ? fail(`ERR invalid expire time in '${command.name}' command`) : atMs;
 }
@@ -175,7 +175,7 @@ function readExpireOptions({ args, session }: Context): {
     }
   }
   if (fields === undefined) fail('ERR missing FIELDS argument');
-  // Valkey combines XX with GT or LT, and propagates both.
+  // Valkey allows XX with GT or LT and propagates both, so accept that from a primary or the AOF.
   if (required.length > 1 && !session.repeats) fail('ERR Multiple condition flags specified');
   return { fields, required };
 }

@@ -69,7 +69,7 @@ function pfadd(ctx: Context): void {
   ctx.reply.integer(raised > 0 ? 1 : 0);
 }
 
-/** Adds the elements to the open dense value. Returns the number of registers raised. */
+/** Adds the elements to the dense value that `open` read. Returns how many registers increased. */
 function addToDense({ args, keyspace }: Context, ref: number): number {
   const { arena, records } = keyspace;
   const { bytes, start } = value;
@@ -84,7 +84,7 @@ function addToDense({ args, keyspace }: Context, ref: number): number {
     const had = bytes[start + at] | (bytes[start + at + 1] << 8);
     const pair = densePair(had, index, registerValueOf(place));
     arena.setU8(block, stringAt + at, pair & 255);
-    // Write the second byte only if the register extends into it; the last one does not.
+    // Write the second byte only if the register extends into it. The last register does not.
     if (((index * 6) & 7) > 2) arena.setU8(block, stringAt + at + 1, pair >>> 8);
     raised++;
   }
@@ -92,7 +92,10 @@ function addToDense({ args, keyspace }: Context, ref: number): number {
   return raised;
 }
 
-/** Like `addToDense`, for a sparse value. If `ref` is 0, creates one and counts a change. */
+/**
+ * Like `addToDense`, for a sparse value. If `ref` is 0, it creates the value, which adds 1 to the
+ * result.
+ */
 function addToSparse(ctx: Context, ref: number): number {
   const { args, keyspace } = ctx;
   const editor = keyspace.values.hllEditor;
@@ -128,7 +131,10 @@ function storeEdited(ctx: Context, ref: number): void {
   arena.copyIn(records.stringBlock(edited), records.stringAt(edited), bytes, 0, length);
 }
 
-/** Converts the value to the raw encoding, even if it is invalid. Returns its record. */
+/**
+ * Converts an `embstr` value to the raw encoding, even if the HyperLogLog in it is corrupt. Returns
+ * its record.
+ */
 function unshare(ctx: Context, ref: number): number {
   const isShort = encodingOf(ctx.keyspace.arena, ref) === encodings.embstr;
   return isShort ? editString(ctx, ref, 0) : ref;
@@ -155,7 +161,10 @@ function pfcount(ctx: Context): void {
   if (kept !== undefined) unshare(ctx, ref);
 }
 
-/** Computes the open value's cardinality and caches it in the value, which is a write. */
+/**
+ * Computes the cardinality of the value that `open` read, and caches it inside that value. Caching
+ * modifies the key, so it counts as a write.
+ */
 function computeCount(ctx: Context, ref: number): number {
   const { args, db, engine, keyspace } = ctx;
   const { arena, records } = keyspace;
@@ -230,7 +239,10 @@ function pfdebug(ctx: Context): void {
   }
 }
 
-/** Converts the open sparse value to dense, as a propagated change. Returns its record. */
+/**
+ * Converts the sparse value that `open` read to dense, and counts a change so that the command is
+ * propagated. Returns its record.
+ */
 function makeDense(ctx: Context, ref: number): number {
   const { db, keyspace } = ctx;
   const editor = keyspace.values.hllEditor;

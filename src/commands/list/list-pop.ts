@@ -59,7 +59,10 @@ export function rpopBatch(ctx: Context, _: RequestBatch, __: number, count: numb
   return popBatch(ctx, count, false);
 }
 
-/** Never pops the last element, because that would delete the key. */
+/**
+ * Runs up to `count` pipelined pops at once and returns how many it ran. It never pops the last
+ * element, because that would delete the key.
+ */
 function popBatch(ctx: Context, count: number, isHead: boolean): number {
   const { arena, values } = ctx.keyspace;
   const ref = ctx.args.count === 2 ? ctx.write(1) : 0;

@@ -1,6 +1,7 @@
 /**
- * Builds the entries of COMMAND INFO from a command's row, and of COMMAND DOCS from its row and
- * documentation. An entry is a small tree of values that `writeTree` encodes.
+ * Builds the entries of COMMAND INFO from a command's row in the command table. The entries of
+ * COMMAND DOCS also use the command's documentation. An entry is a small tree of values that
+ * `writeTree` encodes.
  */
 
 import { type Command, categoryWords, commandFlags, shownFlagWords } from '../../engine/command.ts';

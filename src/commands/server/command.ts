@@ -2,7 +2,7 @@
  * COMMAND: introspection of the command registry.
  *
  * Lists are in registry order. Commands are reported under their original names even if they were
- * renamed, but a name given by the client is looked up as it would be for a call.
+ * renamed. However, a client that asks about a command must use the name by which it would call it.
  */
 
 import { asciiLower } from '../../base/ascii.ts';

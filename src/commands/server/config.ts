@@ -14,8 +14,8 @@ export interface ConfigMachine {
   /** Returns true if the directives affect listening addresses, which change asynchronously. */
   listensBy(pairs: Pairs): boolean;
   /**
-   * CONFIG SET for such directives. Returns a validation error immediately. Otherwise `done` is
-   * called later, with an error if the server could not listen.
+   * Runs CONFIG SET for directives that affect listening addresses. If validation fails, it returns
+   * the error. Otherwise `done` is called later, with an error if the server could not listen.
    */
   setListening(
     pairs: Pairs,

@@ -38,7 +38,7 @@ function lookedUp({ args, db, keyspace }: Context): number {
   return ref === 0 ? fail(replyErrors.noSuchKey) : ref;
 }
 
-/** DEBUG OBJECT key. The address and the length refer to the arena. */
+/** DEBUG OBJECT key. It shows the record's address and size in the arena. */
 export function object(ctx: Context): void {
   const { keyspace, reply } = ctx;
   const { arena, records } = keyspace;
@@ -132,9 +132,9 @@ export function htstatsKey(ctx: Context): void {
 }
 
 /**
- * Formats table statistics as Redis does. Redis uses chained tables with a power-of-two size and
- * Starling does not, so the size shown is the one Redis would have, and chain lengths are probe
- * distances.
+ * Formats table statistics as Redis does. Redis uses chained tables with a power-of-two size, and
+ * Starling does not. The reply therefore shows the size that Redis's table would have, and probe
+ * distances instead of chain lengths.
  */
 function tableStats({ args }: Context, { longest, records, slots }: TableStatistics): string {
   const head = 'Hash table 0 stats (main hash table):\n';

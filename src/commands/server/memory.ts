@@ -14,7 +14,7 @@ import { memoryReport } from './memory-report.ts';
 import { memoryRows } from './rows.ts';
 
 const samplesDefault = 5;
-/** A hash and a reference. */
+/** The size of a hash table slot, which holds a key's hash and a reference to its record. */
 const slotBytes = 8;
 
 const helpLines = [

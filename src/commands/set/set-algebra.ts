@@ -155,7 +155,7 @@ function replyDifference(ctx: Context, first: number, others: readonly number[])
   reply.closeSet(mark, replied);
 }
 
-/** Returns the existing sets, largest first, since that one most likely contains a member. */
+/** Returns the sets that exist, largest first, because a larger set more likely has a member. */
 function bySize({ keyspace }: Context, refs: readonly number[]): number[] {
   const { sets } = keyspace.values;
   return refs.filter((ref) => ref !== 0).sort((a, b) => sets.count(b) - sets.count(a));

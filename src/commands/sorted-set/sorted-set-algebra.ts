@@ -115,7 +115,7 @@ function storeResult(ctx: Context, operation: Operation, event: string): void {
 function propagateMembers(ctx: Context): void {
   const key = ctx.args.slice(1);
   const { cursor } = ctx.keyspace.values.zsets;
-  // Not `ctx.read`, which would count a hit or miss and publish `keymiss`.
+  // Avoid `ctx.read`, which would count a hit or miss and publish `keymiss`.
   const ref = ctx.db.find(key, 0, key.length);
   ctx.propagateAs('DEL', key);
   if (ref === 0) return;

@@ -49,7 +49,7 @@ function readLexBound(args: Args, index: number, bound: LexBound): void {
     bound.set(bytes, start + 1, end, sign === openBracket);
     return;
   }
-  // Redis checks only two bytes, so anything may follow a NUL.
+  // Redis checks only two bytes, so it accepts `+` or `-` followed by a NUL and anything else.
   const isAlone = end - start === 1 || bytes[start + 1] === 0;
   if ((sign !== plus && sign !== minus) || !isAlone) fail(replyErrors.notLexRange);
   bound.setInfinite(sign === plus ? 1 : -1);

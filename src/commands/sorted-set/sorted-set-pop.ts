@@ -149,7 +149,10 @@ export function zpopmaxBatch(ctx: Context, _: RequestBatch, __: number, count: n
   return popBatch(ctx, count, true);
 }
 
-/** Never pops the last member, because that would delete the key. */
+/**
+ * Runs up to `count` pipelined pops at once and returns how many it ran. It never pops the last
+ * member, because that would delete the key.
+ */
 function popBatch(ctx: Context, count: number, isMax: boolean): number {
   const { arena, values } = ctx.keyspace;
   const ref = ctx.args.count === 2 ? ctx.write(1) : 0;

@@ -1,8 +1,9 @@
 /**
  * Range queries on sorted sets: ZRANGE, the deprecated commands that it replaces, and ZRANGESTORE.
  *
- * Every query is resolved to an ascending range of ranks: directly for indexes, and by a search for
- * each bound for scores and members. LIMIT is then applied from the end at which the reply starts.
+ * Every query is resolved to an ascending range of ranks. Indexes map to ranks directly, whereas
+ * BYSCORE and BYLEX need a search for each bound. LIMIT is then applied from the end at which the
+ * reply starts.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -126,8 +127,8 @@ export function zrangestore(ctx: Context): void {
     resolve(zsets, ref);
     let left = zsets.end - zsets.first;
     if (left > 0) cursor.seek(ref, zsets.first);
-    // Redis presizes the result only for ranges by rank. Clients can see the difference, because a
-    // listpack drops the sign of zero.
+    // Redis presizes the result only for ranges by rank, which may select the large encoding at
+    // once. Clients can see the difference, because a listpack stores a score of -0 as 0.
     if (query.kind === 'rank') zsets.expect(stored, left);
     while (left > 0) {
       zsets.put(stored, cursor.score(), 0, member.bytes, member.start, member.end);

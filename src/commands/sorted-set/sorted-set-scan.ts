@@ -78,7 +78,10 @@ function replyAll(ctx: Context, ref: number, members: number, withScores: boolea
   }
 }
 
-/** Replies with `wanted` distinct members, sampled in one scan. For a large share of the set. */
+/**
+ * Replies with `wanted` distinct members, sampled in one scan. Used if `wanted` is a large share of
+ * the set.
+ */
 function replySample(ctx: Context, ref: number, wanted: number, withScores: boolean): void {
   const { keyspace, reply } = ctx;
   const { cursor } = keyspace.values.zsets;
@@ -93,7 +96,10 @@ function replySample(ctx: Context, ref: number, wanted: number, withScores: bool
   }
 }
 
-/** Replies with `wanted` distinct members, drawn at random. For a small share of the set. */
+/**
+ * Replies with `wanted` distinct members, drawn at random. Used if `wanted` is a small share of the
+ * set.
+ */
 function replyDifferent(ctx: Context, ref: number, wanted: number, withScores: boolean): void {
   const { keyspace, reply } = ctx;
   const { zsets } = keyspace.values;

@@ -8,7 +8,10 @@ import { isMark, parseStreamBound, parseStreamId } from '../../values/stream/str
 
 const invalidId = 'ERR Invalid stream ID specified as stream command argument';
 const openParenthesis = 0x28;
-/** Without LIMIT, `~` trims at most 100 nodes' worth of entries, within these bounds. */
+/**
+ * Without LIMIT, `~` trims at most as many entries as fit in `roughNodes` nodes, capped at
+ * `roughLimitMax`. If nodes have no entry limit, it trims at most `roughLimitDefault` entries.
+ */
 const roughNodes = 100;
 const roughLimitDefault = 10_000;
 const roughLimitMax = 1_000_000;

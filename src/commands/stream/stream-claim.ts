@@ -55,7 +55,8 @@ function begin(ctx: Context, ref: number, group: number): void {
   claim.ref = ref;
   claim.group = group;
   if (session.repeats && args.length(3) === 0 && claim.deliveredMs < releasedMax) {
-    // This is how a primary or the AOF represents an entry released by XNACK.
+    // A primary or the AOF sends an entry released by XNACK as a claim with an empty consumer name
+    // and a queue position as its delivery time. A hidden consumer, the keeper, owns such entries.
     claim.consumer = groups.keeper(group);
     return;
   }

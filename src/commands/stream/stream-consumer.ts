@@ -64,8 +64,8 @@ export function createConsumer(ctx: Context, group: number, index: number, key: 
   const { groups } = keyspace.values.streams;
   const start = args.start(index);
   const end = args.end(index);
-  // The keeper is the hidden consumer that owns entries released by XNACK. It also serves as the
-  // consumer with an empty name, which counts as existing once the keeper's `seen` time is set.
+  // The keeper is the hidden consumer that owns entries released by XNACK. Its name is empty, so a
+  // client's consumer with an empty name uses it too. Setting its `seen` time makes it visible.
   const isKept = start === end;
   const consumer = isKept
     ? groups.keeper(group)
@@ -138,7 +138,10 @@ export function claimRequest(
   ];
 }
 
-/** Propagates how far a group has read. A claim carries the last ID, but not `entries-read`. */
+/**
+ * Propagates a group's last ID and `entries-read` counter. A propagated XCLAIM is not enough,
+ * because it carries only the last ID.
+ */
 export function propagateGroupId(ctx: Context, { group, groupAt, key }: GroupArguments): void {
   if (!ctx.isFed) return;
   const { args, keyspace } = ctx;

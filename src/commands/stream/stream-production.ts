@@ -3,7 +3,8 @@
  * how many messages a stream remembers, and for how long.
  *
  * An entry is propagated as a plain XADD followed by its deduplication record (see
- * stream-propagation.ts). The record's portable form is a PING, which other servers ignore.
+ * stream-propagation.ts). Replicas may not support XIDMPRECORD, so they get the record inside a
+ * PING, which servers other than Starling ignore.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Args } from '../../engine/args.ts';
@@ -54,7 +55,10 @@ export function isKnown(ctx: Context, ref: number, message: Message, entry: Id):
   return producers.recognize(memory, producer, legacyContentId(args, contentAt), nowMs, entry);
 }
 
-/** Records the message as `entry` of the stream at argument 1, and propagates the record. */
+/**
+ * Records that the message was added as `entry` to the stream at argument 1, and propagates this
+ * deduplication record.
+ */
 export function remember(ctx: Context, ref: number, message: Message, entry: Id): void {
   const { args, keyspace } = ctx;
   const { streams } = keyspace.values;
@@ -88,7 +92,7 @@ export function xidmprecord(ctx: Context): void {
   const ref = ctx.writeType(1, types.stream) || fail(replyErrors.noSuchKey);
   const message = messageOf(args, 2, 3, 0);
   const known = new Id();
-  // Redis's AOF rewrite includes all records, even those of deleted entries.
+  // Redis's AOF rewrite includes the records of deleted entries, so only clients get this error.
   if (!session.repeats && !streams.has(ref, entry)) fail('ERR No such message in stream');
   const memory = streams.producers.memoryOf(rootOf(keyspace.arena, ref));
   const isThere = streams.producers.find(memory, message.producer, message.id, known);

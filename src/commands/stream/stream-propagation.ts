@@ -1,11 +1,11 @@
 /**
  * Propagates stream state for which only Redis 8.8 has commands (XNACK and IDMP).
  *
- * The AOF gets those native commands, unless `rdb-version 10` asks for files that older servers can
- * load. Replicas share one stream, and Redis does not report its version to a primary, so replicas
- * get a portable form that every version accepts and Starling understands fully. Once Redis 8 has
- * connected as a replica, the portable form is followed by an EVAL that runs the native command
- * only on Redis 8.8 or later.
+ * The AOF gets those *native* commands, unless `rdb-version 10` asks for files that older servers
+ * can load. Replicas get a *portable* form, which every version accepts and Starling understands
+ * fully. They cannot get the native form, because all replicas share one replication stream and a
+ * Redis replica does not report its version. Once a Redis 8 replica has connected, the portable
+ * form is followed by an EVAL that runs the native command only on Redis 8.8 or later.
  */
 import type { Context } from '../../engine/context.ts';
 import type { FeedPart } from '../../engine/feed.ts';
@@ -14,7 +14,7 @@ import type { FeedPart } from '../../engine/feed.ts';
 export type Request = readonly FeedPart[];
 
 export interface StateChange {
-  /** Undefined if Redis has no command for it. */
+  /** Undefined if Redis has no command for this change. */
   readonly native: Request | undefined;
   readonly portable: Request;
   /** Removes what the portable form leaves behind on Redis 8.8. */

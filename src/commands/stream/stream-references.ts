@@ -65,7 +65,10 @@ export function xackdel(ctx: Context): void {
   announce(ctx, deleted);
 }
 
-/** As in Redis, IDs are parsed only if `exists` is true: the stream and any named group exist. */
+/**
+ * Parses the policy and the IDs. As in Redis, the IDs themselves are parsed only if the stream and
+ * any named group exist, which `exists` indicates.
+ */
 function readIds(
   { args }: Context,
   first: number,
@@ -147,8 +150,9 @@ function propagateDeletion(ctx: Context, deleted: readonly Id[]): void {
 }
 
 /**
- * Trims a stream with DELREF or ACKED; returns how many entries were removed. `~` is exact here,
- * and LIMIT counts whole nodes, both as in Redis.
+ * Trims a stream with DELREF or ACKED, and returns how many entries were removed. As in Redis, `~`
+ * trims exactly with these policies, and trimming stops before a node whose entries would exceed
+ * LIMIT.
  */
 export function trimWith(
   ctx: Context,
@@ -175,7 +179,8 @@ export function trimWith(
     trimmed += removed.length;
     isMore &&= from.copy(entries[entries.length - 1]).increment();
   }
-  // Unlike XDEL, trimming leaves `max-deleted-entry-id` alone: the lag of groups depends on it.
+  // The deletions may have raised `max-deleted-entry-id`. Unlike XDEL, trimming must not change it,
+  // because the lag of groups depends on it, so restore it.
   setIdAt(arena, root, streamWords.deletedId, deletedId);
   if (trimmed > 0 && ctx.isFed) {
     ctx.propagateAs('PING', producedMark + deletedIdText(ctx.args.text(1), deletedId));

@@ -2,8 +2,8 @@
  * XNACK: a consumer releases entries that it cannot process. They stay pending in the group without
  * an owner, and are the first to be claimed.
  *
- * The portable form (stream-propagation.ts) is an XCLAIM, which every version supports; see
- * invariant (2) of values/stream/stream-groups.ts.
+ * Replicas get the change as an XCLAIM, which every version supports (stream-propagation.ts).
+ * Invariant (2) of values/stream/stream-groups.ts explains how a claim represents a released entry.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';

@@ -2,8 +2,8 @@
  * Stream commands that add, trim, delete and read entries. An empty stream is not deleted, because
  * it must remember its last ID.
  *
- * XADD is propagated with the generated ID, and approximate trimming (`~`) as the exact threshold
- * that it reached.
+ * XADD is propagated with the generated ID. Approximate trimming (`~`) is propagated as exact
+ * trimming to the length or ID that it actually reached.
  */
 import type { Args } from '../../engine/args.ts';
 import { family } from '../../engine/command.ts';
@@ -66,8 +66,8 @@ function xadd(ctx: Context): void {
   const { messageAt, producerAt } = options;
   const message = producerAt === 0 ? undefined : messageOf(args, producerAt, messageAt, first);
   if (message !== undefined && options.chooses === 'id') {
-    // Redis propagates such an XADD with `*` as the ID only if it was a duplicate. Skip a
-    // replicated one even if our deduplication record has expired.
+    // A Redis primary leaves `*` in an idempotent XADD only if the message was a duplicate. So skip
+    // such a replicated XADD even if our own deduplication record has expired.
     if ((ref !== 0 && isKnown(ctx, ref, message, newId)) || ctx.session.repeats) {
       replyId(reply, newId);
       return;
@@ -107,7 +107,7 @@ function rest(args: Args, first: number): Uint8Array[] {
 function xaddBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
   const { args, keyspace, reply } = ctx;
   const { streams } = keyspace.values;
-  // With propagation, each command must be rewritten with its generated ID.
+  // Do not batch if commands are propagated, because each must be rewritten with its generated ID.
   if (ctx.isFed || args.count < 5 || (args.count & 1) === 0) return 0;
   const ref = ctx.write(1);
   if (ref === 0 || typeOf(keyspace.arena, ref) !== types.stream) return 0;

@@ -18,7 +18,7 @@ import { typeOf, types } from '../../values/value.ts';
 
 /** The size of a cell in Redis's table. */
 const entryBytes = 4;
-/** The largest such table whose cell count fits in 31 bits. */
+/** The size of Redis's table for the largest cell count that fits in 31 bits. */
 const redisTableBytesMax = 2 ** 33 - entryBytes;
 
 const a = new Element();

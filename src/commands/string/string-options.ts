@@ -82,7 +82,10 @@ export const setOptions: readonly Option[] = [
   ...valueConditionOptions,
 ];
 
-/** Redis 8.8 lets NX or XX follow a condition on the value, and propagates such a SET as it is. */
+/**
+ * Redis 8.8 lets NX or XX follow a condition such as IFEQ, and propagates that SET unchanged. A
+ * replicated SET must therefore be allowed to have both.
+ */
 export const replicatedSetOptions: readonly Option[] = setOptions.map((option) =>
   (option.flag & (nx | xx)) === 0 ? option : { ...option, excludes: (nx | xx) & ~option.flag },
 );

@@ -3,8 +3,8 @@ import type { Args } from '../../engine/args.ts';
 
 /**
  * Returns true if the indexes at arguments `index` and `index + 1` are both negative and the start
- * is after the end, which gives an empty range. In all other cases an index before the start of the
- * string is clamped to 0, so two such indexes select the first byte.
+ * is after the end, which gives an empty range. This needs its own check, because indexes before
+ * the start of the string are clamped to 0, and two such indexes would select the first byte.
  */
 export function isBackwards(args: Args, index: number): boolean {
   const first = args.integer(index);

@@ -148,7 +148,10 @@ function isAllowed(ctx: Context, flags: number, match: number): boolean {
   return (flags & (optionFlags.ifNotEqual | optionFlags.ifDigestNotEqual)) !== 0;
 }
 
-/** Propagates SET without GET. Avoids spread arguments, since there may be millions. */
+/**
+ * Propagates SET without its GET option. It avoids the spread syntax, because a request that
+ * repeats options may have millions of arguments.
+ */
 function propagateWithoutGet({ args, db, engine }: Context): void {
   const parts: Uint8Array[] = [];
   for (let i = 0; i < args.count; i++) if (i < 3 || !args.is(i, 'get')) parts.push(args.slice(i));

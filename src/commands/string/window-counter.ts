@@ -2,9 +2,9 @@
  * INCREX atomically increments a bounded counter and sets its expiry, so that a fixed-window rate
  * limiter needs only one command.
  *
- * (1) Integers are numbers while those are exact, and bigints beyond that.
- * (2) The result is propagated as SET, because older servers support it and a replica might round
- *     differently.
+ * (1) Integers are JavaScript numbers if those represent them exactly, and bigints otherwise.
+ * (2) The result is propagated as SET, because older servers do not support INCREX and a replica
+ *     might round a floating-point sum differently.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { addIntegers, type Integer } from '../../base/integer.ts';

@@ -17,7 +17,10 @@ function multi(ctx: Context): void {
   reply.ok();
 }
 
-/** Aborts the transaction, because a client that sends this has lost track of its state. */
+/**
+ * Fails a nested MULTI or a WATCH inside MULTI, and aborts the transaction. A client that sends
+ * either command has lost track of its transaction state.
+ */
 function spoil(transaction: Transaction, why: string): never {
   transaction.isAborted = true;
   return fail(`ERR ${why}`);

@@ -19,12 +19,13 @@ export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
 }
 
 /**
- * Like `plain`, but prevents inlining. Otherwise V8 would compile a large function again into each
- * Lua function that calls it. V8 cannot inline a function that is read from an array if the call
- * site has already seen several different functions.
+ * Like `plain`, but prevents V8 from inlining `run`. Otherwise V8 would compile a large function
+ * again into each Lua function that calls it. To prevent this, `run` is read from an array and
+ * called in `callFirst`. V8 cannot inline that call once it has seen several different targets
+ * there.
  */
 export function large(run: (args: Args) => Results): LuaFunction {
-  // V8 starts to record the targets of a call only after a few calls.
+  // Call two other targets first. Repeat this, because V8 does not record the first few calls.
   for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [nothing] : [first], []);
   const holder = [run];
   return plain((...args) => callFirst(holder, args));

@@ -208,7 +208,9 @@ function* protectedCall(args: Args, { operators, caught, state }: BaseParts): St
   }
 }
 
-/** Like `protectedCall`, for plain scripts, whose functions cannot suspend. */
+/**
+ * Like `protectedCall`, for scripts in plain mode (`writer.ts`), whose functions cannot suspend.
+ */
 function protectedPlainCall(args: Args, { operators, caught, state }: BaseParts): Results {
   const called = operators.callable(anyArg(args, 0));
   try {

@@ -10,7 +10,10 @@ import { Switch, Thread } from '../thread.ts';
 import { isTrue, LuaFunction, type LuaValue, type Steps } from '../value.ts';
 import { type Args, calling, type Library, plain } from './arguments.ts';
 
-/** A plain script cannot switch stacks, so creating a coroutine restarts it in pausable mode. */
+/**
+ * Only a pausable script (`writer.ts`) can switch stacks. If `canPause` is false, creating a
+ * coroutine stops the script, so that the host can restart it in pausable mode.
+ */
 export function coroutineLibrary(machine: () => Machine, canPause: boolean, heap: Heap): Library {
   const create = (args: Args): Thread => {
     if (!canPause) throw new Stop('coroutine');

@@ -171,7 +171,7 @@ export class JsonReader {
     return true;
   }
 
-  /** Reads a short string without escapes. Returns false if the string is not one. */
+  /** Reads a short string without escapes. Returns false if the string is long or has escapes. */
   #shortString(): boolean {
     const text = this.#text;
     const start = this.#at + 1;

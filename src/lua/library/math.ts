@@ -97,7 +97,10 @@ export function mathLibrary(random: Random): Library {
   };
 }
 
-/** Reads the second argument first, as the compiled C code does, so errors name the same one. */
+/**
+ * Wraps a function of two numbers. It reads the second argument first, as PUC Lua's compiled C code
+ * does, so that the error names the same argument if both are invalid.
+ */
 function ofTwo(compute: (a: number, b: number) => number): LuaFunction {
   return plain((...args) => {
     const second = numberArg(args, 1);

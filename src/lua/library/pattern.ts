@@ -81,7 +81,7 @@ export class Matcher {
     this.#pattern = end < 0 ? pattern : pattern.slice(0, end);
   }
 
-  /** Matches the pattern from index `from` at position `at`. Returns the match's end, or -1. */
+  /** Matches the text at `at` against the pattern from index `from`. Returns the end, or -1. */
   match(at: number, from: number): number {
     this.#level = 0;
     return this.#match(at, from);

@@ -17,7 +17,7 @@ import {
 } from '../value.ts';
 import { type Args, functionArg, isAbsent, tableArg } from './arguments.ts';
 
-/** The sort yields to the machine between ranges after this many comparisons. */
+/** After this many comparisons, the sort yields before its next range so the script can pause. */
 const comparisonsMax = 10_000;
 
 export function* sort(args: Args, state: State, operators: Operators): Steps {

@@ -105,7 +105,7 @@ class Format {
 
 function pack(given: Args, heap: Heap): string {
   const format = new Format(stringArg(given, 0));
-  // The C library pushes a nil after the arguments, which shows in error messages.
+  // The C library pushes a nil after the arguments, so an error for a missing one says "got nil".
   const args = [...given, undefined];
   const result = new TextBuilder(heap);
   let used = 1;

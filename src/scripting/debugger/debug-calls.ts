@@ -1,6 +1,6 @@
 /**
- * Executes the commands of a debugged script. They are logged while the user is stepping. If the
- * changes will be rolled back, their keys are registered with the overlay first.
+ * Executes the commands of a debugged script. The commands are logged while the user is stepping.
+ * If the script's changes will be rolled back, `Overlay` copies a command's keys before it runs.
  */
 import { type Command, commandFlags } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';

@@ -44,7 +44,7 @@ const chunkName = '@user_script';
 
 export interface DebuggedScript {
   readonly mode: DebugMode;
-  /** The source code as sent, and without its shebang. */
+  /** `text` is the source code as sent, and `body` is the same code without its shebang. */
   readonly text: string;
   readonly body: string;
   readonly run: ScriptRun;
@@ -137,7 +137,10 @@ export class DebugSession implements Inflow {
     if (this.#debugger.isStopped) this.#scheduleSlice();
   }
 
-  /** The client has disconnected. A `sync` script runs to completion; any other is discarded. */
+  /**
+   * Called when the client disconnects. A `sync` script runs to completion, and an `apart` script
+   * is discarded.
+   */
   closed(): void {
     if (this.#isEnded) return;
     this.#debugger.leave();

@@ -10,7 +10,7 @@ import type { ScriptRunner } from '../runner.ts';
 import { argumentsOf, type Scripts } from '../scripts.ts';
 import { type DebuggedScript, type DebugMode, DebugSession } from './debug-session.ts';
 
-/** Each session needs its own Lua state. */
+/** The number of debugging sessions is limited, because each needs its own Lua state. */
 const sessionsMax = 16;
 
 export class Debuggers {
@@ -18,7 +18,7 @@ export class Debuggers {
   readonly #runner: ScriptRunner;
   readonly #scripts: Scripts;
   readonly #modes = new WeakMap<Session, DebugMode>();
-  /** Number of times debugging was enabled. While it is 0, the lookup is skipped. */
+  /** Number of times debugging was enabled. While it is 0, `modeOf` skips its lookup. */
   #asked = 0;
   #running = 0;
 

@@ -18,7 +18,7 @@ const keyBytesMax = 64 * 1024 * 1024;
 interface ChangedKey {
   readonly database: number;
   readonly key: Uint8Array;
-  /** The version that is currently not in the database, or 0. */
+  /** The record, real or private, that is currently not in the database; 0 if there is none. */
   hidden: number;
 }
 
@@ -32,8 +32,8 @@ export class Overlay {
   }
 
   /**
-   * Swaps in a private copy of the key bytes[start, end). Call it while the script's copies are in
-   * place. Returns false if the script has changed too much.
+   * Swaps in a private copy of the key bytes[start, end). Call it while the databases hold the
+   * script's copies. Returns false if a limit on changed keys is reached or memory is low.
    */
   touch(database: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (end - start > textBytesMax) return false;
@@ -57,7 +57,7 @@ export class Overlay {
     for (const key of this.#keys.values()) this.#exchange(key);
   }
 
-  /** Frees the private copies, which must be hidden. */
+  /** Frees the private copies. Call it only while the databases hold the real keys. */
   drop(): void {
     for (const { hidden } of this.#keys.values()) {
       if (hidden !== 0) this.#keyspace.reclaimer.free(hidden);
