@@ -135,7 +135,7 @@ function readOptions({ args }: Context): RestoreOptions {
   return options;
 }
 
-/** Reports a deletion: the old key was replaced by one that has already expired. */
+/** Reports that the old key was deleted, because its replacement had already expired. */
 function announceLoss(ctx: Context): void {
   const { args, keyspace } = ctx;
   ctx.propagateAs(keyspace.settings.lazyServerDel ? 'UNLINK' : 'DEL', args.copy(1));

@@ -1,9 +1,10 @@
 /**
- * Group commit: decides how long a turn collects changes that share one fsync.
+ * Group commit: decides how long to collect changes that share one fsync. That period is called a
+ * turn, and it can span several event loop iterations.
  *
- * An fsync takes as long as many requests, so it should cover as many as possible. Clients that
- * just got a reply usually send again at once, but the event loop may go idle before all of them
- * have. A turn therefore continues:
+ * One fsync takes as much time as many requests do, so it should cover as many requests as
+ * possible. Clients that just got a reply usually send again at once, but the event loop may go
+ * idle before all of them have. A turn therefore continues:
  *
  * (1) while each event loop iteration brings new events, for up to `roundsMax` iterations;
  * (2) without new events, as long as the number of waiting clients is below the number that the
@@ -28,7 +29,10 @@ export class GroupCommit {
   #answered = 0;
   #quietUs = 0;
 
-  /** Returns true if the turn continues. `events` is a running total; `waiting` counts clients. */
+  /**
+   * Returns true if the turn should continue. `events` is the total number of events so far, and
+   * `waiting` is the number of clients that are waiting for the fsync.
+   */
   shouldContinue(events: number, waiting: number, nowUs: number): boolean {
     const hasHappened = events !== this.#eventsBefore;
     this.#eventsBefore = events;

@@ -5,7 +5,7 @@
 import type { Engine } from '../engine/engine.ts';
 import type { ExpiryMode } from '../keyspace/settings.ts';
 
-/** A boundary of the backup change log within an AOF file. */
+/** A point in an AOF file at which one file of the backup change log ends and the next begins. */
 export interface LogCut {
   readonly path: string;
   readonly mark: string;
@@ -16,7 +16,7 @@ export interface LogCut {
 }
 
 export class Loading {
-  /** The most recent boundaries in the loaded AOF. */
+  /** The most recent `LogCut` points in the loaded AOF. */
   cuts: LogCut[] = [];
   /** Unix seconds. */
   startedSeconds = 0;
@@ -57,7 +57,7 @@ export class Loading {
     const { keyspace } = this.#engine;
     this.replaces();
     this.#engine.isLoading = true;
-    // An expired key is removed by an explicit DEL, which may come later in the file.
+    // Keys must not expire while loading. The file has an explicit DEL wherever a key expired.
     keyspace.settings.expiry = 'off';
     this.startedSeconds = Math.floor(keyspace.nowMs / 1000);
     this.totalBytes = totalBytes;

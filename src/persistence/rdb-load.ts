@@ -18,7 +18,7 @@ export interface ArrivingFile {
 }
 
 const pieceBytes = 1024 * 1024;
-/** A pipe or a growing file holds more data than its reported size. */
+/** Added to the buffer size, because a pipe or a growing file holds more than its reported size. */
 const pieceBytesMin = 16 * 1024;
 
 export class RdbLoad {

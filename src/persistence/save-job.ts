@@ -1,6 +1,7 @@
 /**
  * The background job that writes a snapshot to a temporary file. On failure it reports a log
- * message. The owner renames the file, because it may have cancelled the save in the meantime.
+ * message. The job does not rename the file. Its owner does, because the owner may have cancelled
+ * the save in the meantime.
  */
 
 import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';

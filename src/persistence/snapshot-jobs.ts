@@ -5,9 +5,10 @@
  *   run ──▶ the snapshot begins ──▶ the job works ──▶ the snapshot ends ──▶ `done`
  *              └──▶ cancel: it ends at once, the job soon ──────────────────┘
  *
- * (1) Only one job runs at a time. A cancelled job counts until its thread has stopped.
+ * (1) Only one job runs at a time. A cancelled job counts as running until its thread has stopped.
  * (2) During a snapshot, access clocks are not updated, so reads copy no pages. A write copies each
- *     page once. Flushed data is freed only after the snapshot, so freeing copies none either.
+ *     page once. Flushed data is freed only after the snapshot, so freeing it copies no pages
+ *     either.
  * (3) Anything that a job reads after cancellation is invalid, and its owner discards the output.
  */
 import { assert } from '../base/assert.ts';
@@ -30,7 +31,10 @@ export interface SnapshotHost {
 export interface Snapshot {
   readonly memory: SnapshotMemory;
   readonly databases: readonly DatabaseRoots[];
-  /** Adds the bulk items of auxiliary state to the snapshot. Only an RDB file has them. */
+  /**
+   * Adds the large items of auxiliary state (state that is not stored in keys) to the snapshot.
+   * They are written only to RDB files.
+   */
   readonly freezeAuxiliary: () => readonly FrozenAuxiliary[];
   /** One int32 in which the job publishes the number of keys processed. */
   readonly progress: SharedArrayBuffer;

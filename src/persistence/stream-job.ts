@@ -1,6 +1,6 @@
 /**
  * The job that streams a snapshot, as RDB or as commands, to replicas and other nodes. It reports
- * chunks, and its owner acknowledges how many it has consumed.
+ * each chunk to its owner, which acknowledges the chunks that it has consumed.
  *
  * Chunks are passed in reusable slots of shared memory. Sending each one as a message would trigger
  * a full GC marking in the owner for every 32 MB.
@@ -141,7 +141,8 @@ export const streamJob: JobKind<StreamJobData> = {
 };
 
 /**
- * The same job for slot migration, at normal priority. Changes accumulate while it runs, and low
- * priority doubles its duration on a busy machine.
+ * The same job for slot migration. It runs at normal instead of low thread priority, because
+ * changes accumulate until it finishes, and low priority would double its duration on a busy
+ * machine.
  */
 export const slotJob: JobKind<StreamJobData> = { ...streamJob, name: 'slotJob', isUrgent: true };

@@ -9,7 +9,7 @@ import type { ValueBuilder } from './rdb/value-builder.ts';
 
 /** Reads one value after another. For a module value, the caller reads the ID and the end tag. */
 export interface TypeReader {
-  /** `version` is that of the module ID, and 0 for a type with an RDB type number of its own. */
+  /** `version` is the version in the module ID. It is 0 if the type has its own RDB type number. */
   begin(version: number): void;
   /**
    * Reads one unit and returns `more`, `whole`, `empty`, `missing` or `broken`. After `missing`

@@ -17,7 +17,9 @@ export interface TypeDescriptor
     Pick<TypeCodec, 'rdb'> {
   /** The command that returns the size of a key, for `--bigkeys` and the console. */
   readonly size?: { readonly command: string; readonly unit: string };
-  /** The ACL category that the rows use, and the category after which ACL CAT lists it. */
+  /**
+   * The ACL category that the type's commands use, and the category after which ACL CAT lists it.
+   */
   readonly aclCategory?: { readonly name: string; readonly after?: string };
   /** The module that provides the type in Redis. Types of one module share the same object. */
   readonly module?: ModuleDescriptor;
@@ -36,8 +38,8 @@ export interface TypeImplementation
   /** The descriptor's rows joined with their handlers. */
   readonly commands: readonly CommandDefinition[];
   /**
-   * Does a few milliseconds of background work, and returns true if there is more. It is called in
-   * every tick once one of the type's auxiliary states exists.
+   * Does a few milliseconds of background work, and returns true if there is more. It is called on
+   * every tick, but only after one of the type's `auxiliary` states has been created.
    */
   work?(engine: Engine): boolean;
 }

@@ -1,7 +1,7 @@
 /**
- * Completes the ACL check of a module command. Redis's key specs for many of them lack the flags
- * from which read or write access is derived, or omit keys. With the ACL gate alone, a user with
- * `%R~*` could run JSON.SET or TS.DEL.
+ * Completes the ACL check of a module command. For many of these commands, Redis's key specs omit
+ * keys, or lack the flags from which read or write access is derived. With only the standard ACL
+ * check, a user with `%R~*` could run JSON.SET or TS.DEL.
  */
 import { access, type Selector } from '../engine/acl/selector.ts';
 import type { CommandDefinition } from '../engine/command.ts';
@@ -12,8 +12,8 @@ import { fail } from '../engine/reply-error.ts';
 const loggedKeyBytesMax = 1024;
 
 /**
- * Throws NOPERM unless a selector that allows the command also grants the `wanted` bits of `access`
- * to the key at an argument.
+ * Throws NOPERM unless one of the user's selectors both allows the command and grants the `wanted`
+ * access (bits of `access`) to the key in argument `index`.
  */
 export function checkAccess(ctx: Context, index: number, wanted: number): void {
   const { args, command, db, engine, session } = ctx;

@@ -1,6 +1,7 @@
 /**
- * The list of registered value types. Importing this module enters them into the tables of the
- * layers below, so every program and worker thread that handles values imports it.
+ * The list of registered value types. Importing this module adds them to the tables of the lower
+ * layers, such as the RDB codecs and the ACL categories. Every program and worker thread that
+ * handles values therefore imports it.
  */
 import {
   addAclCategory,

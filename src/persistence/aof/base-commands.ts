@@ -47,7 +47,7 @@ import { RequestOutput } from './request-output.ts';
 import { StreamCommands } from './stream-commands.ts';
 
 const elementsPerCommand = 64;
-/** Strings per MSET when `joinsStrings` is set. */
+/** Maximum number of strings per MSET when `joinsStrings` is set. */
 const stringsPerCommand = 32;
 /** Maximum size of a key plus value in an MSET, so that a full batch fits in a RequestOutput. */
 const joinedBytesMax = 1900;
@@ -93,7 +93,7 @@ export class BaseCommands {
   #rewriter: TypeRewriter | undefined;
   #payloads: PayloadWriter | undefined;
   #databases: readonly DatabaseRoots[] = [];
-  /** The next database. */
+  /** Index of the next database to write. */
   #next = 0;
   #isInDatabase = false;
   #work: Work = 'none';
@@ -256,7 +256,7 @@ export class BaseCommands {
     output.bytes(bytes, start, start + length);
   }
 
-  /** Writes RESTORE, for a value that no other command can recreate exactly. */
+  /** Writes a RESTORE command. It is used for values that no other command can recreate exactly. */
   #payload(ref: number): void {
     this.#payloads ??= new PayloadWriter({ arena: this.#view });
     this.#payloads.write(ref);
@@ -344,7 +344,10 @@ export class BaseCommands {
     this.#stream.begin(ref);
   }
 
-  /** Writes the stream's next command. After the last one, writes the IDMP state as PINGs. */
+  /**
+   * Writes the stream's next command. After the last command, writes the stream's idempotent
+   * producer (IDMP) state as PINGs.
+   */
   #streamCommand(): void {
     readKey(this.#view, this.#ref, this.#key);
     if (this.#produced === undefined && this.#stream.write(this.#key)) return;
@@ -446,7 +449,7 @@ export class BaseCommands {
     output.element(field);
     output.element(value);
     if (time < 0) return;
-    // Reading the key again may invalidate the field's bytes.
+    // Copy the field's name, because reading the key again may invalidate `field.bytes`.
     const name = field.bytes.slice(field.start, field.end);
     readKey(view, this.#ref, this.#key);
     this.#head('HPEXPIREAT', 4);

@@ -5,9 +5,9 @@
  *   … SET a 1 ∙ SET b 2 ∙ MULTI ∙ SET c 3 ∙ SET d          truncated after `SET b 2`
  *   … SET a 1 ∙ SET b ∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅          zeros left by the file system: likewise
  *
- * (1) A file is truncated after a complete command or transaction, so that later appends are parsed
- *     correctly, and only if the tail is the start of a valid command. With any other tail the file
- *     is left unchanged and the server does not start.
+ * (1) A file is truncated only if its tail is the start of a valid command. The cut is made after a
+ *     complete command or transaction, so that later appends are parsed correctly. With any other
+ *     tail the file is left unchanged and the server does not start.
  * (2) Each chunk is a separate event, so clients are served in between.
  */
 import { latin1 } from '../../base/bytes.ts';
@@ -271,7 +271,7 @@ export class FileLoader {
     this.#finish('failed');
   }
 
-  /** Redis's message is logged last, because tools look for it there. */
+  /** Logs the likely cause and then Redis's message, which tools expect on the last line. */
   #logBadFormat(): void {
     const { log } = this.#host;
     const offset = this.#position - (this.#end - this.#start);

@@ -13,7 +13,7 @@ export type LoadOutcome = 'ok' | 'truncated' | 'empty' | 'none' | 'failed';
 
 export interface Loaded {
   readonly outcome: LoadOutcome;
-  /** Sizes before loading. */
+  /** File sizes before loading, which may truncate a file. */
   readonly totalBytes: number;
   readonly baseBytes: number;
 }

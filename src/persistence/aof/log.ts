@@ -4,10 +4,11 @@
  *
  *   off ──▶ starting (its first base is being written) ──▶ on ──▶ off
  *
- * (1) While the AOF is on, each new change is either in the feed's stream or in the last
+ * (1) While the AOF is on, each new change is either buffered in `stream` or written to the last
  *     incremental file.
  * (2) A file is written to only after the manifest that lists it is on disk. The exception is the
- *     incremental file in the `starting` state, which is renamed and listed with the first base.
+ *     incremental file in the `starting` state. It has a temporary name, and is renamed and added
+ *     to the manifest when the first base is complete.
  */
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
@@ -49,7 +50,10 @@ export type LogState = 'off' | 'starting' | 'on';
 export class AppendOnlyLog {
   state: LogState = 'off';
   manifest: Manifest = emptyManifest;
-  /** Bytes of all files after the last rewrite, or of the base that was loaded. */
+  /**
+   * The total size of all files just after the last rewrite. Before the first rewrite, it is the
+   * size of the base that was loaded.
+   */
   baseBytes = 0;
   readonly directory: AofDirectory;
   readonly stream: FeedStream;
@@ -191,7 +195,10 @@ export class AppendOnlyLog {
     this.#host.feedChanged();
   }
 
-  /** Marks a boundary of the backup change log; see docs/formats/aof.md. */
+  /**
+   * Writes an annotation at the point where one file of the backup change log ends and the next
+   * begins. See docs/formats/aof.md.
+   */
   cutAt(mark: string, atMs: number): void {
     if (!this.#isFed) return;
     this.stream.note(`#CUT:${mark}:${atMs}\r\n`);
@@ -293,7 +300,10 @@ export class AppendOnlyLog {
     if (this.writer.isSyncBroken) this.#probe();
   }
 
-  /** Probes the disk. While writes are refused, no fsync runs that could show its recovery. */
+  /**
+   * Tests whether the disk has recovered from a failed fsync. A separate test is needed because
+   * write commands are refused in the meantime, so no regular fsync runs.
+   */
   #probe(): void {
     const { disk, fileMark, monotonicUs } = this.#host;
     const nowUs = monotonicUs();

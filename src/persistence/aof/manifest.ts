@@ -140,7 +140,10 @@ function lineOf({ name, role, sequence }: LogFile): string {
   return `file ${quoteIfNeeded(name)} seq ${sequence} type ${role}\n`;
 }
 
-/** Parses a manifest written by Starling or Redis. Unknown keys of later versions are ignored. */
+/**
+ * Parses a manifest written by Starling or Redis. Unknown keys are ignored, because later versions
+ * may add some.
+ */
 export function parseManifest(text: string): Manifest | ManifestError {
   const reader = new ManifestReader();
   if (text === '') return { error: 'Found an empty AOF manifest', lineNumber: 0, line: undefined };
@@ -227,7 +230,7 @@ function fileOf(line: string): LogFile | string {
       role = value.slice(0, 1);
     }
   }
-  // Beyond 2^53 the next sequence number would be the same, and the file would be overwritten.
+  // Beyond 2^53, adding 1 may not change the number, so the next file would overwrite this one.
   const isNumbered = sequence !== 0 && Number.isSafeInteger(sequence);
   if (name === undefined || name === '' || !isNumbered || role === '') return bad;
   return isRole(role) ? { name, sequence, role } : 'Unknown AOF file type';

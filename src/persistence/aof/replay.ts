@@ -38,7 +38,7 @@ const annotationBytesMax = 127;
 /** See docs/formats/aof.md. */
 const offsetAnnotationPattern = /^#REPL:(\d{1,16})(?::-?\d+:([0-9a-f]{40}))?\r$/;
 const cutPattern = /^#CUT:([0-9a-f]{12}):(\d{12,14})\r$/;
-/** Only the most recent backup boundaries are kept. */
+/** The maximum number of `#CUT` annotations (backup boundaries) to keep. The oldest are dropped. */
 const cutsMax = 500;
 const badFormat: ReplayError = { is: 'badFormat' };
 
@@ -46,7 +46,10 @@ export class Replay {
   /** File offset after the last complete command or transaction. */
   goodUntil: number;
   error: ReplayError | undefined;
-  /** The latest replication ID and offset annotation, and its file offset. */
+  /**
+   * The replication ID and offset from the latest `#REPL` annotation. `at` is the file offset at
+   * which that annotation ends.
+   */
   #annotation: { readonly id: string; readonly offset: number; readonly at: number } | undefined;
   readonly cuts: Omit<LogCut, 'path'>[] = [];
   /** Commands that were read. */
@@ -185,9 +188,10 @@ export class Replay {
 }
 
 /**
- * Returns true if the current command is a PING whose IDMP state refers to a stream entry that the
- * AOF never added. Earlier releases wrote such files while replicating from Redis 8.8. These files
- * must still load, although the stream commands that depend on the missing entries fail.
+ * Returns true if the current command is a PING that carries idempotent producer (IDMP) state, and
+ * that state refers to a stream entry that the AOF never added. Earlier releases wrote such files
+ * while replicating from Redis 8.8. These files must still load, although the stream commands that
+ * depend on the missing entries fail.
  */
 function recordsMissingEntry({ context: { args }, keyspace }: Engine, session: Session): boolean {
   const text = args.count === 2 ? args.longText(1) : '';
@@ -204,7 +208,10 @@ function hasValidArity({ arity }: Command, count: number): boolean {
   return arity > 0 ? count === arity : count >= -arity;
 }
 
-/** Checks the CRLF after each argument, which the parser skips. This detects torn pages. */
+/**
+ * Checks the CRLF after each argument, which the parser skips without checking. This detects disk
+ * pages that were only partly written.
+ */
 function endsLines({ bounds, bytes, count }: Args): boolean {
   for (let i = 1; i < 2 * count; i += 2) {
     const end = bounds[i];

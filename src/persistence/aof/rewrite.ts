@@ -182,7 +182,8 @@ export class LogRewrite {
     if (log.state === 'off') return true;
     log.stream.forgetDatabase();
     log.writer.flush(true);
-    // Unwritten changes are in the snapshot, so in the new file they would be applied twice.
+    // The snapshot will include any changes that could not be written. If they also went to the new
+    // file, they would be applied twice.
     if (log.stream.length > 0) return false;
     return log.beginIncrement();
   }

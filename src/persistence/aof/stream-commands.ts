@@ -168,7 +168,8 @@ export class StreamCommands {
   }
 
   /**
-   * Creates the next consumer with its first XCLAIM, or explicitly if it has no pending entries.
+   * Creates the next consumer. If it has pending entries, its first XCLAIM creates it. Otherwise
+   * XGROUP CREATECONSUMER does.
    */
   #createConsumer(key: Element): boolean {
     const view = this.#view;
@@ -204,7 +205,10 @@ export class StreamCommands {
     return true;
   }
 
-  /** Names are valid only while their blocks are accessible, so reread them for each command. */
+  /**
+   * Reads the group and consumer names again. Each command needs this, because a name is valid only
+   * while its block is accessible in the view.
+   */
   #readNames(): void {
     readName(this.#view, this.#groupRef, this.#group);
     readName(this.#view, this.#consumerRef, this.#consumer);

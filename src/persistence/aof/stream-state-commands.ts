@@ -1,4 +1,7 @@
-/** The commands of Redis 8.8 that restore a stream's released entries and idempotent IDs. */
+/**
+ * The commands of Redis 8.8 that restore a stream's idempotent producer (IDMP) state and the
+ * pending entries that XNACK released.
+ */
 import { latin1 } from '../../base/bytes.ts';
 import { bigintOf } from '../../base/number.ts';
 import type { View } from '../../memory/view.ts';

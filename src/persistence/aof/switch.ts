@@ -8,7 +8,10 @@ export interface SwitchedLog {
   readonly host: RewriteHost;
 }
 
-/** Starts or schedules the first base. Logs the error and returns false on failure. */
+/**
+ * Starts writing the first base file, or schedules that for later. Logs the error and returns false
+ * on failure.
+ */
 export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boolean {
   const { log, rewrite, host } = switched;
   log.state = 'starting';

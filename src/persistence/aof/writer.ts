@@ -6,9 +6,9 @@
  *   everysec   one write per turn, before its replies; one background fsync per second
  *   no         one write per turn; the operating system decides when to sync
  *
- * A write would block on a running `everysec` fsync, so it is postponed for up to 2 seconds. It is
- * also postponed while the previous file is being synced, so that a crash cannot keep later data
- * and lose earlier data.
+ * A write would block on a running `everysec` fsync, so it is postponed for up to 2 seconds. A
+ * write is also postponed while the previous file is being synced, so that a crash cannot keep
+ * later data and lose earlier data.
  *
  * (1) The file contains only complete commands and transactions, except after a short write that
  *     could not be undone.
@@ -97,7 +97,7 @@ export class LogWriter {
   #begun: LogPosition = { at: 0, offset: 0 };
   /** Data written up to this position may be missing from the disk; see (3). */
   #doubtfulAt = never;
-  /** Fsyncs in position order. Each takes effect when all earlier ones have finished. */
+  /** Fsyncs in position order. A result counts only after all earlier fsyncs have finished. */
   #syncs: Sync[] = [];
   // Cached directives, which are read on every turn.
   #policy: Choice<'appendfsync'> = 'everysec';
@@ -172,7 +172,7 @@ export class LogWriter {
       old.close(() => {});
       this.#lastSyncSeconds = this.#seconds();
     } else {
-      // Earlier changes are in the base.
+      // No file was open, so all earlier changes are in the base.
       this.#reached = this.#begun;
       this.#synced = this.#begun;
     }
@@ -332,7 +332,7 @@ export class LogWriter {
     this.#setProblems(problem, this.#syncProblem);
   }
 
-  /** Truncates a short write. Returns the number of its bytes that remain in the file. */
+  /** Removes a short write from the file. Returns 0, or `written` if the truncation failed. */
   #undo(file: File, written: number, say: (text: string) => void): number {
     say(
       'Short write while writing to the AOF file: ' +

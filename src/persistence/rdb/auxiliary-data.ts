@@ -43,8 +43,8 @@ export function encodeAuxiliary(states: readonly SavedAuxiliary[]): string {
 }
 
 /**
- * Writes an item of a private kind of auxiliary state, that is, one for which Redis has no module.
- * The item is stored in an aux field. It is not compressed, because it can be large.
+ * Writes an item of private auxiliary state, which is state for which Redis has no module. The item
+ * is stored in an aux field. It is not compressed, because it can be large.
  */
 export function writePrivate(output: RdbOutput, name: string, item: Uint8Array): void {
   const field = latin1Bytes(privatePrefix + name);
@@ -68,7 +68,10 @@ export function privateAuxiliary(
 
 export class AuxiliaryReader {
   isKnown = false;
-  /** Complete once `step` has returned `whole`. It has no items for an unknown module. */
+  /**
+   * The data that was read. It is complete once `step` has returned `whole`, and has no items if
+   * the module is unknown.
+   */
   saved: SavedAuxiliary = { name: '', version: 0, items: [] };
   readonly #input: ModuleInput;
   #items: ModuleItem[] = [];

@@ -2,8 +2,8 @@
  * Inserts records into a database in batches. A key's slot in a large table is rarely in the CPU
  * cache, so the slots of a whole batch are prefetched before the first insert (bench/rdb.ts).
  *
- * (1) The batch owns its records. `flush` passes them to the database, or frees them after a
- *     duplicate.
+ * (1) The batch owns its records. `flush` passes them to the database. If it finds a duplicate key,
+ *     it frees the records after that one.
  */
 import type { Database } from '../../keyspace/database.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -22,8 +22,8 @@ export class KeyBatch {
   readonly #hashes = new Int32Array(keysMax);
   readonly #refs = new Int32Array(keysMax);
   /**
-   * Output of `prefetchRecords`. It is unused, because duplicates within the batch can invalidate
-   * it.
+   * The records that `prefetchRecords` found for the keys. They are not used, because a key that
+   * occurs twice in the batch can make them stale.
    */
   readonly #likely = new Int32Array(keysMax);
   readonly #places = new Int32Array(keysMax);

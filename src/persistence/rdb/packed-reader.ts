@@ -106,7 +106,7 @@ export class PackedReader {
     for (let at = listpack.firstAt(this.#arena, ref); at !== 0; ) {
       at = listpack.readOne(this.#arena, ref, at, element);
       lists.pushTail(this.#builder.ref, element.bytes, element.start, element.end);
-      // The push may have overwritten the bytes that were just read.
+      // `element` is no longer valid here, because the push may have overwritten its bytes.
     }
     this.#arena.free(ref);
     return whole;

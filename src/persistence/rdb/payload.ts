@@ -104,7 +104,10 @@ export class PayloadWriter {
   }
 }
 
-/** Returns the RDB version that a newer type requires, or undefined for other types. */
+/**
+ * Returns the RDB version that introduced the type, if the type is newer than Redis 7.2. Otherwise
+ * returns undefined.
+ */
 function versionFor(type: RdbType): RdbVersion | undefined {
   const identity = codecOfRdbType(type)?.rdb;
   if (identity !== undefined && 'since' in identity) return identity.since;

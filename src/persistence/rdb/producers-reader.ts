@@ -72,7 +72,7 @@ export class ProducersReader {
     if (outcome < 0) return outcome;
     const messages = this.#input.length();
     if (messages < 0) return messages;
-    // The input buffer may be replaced before the last message is read.
+    // Copy the name, because the input buffer may be replaced before the last message is read.
     this.#producer.copy(name.bytes, name.start, name.end);
     this.#messages = messages;
     this.#producers--;

@@ -41,7 +41,10 @@ export class ProducersWriter {
     this.#output.length(blockCount(this.#view, this.#producers));
   }
 
-  /** Writes a message, a producer's name or the final counters; false after the counters. */
+  /**
+   * Writes the next message, producer name or final counters. Returns false once it has written the
+   * counters.
+   */
   next(): boolean {
     if (this.#hasMessage) this.#message();
     else if (this.#nextProducer < blockCount(this.#view, this.#producers)) this.#producer();

@@ -4,7 +4,7 @@
  *   feed(chunk) ──▶ mark ──▶ read, read, … ──▶ mark again, or rewind if bytes are missing
  *
  * (1) The data between two marks is a unit. If a read returns `missing`, the reader rewinds to the
- *     mark and waits for `isFilled`. All bytes known to be missing are awaited together, so a unit
+ *     mark and waits for `isFilled`. It waits for all bytes that are known to be missing, so a unit
  *     is retried only a few times, however small the chunks are.
  * (2) Chunks are read in place. Only a unit that spans chunks is copied to a buffer, which grows
  *     with the bytes received, never with an announced length.
@@ -24,7 +24,10 @@ const stringBytesMax = 2 ** 31 - 2 ** 21;
 export const tooLong = 'A string is too long';
 /** Maximum expansion ratio of LZF. */
 const expansionMax = 88;
-/** Preallocation trusts 64 announced elements, plus one for every 2 bytes received. */
+/**
+ * A collection is preallocated for at most 64 elements, plus one for every 2 unread bytes that have
+ * arrived, however many elements it announces.
+ */
 const elementsPreallocated = 64;
 const elementBytesMin = 2;
 /** A larger buffer is not reused. */
@@ -215,8 +218,9 @@ export class RdbInput {
   }
 
   /**
-   * Reads a length, rounded beyond 2^53, or an encoding number if `isEncoded` is set. As in Redis,
-   * callers that expect no encoding treat that number as a length.
+   * Reads a length, which is rounded beyond 2^53. If the bytes hold a string encoding number
+   * instead, returns that number and sets `isEncoded`. As in Redis, callers that expect no encoding
+   * treat the number as a length.
    */
   length(): number {
     this.isEncoded = false;

@@ -88,7 +88,7 @@ type State = 'header' | 'opcode' | 'value' | 'auxiliary' | 'checksum' | 'done' |
 const loggedKeyBytesMax = 128;
 /** Maximum number of empty keys that are logged. */
 const loggedEmptyKeysMax = 10;
-/** The cost charged, in bytes, for a unit that consumes no input. */
+/** A unit that consumes no input counts as this many bytes towards the limit of a step. */
 const idleUnitBytes = 256;
 const unitsAtOnce = 256;
 const arenaFullLine = 'Out of memory loading DB: the data set has reached the limit of 56 GiB';
@@ -120,7 +120,10 @@ export class RdbReader {
   #left = 0;
   /** The checksum covers the input up to this position. */
   #summedAt = 0;
-  /** Remaining preallocation budget in keys, derived from the file size. */
+  /**
+   * How many more keys the tables may be presized for. It starts at the number of keys that could
+   * fit in the file.
+   */
   #preallocationKeysLeft: number;
   readonly #metadata = new KeyMetadata(this.#input);
   readonly #auxiliary = new AuxiliaryReader(this.#input);

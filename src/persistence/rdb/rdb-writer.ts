@@ -1,6 +1,7 @@
 /**
  * Writes a complete RDB file incrementally from a View and its database roots. They must not change
- * until it finishes, so the View is a snapshot or the arena within one event.
+ * until it finishes. The View is therefore either a snapshot, or the live arena if the whole file
+ * is written within one event.
  *
  *   begin(databases) ──▶ step(units) until it returns true
  *
@@ -69,10 +70,13 @@ export class RdbWriter {
   readonly #key = new Element();
   #bulk: Iterator<BulkItem> | undefined;
   #databases: readonly DatabaseRoots[] = [];
-  /** The next database. */
+  /** Index of the next database to write. */
   #next = 0;
   #isInDatabase = false;
-  /** The stream being written, if its RDB type cannot hold IDMP state; otherwise 0. */
+  /**
+   * The record of the stream being written, if its RDB type cannot hold idempotent producer (IDMP)
+   * state. Otherwise 0.
+   */
   #stream = 0;
   #isInValue = false;
   /** A stream's IDMP state, which is written as aux fields after the key. */
@@ -91,7 +95,10 @@ export class RdbWriter {
     return this.#output.written;
   }
 
-  /** Writes the header. The `bulk` items will follow it, and then the databases that have keys. */
+  /**
+   * Writes the header. `step` then writes the `bulk` items, which are large items of auxiliary
+   * state, followed by the databases that have keys.
+   */
   begin(databases: readonly DatabaseRoots[], bulk?: Iterator<BulkItem>): void {
     this.#bulk = bulk;
     this.#databases = databases;
@@ -157,7 +164,8 @@ export class RdbWriter {
   #record(ref: number): void {
     const view = this.#view;
     const output = this.#output;
-    // Read the key first, so that a snapshot view fetches the whole record before single words.
+    // Read the key first. A snapshot view then fetches the whole record at once, instead of
+    // fetching the words below one by one.
     readKey(view, ref, this.#key);
     if (expires(view, ref)) {
       output.byte(opcodes.expiryMs);

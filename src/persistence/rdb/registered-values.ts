@@ -1,4 +1,7 @@
-/** Reads and writes values of registered types, with the ID and end tag of a module value. */
+/**
+ * Reads and writes values of the types in src/types. For a module value, it also handles the module
+ * ID before the value and the end tag after it.
+ */
 import type { View } from '../../memory/view.ts';
 import { rootOf, type TypeTag } from '../../values/value.ts';
 import {
@@ -21,7 +24,10 @@ export class RegisteredReader {
   readonly #input: ModuleInput;
   readonly #readers = new Map<TypeCodec, TypeReader>();
   #reader: TypeReader | undefined;
-  /** `whole` or `empty` while only the end tag remains to be read, else `more`. */
+  /**
+   * `more` while the value is being read. Then the value's result, `whole` or `empty`, which is
+   * returned after the end tag has been read.
+   */
   #result = more;
 
   constructor(builder: ValueBuilder, input: RdbInput) {

@@ -52,11 +52,12 @@ export class StreamWriter {
   #group = 0;
   #nextGroup = 0;
   #nextConsumer = 0;
-  /** Whether released entries and producers are written as Redis 8.8 does. */
+  /** Whether the stream is written in Redis 8.8's format, which holds XNACK and IDMP state. */
   #isNative = false;
   /**
-   * The consumer that holds the group's released entries (the keeper, see stream-groups.ts), if
-   * they are written as released entries. Otherwise 0.
+   * The hidden consumer that holds the entries released by XNACK (the keeper, see
+   * stream-groups.ts). It is 0 unless `#isNative` is set, because older formats store the keeper as
+   * an ordinary consumer.
    */
   #keeper = 0;
   /** Released entries that are still to be written, in reverse order. */

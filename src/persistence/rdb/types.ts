@@ -158,7 +158,10 @@ export const rdbTypeNames: Readonly<Record<number, string>> = {
   [valueTypes.hashTimedValkey]: 'hash-hashtable-ttl',
 } satisfies Record<RdbType, string>;
 
-/** The two highest bits of a length's first byte; `long` has two forms of its own. */
+/**
+ * Values of the two highest bits of a length's first byte. With `long`, the whole byte is either
+ * `length32` or `length64`.
+ */
 export const lengthForms = { bits6: 0, bits14: 1, long: 2, encoded: 3 } as const;
 export const length32 = 0x80;
 export const length64 = 0x81;

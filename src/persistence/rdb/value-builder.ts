@@ -29,7 +29,10 @@ export class ValueBuilder {
     this.host = host;
   }
 
-  /** Sets the next record's key, whose bytes must stay valid. `expires` reserves expiry words. */
+  /**
+   * Sets the next record's key, whose bytes must stay valid. If `expires` is set, the record gets
+   * room for an expiry time.
+   */
   setKey(bytes: Uint8Array, start: number, end: number, expires: boolean): void {
     this.#key = bytes;
     this.#start = start;

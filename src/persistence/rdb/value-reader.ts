@@ -60,7 +60,10 @@ export class ValueReader {
   readonly #second = new RdbString();
   readonly #smallSets: SmallSetReader;
   readonly #zsetLoader: ZsetLoader;
-  /** Whether a sorted set is going through the bulk loader, and whether its tree is being built. */
+  /**
+   * A large sorted set is loaded in two phases. `#isLoading` is true if its members go through
+   * `#zsetLoader`, and `#isOrdering` is true while its tree is built afterwards.
+   */
   #isLoading = false;
   #isOrdering = false;
   /**
@@ -284,7 +287,7 @@ export class ValueReader {
   /** Reads all members at once, or falls back to reading them one by one. */
   #smallSet(): number {
     const { listpacks, sets } = this.#values;
-    // Reuse this buffer, because the arena copies fastest from a few distinct sources.
+    // Reuse this buffer, because the arena caches views of only its last two copy sources.
     const listpack = this.#first;
     const length = this.#smallSets.read(this.#left, sets.maxListpackValueBytes, listpack);
     if (length < 0) return length;
@@ -346,7 +349,7 @@ export class ValueReader {
     }
   }
 
-  /** Checks the members that were appended to the listpack without a lookup. */
+  /** Returns true if the listpack has duplicates. Its members were appended without that check. */
   #hasDuplicates(): boolean {
     return this.#content.hasDuplicates(rootOf(this.#arena, this.#builder.ref), false);
   }

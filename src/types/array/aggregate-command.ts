@@ -92,8 +92,8 @@ class Count implements Operation {
 
 class Sum implements Operation {
   /**
-   * Sums of the decimals as integers, indexed by the number of fraction digits. Amounts that would
-   * exceed 2^53 move to `#carried`.
+   * The sums of the decimals, indexed by the number of fraction digits. Each decimal is added as an
+   * integer, without its point. Before a sum would exceed 2^53, it is moved to `#carried`.
    */
   readonly #sums = new Float64Array(fractionMax + 1);
   readonly #carried = new Array<bigint>(fractionMax + 1).fill(0n);
@@ -149,7 +149,10 @@ function plus(one: LongDouble, other: LongDouble): LongDouble | undefined {
 class Extreme implements Operation {
   readonly #sign: 1 | -1;
   #best: LongDouble | undefined;
-  /** The best value as a double if it is a decimal. This rejects most candidates cheaply. */
+  /**
+   * The best value as a double, or NaN if it is not a plain decimal. Comparing with it rejects most
+   * candidates cheaply.
+   */
   #about = Number.NaN;
 
   constructor(sign: 1 | -1) {

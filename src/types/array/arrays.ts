@@ -272,7 +272,7 @@ export class Arrays {
     arena.setI32(holder, word + 2, first | (capacity << 16));
   }
 
-  /** The number of cells that may be in use. */
+  /** The number of leading cells that may hold an element. All later cells are unused. */
   get #places(): number {
     const { count, first, isSparse, last } = this.#slice;
     return isSparse ? count : last + 1 - first;
@@ -429,7 +429,10 @@ export class Arrays {
 
 const decimal = { digits: 0, fraction: 0 };
 
-/** Returns true if `count` elements over `span` indexes take no more memory dense than sparse. */
+/**
+ * Returns true if a dense slice would take no more memory than a sparse one, for `count` elements
+ * spread over `span` indexes.
+ */
 function isDense(span: number, count: number): boolean {
   return cellBytes * span <= sparseCellBytes * count;
 }

@@ -148,7 +148,10 @@ export class ArrayCursor {
     this.#cells.read(this.#finder.slice.cells, this.#place, element);
   }
 
-  /** Positions the cursor before the in-range cells of the next slice, starting at `number`. */
+  /**
+   * Finds the first slice in the range, searching from slice `number`. Positions the cursor just
+   * before that slice's first cell in the range. Returns false if there is no such slice.
+   */
   #enter(number: number): boolean {
     const finder = this.#finder;
     if (!finder.seek(this.#root, number, this.#to)) return false;
@@ -163,7 +166,10 @@ export class ArrayCursor {
     return true;
   }
 
-  /** Returns the first cell at or after `offset`, at most one past the last element. */
+  /**
+   * Returns the first cell at or after `offset`. If `offset` is past the slice's last element,
+   * returns the cell after that element.
+   */
   #placeFrom(offset: number): number {
     const { slice } = this.#finder;
     if (slice.isSparse) return slice.placeOf(this.#view, offset);

@@ -102,7 +102,7 @@ function ringOf(ctx: Context, size: Integer): number {
   const root = writeArray(ctx);
   const length = arraysOf(values).length(root);
   const inserted = insertedAt(arena, root);
-  // In a wrapped ring, the added space must go between the newest and the oldest value.
+  // A wrapped ring must be reordered to grow, so that the new space follows the newest value.
   const hasWrapped = inserted !== undefined && addIntegers(inserted, 1) < length;
   if (length === 0 || (size >= length && (size === length || !hasWrapped))) return root;
   const reordered = newestFirst(ctx, root, length, size < length ? size : length);

@@ -15,7 +15,8 @@
  *           which holds its length and its bytes
  *           decimal: bits 8-11 number of fraction digits, then all digits as a 52-bit integer
  *
- * (1) A decimal reproduces the original bytes exactly, and is used only for more than 7 bytes.
+ * (1) A value is stored as a decimal only if it is longer than 7 bytes and the decimal reproduces
+ *     those bytes exactly.
  * (2) A slice is sparse or dense, whichever is smaller, with hysteresis. An element therefore takes
  *     8 to 25 bytes, plus any string block.
  */

@@ -14,8 +14,8 @@ import { relocateArray } from './relocation.ts';
 
 const hole = latin1Bytes('(null)');
 /**
- * Redis digests each hole separately, however long that takes. With more holes than this, Starling
- * digests the lengths of the gaps instead.
+ * For DEBUG DIGEST, Redis hashes each hole (unused index) separately, however long that takes. If
+ * an array has more holes than this, Starling hashes the length of each gap instead.
  */
 const holesMax = 100_000;
 

@@ -95,14 +95,14 @@ function reserve(ctx: Context): void {
 }
 
 /**
- * Creates the key and returns its record. The filter's header is propagated, because a replica or a
- * restarted server may have other directives.
+ * Creates the key and returns its record. The new filter is propagated as BF.LOADCHUNK with its
+ * header, because a replica or a restarted server may be configured with other defaults.
  */
 function create(ctx: Context, settings: Settings): number {
   const { capacity, expansion } = settings;
   const isNonScaling = settings.isNonScaling || expansion === 0;
   const errorRate = Math.min(settings.errorRate, errorRateMax);
-  // The error rates of all sub-filters add up to the requested one.
+  // The sub-filters get 1/2, 1/4, … of the requested error rate, so their sum stays within it.
   const first = planSubFilter(capacity, isNonScaling ? errorRate : errorRate / 2);
   const options =
     bloomOptions.exactSize | bloomOptions.hash64 | (isNonScaling ? bloomOptions.nonScaling : 0);

@@ -20,8 +20,8 @@ import {
 
 const rdbVersion = 4;
 /**
- * Each further sub-filter or hash function halves the error rate, and the smallest positive double
- * is 2^-1074.
+ * The limit for the number of sub-filters and of hash functions. Each additional one halves the
+ * error rate, which cannot go below the smallest positive double, 2^-1074.
  */
 const halvingsMax = 1100;
 const headBytes = 20;
@@ -168,7 +168,10 @@ export function decodeHeader(bytes: Uint8Array): Header | undefined {
   return { ...head, subFilters };
 }
 
-/** Returns true if another sub-filter would still be accepted when the filter is loaded. */
+/**
+ * Returns true if a Bloom filter with `count` sub-filters could still be loaded after the
+ * sub-filter `filter` is appended.
+ */
 export function canAppend(count: number, filter: SubFilter): boolean {
   return count < halvingsMax && isValidSubFilter(filter);
 }

@@ -1,6 +1,7 @@
 /**
- * A scalable Bloom filter (Almeida et al., 2007). Each part is the bitmap of one sub-filter. When
- * the last one is at its capacity, a larger one with half the error rate is appended.
+ * A scalable Bloom filter (Almeida et al., 2007). Each part (see probabilistic/layout.ts) is the
+ * bitmap of one sub-filter. When the last sub-filter is at its capacity, a larger one with half the
+ * error rate is appended.
  *
  * Bit i of an item is (a + i * b mod 2^64) mod bits, where a and b are two MurmurHash64A values.
  * The hashes and the sizing match Redis's, so filters can be exchanged with it.
@@ -9,9 +10,12 @@ import { murmurHalves, murmurHash } from '../../base/murmur-hash.ts';
 import { partAt, partCount } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
-/** Doubles of the root. */
+/** The fields of the root, as indexes of doubles. */
 export const bloomFields = { items: 1, options: 2, expansion: 3 } as const;
-/** Doubles of a part. `log2Bits` is set only by old Redis versions and is merely preserved. */
+/**
+ * The fields of a part, as indexes of doubles. `log2Bits` is set only by old Redis versions and is
+ * merely preserved.
+ */
 export const subFilterFields = {
   capacity: 2,
   errorRate: 3,
@@ -31,7 +35,7 @@ const seedLo = 0x5bd1e995;
 const seedHi = 0xc6a4a793 | 0;
 const { bits: bitsField, hashes: hashesField } = subFilterFields;
 
-/** The halves of a and b for the current item. */
+/** The low and high 32 bits of the current item's hashes a and b. */
 const itemHash = new Int32Array(4);
 
 /** Selects the item for the following calls of `has` and `add`. */
@@ -86,7 +90,10 @@ export class BloomStore extends PartStore {
     return this.#isInFirst(root, partCount(this.arena, root));
   }
 
-  /** Adds the current item unless it seems present. `full` means that a sub-filter is needed. */
+  /**
+   * Adds the current item unless it seems present. Returns `full` if a new sub-filter must be
+   * appended first.
+   */
   add(root: number): 'added' | 'present' | 'full' {
     const { arena } = this;
     if (this.#isInFirst(root, partCount(arena, root) - 1)) return 'present';
@@ -109,8 +116,9 @@ export class BloomStore extends PartStore {
   }
 
   /**
-   * Returns true if all bits of the current item were set. With `sets`, it sets the others. The
-   * 64-bit remainder takes two steps, each of which is exact in a double.
+   * Returns true if all bits of the current item were already set. If `sets` is true, it also sets
+   * the missing bits. The remainder of the 64-bit hash is computed in two steps, each of which is
+   * exact in a double.
    */
   #probe(root: number, part: number, sets: boolean): boolean {
     const bitmap = this.cursor.open(root, part);

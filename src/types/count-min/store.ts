@@ -1,6 +1,6 @@
 /**
- * A count-min sketch (Cormode and Muthukrishnan, 2005). Its one part holds `depth` rows of `width`
- * 32-bit counters, which saturate. Row i hashes an item with seed i.
+ * A count-min sketch (Cormode and Muthukrishnan, 2005). Its one part (see probabilistic/layout.ts)
+ * holds `depth` rows of `width` 32-bit counters, which saturate. Row i hashes an item with seed i.
  */
 import { bigintOf, hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
@@ -8,7 +8,10 @@ import { firstPart, PartCursor } from '../probabilistic/layout.ts';
 import { murmur32 } from '../probabilistic/murmur32.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
-/** Doubles of the root. The total of all increments has 64 bits and is kept as two int32 halves. */
+/**
+ * The fields of the root, as indexes of doubles. The total of all increments has 64 bits and is
+ * kept as two int32 halves.
+ */
 export const countMinFields = { width: 1, depth: 2, totalLo: 3, totalHi: 4 } as const;
 export const counterBytes = 4;
 export const counterMax = 0xffff_ffff;
@@ -35,7 +38,10 @@ export class CountMinStore extends PartStore {
     );
   }
 
-  /** Adds `increment`, which may be 0, to the argument at `index`. Returns its estimated count. */
+  /**
+   * Adds `increment`, which may be 0, to the count of the item in argument `index`. Returns the
+   * item's estimated count.
+   */
   count(root: number, args: Args, index: number, increment: number): number {
     const counters = this.cursor.open(root, firstPart);
     const width = this.arena.f64(root, countMinFields.width);
@@ -52,8 +58,9 @@ export class CountMinStore extends PartStore {
   }
 
   /**
-   * Sets the sketch to the weighted sum of sketches of the same shape, given by their roots. It may
-   * be one of them. Returns false, with nothing changed, if a counter or the total is out of range.
+   * Sets the sketch to the weighted sum of sketches of the same shape. `weights` maps the root of
+   * each source to its weight, and may include `root` itself. Returns false, with nothing changed,
+   * if a counter or the total is out of range.
    */
   merge(root: number, weights: ReadonlyMap<number, bigint>): boolean {
     const { arena } = this;

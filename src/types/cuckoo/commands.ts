@@ -58,8 +58,9 @@ const settingNames = [
   'cf-expansion-factor',
 ] as const;
 /**
- * As in Redis, `cf-max-expansions` is checked before a command, so one command can exceed it. It
- * stops at this many sub-filters, because every further item searches all of them.
+ * As in Redis, `cf-max-expansions` is checked only before a command, so one command can exceed it.
+ * Such a command stops growing the filter at this many sub-filters, because every further item
+ * would have to search all of them.
  */
 const subFiltersPerCommandMax = 1024;
 const noMoreExpansions = 'Maximum expansions reached';
@@ -122,8 +123,8 @@ function roundUp(value: number): number {
 }
 
 /**
- * Creates the key and returns its record. The filter's header is propagated, because a replica or a
- * restarted server may have other directives.
+ * Creates the key and returns its record. The new filter is propagated as CF.LOADCHUNK with its
+ * header, because a replica or a restarted server may be configured with other defaults.
  */
 function create(
   ctx: Context,
@@ -182,7 +183,7 @@ function insert(ctx: Context, isUnique: boolean): void {
     if (args.is(at, 'nocreate')) creates = false;
     else if (args.is(at, 'capacity')) {
       settings.capacity = args.integer(value(), 'Bad capacity');
-      // The primary has checked the capacity against its own bucket size.
+      // A replayed command has already passed this check, possibly with another bucket size.
       const capacityMin = ctx.session.repeats ? 1 : 2 * settings.bucketSize;
       if (settings.capacity < capacityMin || settings.capacity > capacityMax) {
         fail(`Capacity must be in the range [cf-bucket-size * 2, ${capacityMax}]`);
@@ -270,7 +271,7 @@ function remove(ctx: Context): void {
 /** CF.COMPACT key */
 function compact(ctx: Context): void {
   if (ctx.args.count !== 2) failArity(ctx);
-  // The command lacks the `write` flag, so no gate keeps it from changing a replica's data.
+  // The command lacks the `write` flag, so the usual check for read-only replicas does not apply.
   if (ctx.engine.config.replicaOf() !== undefined && !ctx.session.repeats) {
     fail("READONLY You can't write against a read only replica.");
   }

@@ -1,7 +1,8 @@
 /**
- * A cuckoo filter (Fan et al., 2014) with 8-bit fingerprints. Each part is one sub-filter: an array
- * of buckets, in which 0 marks a free slot. An item has two candidate buckets in each sub-filter,
- * and each can be computed from the other bucket and the fingerprint.
+ * A cuckoo filter (Fan et al., 2014) with 8-bit fingerprints. Each part (see
+ * probabilistic/layout.ts) is one sub-filter: an array of buckets, in which 0 marks a free slot. An
+ * item has two candidate buckets in each sub-filter, and each can be computed from the other bucket
+ * and the fingerprint.
  *
  * (1) Bucket counts are powers of two that never decrease from one sub-filter to the next. A bucket
  *     number therefore also identifies the item's buckets in all older sub-filters.
@@ -11,7 +12,10 @@ import { murmurHalves, murmurHash } from '../../base/murmur-hash.ts';
 import { PartCursor, partAt, partCount, partLength } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
-/** Doubles of the root. `buckets` is the count of the first sub-filter. */
+/**
+ * The fields of the root, as indexes of doubles. `buckets` is the number of buckets in the first
+ * sub-filter.
+ */
 export const cuckooFields = {
   buckets: 1,
   items: 2,
@@ -39,7 +43,7 @@ export class CuckooStore extends PartStore {
   /** The current item. Only the low half of its hash selects buckets. */
   #hash = 0;
   #fingerprint = 0;
-  /** The sub-filter that `cursor` is on. */
+  /** The geometry of the sub-filter that `cursor` is on. */
   #bucketSize = 0;
   #bucketMask = 0;
 
@@ -53,7 +57,7 @@ export class CuckooStore extends PartStore {
   hashItem(bytes: Uint8Array, start: number, end: number): void {
     murmurHash(bytes, start, end, 0);
     this.#hash = murmurHalves[0];
-    // 2^32 mod 255 is 1, so the halves can be added.
+    // The 64-bit hash mod 255 can be computed from the sum of its halves, as 2^32 mod 255 is 1.
     this.#fingerprint =
       ((((murmurHalves[0] >>> 0) % 255) + ((murmurHalves[1] >>> 0) % 255)) % 255) + 1;
   }
@@ -101,9 +105,9 @@ export class CuckooStore extends PartStore {
   }
 
   /**
-   * Moves fingerprints to older sub-filters, starting with the newest, and frees trailing
-   * sub-filters that become empty. Unless `isThorough` is set, it stops at the first sub-filter
-   * that cannot be emptied.
+   * Moves fingerprints from newer sub-filters to older ones, and frees trailing sub-filters that
+   * become empty. It drains the newest sub-filter first. Unless `isThorough` is set, it stops at
+   * the first sub-filter that cannot be emptied.
    */
   compact(root: number, isThorough: boolean): void {
     for (let i = partCount(this.arena, root) - 1; i > 0; i--) {
@@ -150,7 +154,7 @@ export class CuckooStore extends PartStore {
       this.cursor.setU8(at, evicted);
       return true;
     }
-    // Walk the chain backwards, so that no stored item is lost.
+    // No free slot was found. Undo the evictions in reverse order, so that no stored item is lost.
     for (let i = iterationsMax - 1; i >= 0; i--) {
       bucket = alternative(bucket, evicted);
       evicted = this.#exchange(bucket, i, evicted);
@@ -165,7 +169,10 @@ export class CuckooStore extends PartStore {
     return evicted;
   }
 
-  /** Finds `value` in the item's buckets, newest first. Returns its offset for `cursor`, or -1. */
+  /**
+   * Finds `value` in the current item's buckets, starting with the newest sub-filter. Returns its
+   * offset in the sub-filter that `cursor` is then on, or -1.
+   */
   #search(root: number, value: number): number {
     let at = -1;
     for (let i = partCount(this.arena, root) - 1; i >= 0 && at < 0; i--) {

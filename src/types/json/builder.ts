@@ -10,7 +10,10 @@ export class JsonBuilder {
   readonly #host: JsonHost;
   /** A stack with the entries of the trees that are being built. */
   readonly #entries = new TextBuffer(reusedBytes);
-  /** The number of marks read so far. They do not count towards the size of a value. */
+  /**
+   * The number of float array marks (floats.ts) read so far. They do not count towards the size of
+   * a value.
+   */
   #marks = 0;
   /** The tree that `#tree` built last. */
   #built = 0;

@@ -17,8 +17,8 @@ export function areEqual(stored: JsonNode, other: JsonNode): boolean {
   if (kind !== 'array' && kind !== 'object') {
     return bytesEqual(stored.bytes, stored.start, stored.end, other.bytes, other.start, other.end);
   }
-  // Equal values can differ in size only through the spelling of floats. Bounding the difference
-  // keeps a large argument from being scanned for every small element.
+  // Equal values can differ in size only because floats can be spelled differently. The size check
+  // rejects a much larger `other` early, so that it is not scanned for every small `stored`.
   if (other.textBytes > 8 * stored.textBytes || stored.count() !== other.count()) return false;
   let element = kind === 'array' ? stored.first() : undefined;
   for (let child = other.first(); child !== undefined; child = child.next()) {

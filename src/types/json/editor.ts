@@ -41,7 +41,7 @@ import { reusedBytes, TextBuffer } from './text-buffer.ts';
 
 /** A tree is repacked when its leaves are on average smaller than this. */
 const leafBytesMin = leafBytes / 4;
-/** A smaller value is not worth a block of its own, however large its leaf is. */
+/** A value smaller than this stays in its leaf even if the leaf is full. */
 const linkedBytesMin = 4 * linkBytes;
 
 const nothing = textOf('');
@@ -159,7 +159,10 @@ export class JsonEditor {
     this.#resized(array, sizeOf(list));
   }
 
-  /** Removes elements. `ranges` holds ascending, disjoint, non-empty pairs of start and end. */
+  /**
+   * Removes elements. `ranges` is a flat list of [start, end) index pairs, which must be ascending,
+   * disjoint and non-empty.
+   */
   removeElements(array: JsonNode, ranges: readonly number[]): void {
     if (ranges.length === 0) return;
     const { arena } = this.#host;
@@ -194,7 +197,10 @@ export class JsonEditor {
     this.#repackIfSparse(tree);
   }
 
-  /** Frees the elements of a run that are to be removed, and returns the others as a list. */
+  /**
+   * Goes through the elements in the text, the first of which has index `firstIndex`. Frees those
+   * that are in `removal.ranges`, and returns the others as a list.
+   */
   #keptElements(
     { bytes, end, start }: JsonText,
     firstIndex: number,
@@ -244,7 +250,8 @@ export class JsonEditor {
     const growth = sizeOf(text) - (node.ref === 0 ? slotBytes : node.textBytes);
     if (node.ref !== 0) freeValue(arena, node.ref);
     if (node.isMember) {
-      // The index relies on members staying in their leaf, so a full leaf cannot be split.
+      // The member index needs members to stay in their leaf, so a full leaf is not split. The
+      // value gets its own block instead.
       const isFull = end - start - slotBytes + sizeOf(text) > leafBytesMax;
       const isLinked = isFull && sizeOf(text) >= linkedBytesMin;
       const slot = isLinked ? this.#builder.link(text) : this.#builder.slot(text);

@@ -3,8 +3,8 @@
  *
  * A float array (JSON.SET … FPHA) holds numbers that were rounded to a 16-bit or 32-bit format.
  * Each is stored as the shortest text that identifies it in that format, which is how Redis prints
- * the array. An element that is read on its own has its exact value. In text outside the arena, the
- * format's number follows the opening bracket as a mark.
+ * the array. An element that is read on its own has its exact value. In text outside the arena, a
+ * float array has a mark: a byte with the format's number, directly after the opening bracket.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { parseDouble } from '../../base/number.ts';

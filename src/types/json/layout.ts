@@ -43,7 +43,10 @@ export const leafBytes = 1024;
 /** Changes may grow a leaf to this size. */
 export const leafBytesMax: number = leafBytes + inlineBytesMax;
 
-/** A link is this byte and a reference in five bytes of 7 bits, each with its high bit set. */
+/**
+ * A link is this byte followed by five bytes that each hold 7 bits of a block reference and have
+ * their high bit set.
+ */
 export const linkMark = 1;
 export const linkBytes = 6;
 

@@ -146,8 +146,8 @@ export function shiftCounts(
 }
 
 /**
- * Frees about `budget` blocks of a tree or text block. Returns the unused budget once all of it is
- * freed, and otherwise -1; the next call then continues.
+ * Frees about `budget` blocks of a tree or text block. If the whole value is freed, returns the
+ * unused budget. Otherwise returns -1, and the next call continues where this one stopped.
  */
 export function freeValue(arena: Arena, ref: number, budget = Number.POSITIVE_INFINITY): number {
   let left = budget;

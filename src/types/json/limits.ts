@@ -3,7 +3,7 @@
  * memory, so a primary and its replicas refuse the same commands.
  */
 
-/** Nested arrays and objects that a command can create, as in Redis. */
+/** The maximum nesting depth of arrays and objects that a command can create, as in Redis. */
 export const depthMax = 127;
 /** Older versions of RedisJSON let changes exceed `depthMax`, so files may be nested deeper. */
 export const loadedDepthMax = 500;
@@ -18,7 +18,7 @@ export const pathNestingMax = 64;
  * keep none.
  */
 export const matchesMax = 2_000_000;
-/** The total text of those matches. It exceeds the document only if matches overlap. */
+/** The total text size of those matches. It exceeds the document's size only if matches overlap. */
 export const matchedBytesMax = 1024 * 1024 * 1024;
 /** How often a command may change the same value. Each change can cost more than the last. */
 export const repeatsMax = 128;

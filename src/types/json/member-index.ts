@@ -20,7 +20,7 @@ const positionMask = 0x3fffff;
 /** Objects with up to this many leaves have no index. */
 const unindexedLeavesMax = 2;
 const loadMax = 0.8;
-/** Slots per member in a new object, and in one that has outgrown its index. */
+/** Slots per member: tight for a new object, and roomy for one that has outgrown its index. */
 const tightSlots = 1.5;
 const roomySlots = 2.5;
 

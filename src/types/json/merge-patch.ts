@@ -25,7 +25,7 @@ export function mergePatch(editor: JsonEditor, location: Location, patch: JsonNo
   }
 }
 
-/** The result of applying a patch to nothing. */
+/** The result of applying a patch where no object exists: the patch without its null members. */
 function withoutNulls(patch: JsonNode): JsonText {
   const out = new TextBuffer();
   writeWithoutNulls(patch, out);

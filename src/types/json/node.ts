@@ -73,7 +73,7 @@ export class JsonNode {
     return new JsonNode(host).#follow(ref);
   }
 
-  /** A value outside the arena. The text must have no marks. */
+  /** A value outside the arena. The text must have no float array marks (floats.ts). */
   static ofText(host: JsonHost, text: JsonText): JsonNode {
     return new JsonNode(host).#at(text.bytes, text.start, text.end);
   }

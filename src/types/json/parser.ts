@@ -3,9 +3,9 @@
  * messages as Redis.
  *
  * The input is copied once and followed by a NUL byte, which no token can contain, so the scanning
- * loops need no bounds checks. Most clients send text that is already canonical; it is then only
- * read. Otherwise the canonical parts are copied to an output buffer, and the parts between them
- * are rewritten.
+ * loops need no bounds checks. Most clients send text that is already canonical, which is then
+ * validated without a second copy. Otherwise the canonical parts are copied to an output buffer,
+ * and the parts between them are rewritten.
  */
 import { hexDigit } from '../../base/binary-float.ts';
 import { utf8Of } from '../../base/byte-text.ts';
@@ -35,9 +35,9 @@ const closeArray = 0x5d;
 const openObject = 0x7b;
 const closeObject = 0x7d;
 const space = 0x20;
-/** Strings are scanned by words, which may extend this far past the end. */
+/** Strings are scanned 4 bytes at a time, so the input buffer needs padding after its end. */
 const paddingBytes = 8;
-/** A decimal number with at most this many digits is the shortest text of its double. */
+/** A decimal number with at most this many digits is already the shortest text for its double. */
 const exactDigitsMax = 15;
 /** Integers with at most this many digits fit in 64 bits. */
 const safeDigitsMax = 18;
@@ -68,7 +68,10 @@ export class JsonParser {
     return this.#parse(text);
   }
 
-  /** Like `parse`, for text from a file. If `text.marks` is not 0, its marks are trusted. */
+  /**
+   * Like `parse`, for text from a file. Float array marks (floats.ts) are accepted, without
+   * validation, if `text.marks` is not 0.
+   */
   parseLoaded(text: JsonText): JsonText {
     this.#depthMax = loadedDepthMax;
     this.#allowsMarks = text.marks > 0;

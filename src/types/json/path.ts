@@ -19,7 +19,7 @@ import { TextBuffer } from './text-buffer.ts';
 export interface JsonPath {
   readonly isLegacy: boolean;
   readonly steps: readonly Step[];
-  /** The filter operands that start at `$`. Each comes after those that it contains. */
+  /** The filter operands that start at `$`. An operand nested in another comes before it. */
   readonly rootQueries: readonly (readonly Step[])[];
 }
 

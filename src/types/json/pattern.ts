@@ -36,7 +36,10 @@ export function compilePattern(source: string): Pattern | undefined {
   return pattern;
 }
 
-/** RE2 lacks the flag `x`, which ignores whitespace and comments. It is supported at the start. */
+/**
+ * Emulates the flag `x`, which RE2 lacks, by removing whitespace and comments. The flag is
+ * recognized only at the start of the pattern.
+ */
 function withoutVerboseMode(source: string): string {
   const [head, flags] = /^\(\?([imsUx]+)\)/.exec(source) ?? [];
   if (head === undefined || !flags.includes('x')) return source;

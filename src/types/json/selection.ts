@@ -28,7 +28,10 @@ type Visitor = (match: JsonNode) => boolean;
 
 /** Scanning or comparing this many bytes counts as one step. */
 const bytesPerStep = 32;
-/** The steps charged for compiling a regular expression, per byte of source and instruction. */
+/**
+ * The steps charged for compiling a regular expression, for each byte of its source and for each
+ * compiled instruction.
+ */
 const compileSteps = 32;
 /** This many instructions of a regular expression, each applied to one byte, count as one step. */
 const instructionsPerStep = 8;

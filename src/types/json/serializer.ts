@@ -72,7 +72,7 @@ function writeRange(view: View, block: number, from: number, to: number, out: Te
   out.append(view.bytes(block), start + from, start + to);
 }
 
-/** Returns minified text with the given spacing. */
+/** Reformats minified text with the given spacing. */
 export function spaced({ bytes, end, start }: JsonText, spacing: Spacing): JsonText {
   const out = new TextBuffer(2 * (end - start));
   let depth = 0;

@@ -8,7 +8,10 @@ import type { JsonText } from './text.ts';
 /** The initial capacity of a buffer that is reused between commands. */
 export const reusedBytes = 16_384;
 
-/** Short ranges often belong to new arrays, for which `copyBytes` would first create views. */
+/**
+ * Ranges up to this length are copied with a plain loop. They often come from newly created arrays,
+ * for which `copyBytes` would first have to create DataViews.
+ */
 const loopBytesMax = 48;
 
 export class TextBuffer {

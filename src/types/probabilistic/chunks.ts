@@ -1,7 +1,8 @@
 /**
- * The chunks of SCANDUMP and LOADCHUNK for Bloom and cuckoo filters. Iterator 1 belongs to the
- * header. The parts follow as one sequence of bytes, in which the iterator of a chunk is the offset
- * of its end plus 1. A chunk never spans two parts.
+ * The chunks of SCANDUMP and LOADCHUNK for Bloom and cuckoo filters. The first chunk is the header,
+ * and its iterator is 1. The filter's parts (layout.ts) follow as one sequence of bytes. The
+ * iterator of each further chunk is its end offset in that sequence, plus 1. A chunk never spans
+ * two parts.
  */
 import type { View } from '../../memory/view.ts';
 import type { RequestOutput } from '../../persistence/aof/request-output.ts';
@@ -60,7 +61,10 @@ export function storeChunk(
   return 'stored';
 }
 
-/** Rewrites a filter as LOADCHUNK commands: the header, then one for each page that is not zero. */
+/**
+ * Rewrites a filter as LOADCHUNK commands: one for the header, then one for each page that is not
+ * all zeros.
+ */
 export function chunkRewriter(
   view: View,
   output: RequestOutput,

@@ -40,8 +40,9 @@ export function rootIfType(ctx: Context, tag: TypeTag): number {
 }
 
 /**
- * Returns true if `bytes` more would break `maxmemory`. A short command can ask for gigabytes, so
- * the usual check before the command is not enough. If keys can be evicted, they make room later.
+ * Returns true if allocating `bytes` more would exceed `maxmemory`. A short command can ask for
+ * gigabytes, so the usual check before the command is not enough. If the eviction policy may evict
+ * any key, `bytes` only has to fit within the limit, because eviction makes room later.
  */
 export function exceedsMemory({ engine, keyspace, session }: Context, bytes: number): boolean {
   const { excessBytes, limitBytes } = engine.memoryLimit;

@@ -28,7 +28,9 @@ const bloomModule: ModuleDescriptor = {
 interface Declaration
   extends Pick<TypeDescriptor, 'docs' | 'implementation' | 'name' | 'rows' | 'size' | 'tag'> {
   readonly rdbVersion: number;
-  /** The ACL category, which is also the replica capability. */
+  /**
+   * The ACL category. A replica that supports the type announces the same name in REPLCONF CAPA.
+   */
   readonly category: string;
   readonly singular: string;
   readonly plural: string;
@@ -54,7 +56,10 @@ export const uncached = ['dont_cache'];
 
 type RowMaker = (arity: number, rest?: Partial<CommandRow>) => CommandRow;
 
-/** Row constructors for one type. `fast` is its `categories` with the addition of @fast. */
+/**
+ * Returns functions that create the command table rows of one type. `fast` is the value of
+ * `categories` for a command that is also in @fast.
+ */
 export function rowMakers(
   category: string,
   since: string,

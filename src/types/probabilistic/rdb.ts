@@ -1,8 +1,9 @@
 /**
  * Runs the RDB codecs of the probabilistic types, which are written as generators.
  *
- * A decoder yields reads. The reader repeats a read until its bytes have arrived, and then resumes
- * the decoder with the result. An encoder yields wherever the save may pause.
+ * A decoder yields functions that read from the input. The reader calls such a function repeatedly
+ * until its bytes have arrived, and then resumes the decoder with the result. An encoder yields
+ * wherever the save may pause.
  *
  * (1) Pages are allocated as their bytes arrive, never for an announced length.
  */
@@ -142,7 +143,10 @@ export function sketchWriter(encode: (root: number) => Encoding): TypeWriter {
   };
 }
 
-/** Writes a part as one string. A paged part is not compressed, as that needs all of it at once. */
+/**
+ * Writes a part as one string. A part with several pages is not compressed, because compression
+ * needs all of its bytes at once.
+ */
 export function* writePart(view: View, root: number, part: number, to: ModuleOutput): Encoding {
   if (!isPaged(view, root, part)) {
     for (const page of pagesOf(view, root, part)) to.string(page, 0, page.length);

@@ -111,13 +111,16 @@ export class PartStore implements TypeStore {
     if (count === 0 && isPaged(arena, root, part)) arena.free(arena.i32(root, 2 * part));
   }
 
-  /** Adds 1 to a counter of the root. It stops at the largest count that can be loaded again. */
+  /**
+   * Adds 1 to a counter of the root. The counter stops at the largest safe integer, because the RDB
+   * reader rejects larger values.
+   */
   increment(root: number, index: number): void {
     const count = this.arena.f64(root, index);
     if (count < Number.MAX_SAFE_INTEGER) this.arena.setF64(root, index, count + 1);
   }
 
-  /** The number of pages, which is what freeing costs. */
+  /** The number of pages, which measures the cost of freeing the value. */
   length(ref: number): number {
     const { arena } = this;
     const root = rootOf(arena, ref);

@@ -44,12 +44,12 @@ export class Centroids {
     this.total = total;
     this.min = Math.min(this.min, other.min);
     this.max = Math.max(this.max, other.max);
-    // A loaded count may already be the largest that can be loaded, so it must not grow further.
+    // Stop at the largest count that the RDB reader accepts. A loaded digest may already be there.
     if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
     let scale = this.compression / (2 * Math.PI * total * Math.log(total));
     this.#join(other, scale);
-    // A low compression and very many observations can break (2). The caller refuses a total that
-    // is not exact.
+    // A low compression with very many observations can break (2), so join again with larger
+    // centroids. Skip this if the total is not a safe integer, because the caller then fails.
     while (this.means.length >= capacityOf(this.compression) && Number.isSafeInteger(total)) {
       scale /= 2;
       this.#join({ means: [], weights: [] }, scale);

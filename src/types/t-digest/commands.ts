@@ -167,7 +167,10 @@ function cdf(ctx: Context): void {
   replyEstimates(ctx, digest, values, (estimator, value) => estimator.rankOf(value) / digest.total);
 }
 
-/** Redis converts ranks to quantiles and back. The same rounding gives the same answers. */
+/**
+ * Reproduces the rounding error that Redis gets by converting a rank to a quantile and back, so
+ * that the replies are the same.
+ */
 function rounded(position: number, total: number): number {
   return (position / total) * total;
 }

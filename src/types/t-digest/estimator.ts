@@ -7,7 +7,9 @@ import { between, type Centroids } from './centroids.ts';
 
 export class Estimator {
   readonly #digest: Centroids;
-  /** The weight before each centroid, and finally the total. */
+  /**
+   * The total weight of the centroids before each centroid. The last element is the overall total.
+   */
   readonly #before = [0];
 
   constructor(digest: Centroids) {

@@ -1,5 +1,6 @@
 /**
- * Keeps a t-digest in the arena. Its one part holds the mean and weight of each centroid.
+ * Keeps a t-digest in the arena. Its one part (see probabilistic/layout.ts) holds the mean and
+ * weight of each centroid.
  *
  * (1) No unmerged observations are stored. Redis buffers them and merges on reads and saves, so its
  *     results depend on when those happen. Here they depend only on the write commands, which keeps
@@ -9,10 +10,10 @@ import { firstPart, partLength } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 import { Centroids } from './centroids.ts';
 
-/** Doubles of the root. */
+/** The fields of the root, as indexes of doubles. */
 export const tDigestFields = { compression: 1, min: 2, max: 3, total: 4, passes: 5 } as const;
 export const centroidBytes = 16;
-/** Every write takes time in proportion to the compression. */
+/** The compression is limited because every write takes time proportional to it. */
 export const compressionMax = 1_000_000;
 
 export class TDigestStore extends PartStore {

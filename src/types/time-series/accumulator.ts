@@ -94,7 +94,10 @@ export class Accumulator {
     this.secondary = sample.value;
   }
 
-  /** The result. `twa` extends to the boundary `exit` if the sample `next` follows the bucket. */
+  /**
+   * Returns the result. For `twa`, if a sample `next` follows the bucket, the area is extended to
+   * `exit`, the boundary at which the bucket ends.
+   */
   result(next?: Sample, exit: Time = 0): number {
     const { aggregator, count, primary, secondary } = this;
     switch (aggregator) {

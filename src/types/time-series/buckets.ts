@@ -3,8 +3,8 @@
  *
  * (1) EMPTY reports the buckets between the first and the last sample of the range. For `twa` it
  *     reports every bucket of the range that lies between two samples of the series.
- * (2) `twa` extends a bucket to its boundary, or to that of the range, if the adjacent sample is
- *     not NaN.
+ * (2) If the sample next to a bucket is not NaN, `twa` interpolates up to the bucket's boundary, or
+ *     up to the range's boundary if the range ends inside the bucket.
  */
 import { Accumulator, interpolate } from './accumulator.ts';
 import type { Neighbors } from './neighbors.ts';

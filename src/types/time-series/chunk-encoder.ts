@@ -10,16 +10,22 @@ import { chunkHeadBytes, chunkWords } from './layout.ts';
 export const deltaWidths = Int32Array.of(0, 5, 8, 11, 15, 32, 64);
 export const plainSampleBytes = 16;
 
-/** A sample is encoded before it is known to fit, and the decoder reads one word ahead. */
+/**
+ * Spare room after a chunk's data. It is needed because a sample is encoded before it is known to
+ * fit, and because the decoder reads one word ahead.
+ */
 const slackBytes = 32;
 const firstRoomBytes = 64;
-/** Two control bits, the window's description and 64 bits. */
+/** The most bits that a value can take: 2 control bits, 11 for its XOR window, and 64 of data. */
 const valueBitsMax = 77;
-/** The words that one value can touch. */
+/** The size of the words that writing one value can touch. */
 const valueBytesMax = 16;
 const windowBits = 11;
 const leadingZerosMax = 31;
-/** 32 leading and 32 trailing zeros, a window that no value fits. */
+/**
+ * A window is the range of bits in which a value's XOR with the previous value is stored. This one
+ * has 32 leading and 32 trailing zeros, so no value fits it.
+ */
 const noWindow = 32 | (32 << 8);
 const nanHigh = 0x7ff80000;
 

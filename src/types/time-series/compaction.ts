@@ -36,8 +36,8 @@ interface LinkedRule {
 }
 
 /**
- * Returns the links for a write command. An expired source or destination is deleted, so that
- * replicas see the same links.
+ * Returns the links for a write command. Looking up an expired source or destination deletes it, so
+ * that replicas see the same links.
  */
 export function linksToWrite({ db, keyspace }: Context): Links {
   return new Links(keyspace.arena, (key, start, end) => keyspace.write(db, key, start, end));
@@ -61,7 +61,10 @@ export class Compactor {
     this.#arena = series.arena;
   }
 
-  /** The provisional sample of the open bucket of the rule that writes into this series. */
+  /**
+   * For the LATEST option: finds the rule that writes into this series, and returns the result so
+   * far of that rule's open bucket.
+   */
   latest(ctx: QueryContext, root: number): Sample | undefined {
     const rule = linksToRead(ctx).incomingRule(root);
     const time = rule === 0 ? undefined : openBucket(this.#arena, rule);
@@ -153,7 +156,10 @@ export class Compactor {
     ctx.engine.keyChanged(ctx.db, key, 0, key.length, eventClasses.module, 'ts.add:dest');
   }
 
-  /** Notifies WATCH and client-side caches. Redis publishes no event for a recomputed bucket. */
+  /**
+   * Notifies WATCH and client-side caches that the destination changed. No keyspace event is
+   * published, because Redis publishes none for a recomputed bucket.
+   */
   #signal({ db, engine }: Context, rule: number): void {
     const key = latin1Bytes(destinationName(this.#arena, rule));
     engine.changed(db.index, key, 0, key.length);
@@ -192,8 +198,8 @@ export class Compactor {
       samples += batch.count;
       return true;
     });
-    // Redis 8.8 counts every sample when it recomputes `countnan`. Its AOF files and replication
-    // streams give the same data here only if this does too.
+    // Redis 8.8 counts every sample, not only NaNs, when it recomputes `countnan`. We do the same,
+    // so that replaying its AOF files and replication streams gives the same data.
     if (state.aggregator === 'countnan') state.primary = samples;
     return state;
   }

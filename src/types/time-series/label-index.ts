@@ -22,7 +22,10 @@ import { timeSeriesTag } from './tag.ts';
 const entryBytes = 48;
 const setBytes = 200;
 
-/** The series of one database by label. Many labels belong to one series and need no set. */
+/**
+ * Maps each label of one database to the names of its series. Many labels belong to only one
+ * series, whose name is then stored without a set.
+ */
 class Postings {
   bytes = 0;
   readonly #names = new Map<string, string | Set<string>>();
@@ -62,7 +65,10 @@ class Postings {
   }
 }
 
-/** It is auxiliary state only to be counted and cleared. Nothing is saved. */
+/**
+ * The index is registered as auxiliary state only so that its memory is counted and a flush clears
+ * it. Nothing is saved.
+ */
 const indexKind: AuxiliaryKind<LabelIndex> = {
   name: 'ts-labels',
   version: 0,
@@ -78,7 +84,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
   /** Tests lower it. */
   heapBytesMax = 512 * 1024 * 1024;
   readonly #keyspace: Keyspace;
-  /** By database. Null if the index was too large. */
+  /** The postings of each database, or null if they were too large. */
   readonly #postings = new Map<number, Postings | null>();
 
   constructor(keyspace: Keyspace) {

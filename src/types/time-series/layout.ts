@@ -6,7 +6,8 @@
  *        ──▶ rule ──▶ rule ──▶ ...
  *
  * (1) No chunk is empty, and the time ranges of the chunks do not overlap.
- * (2) A timestamp or duration takes two words. The position of a double is an index of doubles.
+ * (2) A timestamp or duration takes two words. The positions in `rootDoubles` and `ruleDoubles`
+ *     count doubles, not words.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -47,7 +48,7 @@ export const chunkWords = {
   lastDelta: 12,
   /** The leading zeros of the current XOR window, plus its trailing zeros times 256. */
   window: 14,
-  // The encoder's state before the last value, so that it can be replaced in constant time.
+  // The encoder's state before the last value. It allows replacing that value in constant time.
   previousWindow: 15,
   previousValue: 16,
   lastValueBit: 18,
@@ -60,7 +61,7 @@ export const ruleWords = {
   next: 0,
   destination: 1,
   aggregator: 2,
-  /** Whether a bucket is open. It is not until the source gets a sample. */
+  /** Whether a bucket is open. No bucket is open until the source gets a sample. */
   isOpen: 3,
   duration: 4,
   alignment: 6,

@@ -147,7 +147,7 @@ function collect(keyspace: Keyspace, scope: KeyScope, collection: Collection): F
     const root = rootOf(arena, ref);
     const labels = labelsOf(arena, root);
     if (!matches(labels, matchers)) continue;
-    // Leaving a series out would silently falsify a GROUPBY.
+    // Fail instead of skipping an unreadable series, which would silently falsify a GROUPBY.
     if (read !== undefined && user?.mayRead(key, db.index) === false) fail(notReadable);
     if (includes?.(key, 0, key.length) === false) continue;
     // Counts as an access for eviction.

@@ -124,7 +124,7 @@ export class TimeSeriesReader implements TypeReader {
     let policy = 0;
     let source: string | undefined;
     if (version >= since.chunks) {
-      // The last sample and the number of samples follow from the chunks.
+      // Skip the last sample and the number of samples, which can be derived from the chunks.
       yield* this.#integer();
       yield* this.#double();
       yield* this.#integer();
@@ -218,7 +218,7 @@ export class TimeSeriesReader implements TypeReader {
   *#weightedState(state: Accumulator): Parser {
     state.lastTime = timeOf(yield* this.#integer());
     state.secondary = yield* this.#double();
-    // The bounds of the bucket, and later the last timestamp, repeat other fields.
+    // The bucket's bounds and the last timestamp are skipped, because they repeat other fields.
     yield* this.#integer();
     yield* this.#integer();
     state.firstTime = timeOf(yield* this.#integer());
@@ -334,7 +334,7 @@ export class TimeSeriesReader implements TypeReader {
   }
 }
 
-/** Old releases allowed any chunk size. */
+/** Rounds a chunk size up to a valid one, because old releases allowed any size. */
 function validSize(size: number): number {
   return Math.max(chunkBytesMin, 8 * Math.ceil(size / 8));
 }

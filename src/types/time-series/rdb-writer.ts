@@ -87,7 +87,7 @@ export class TimeSeriesWriter implements TypeWriter {
     const view = this.#view;
     const output = this.#output;
     const state = loadState(view, rule, new Accumulator('sum'));
-    // A count that was loaded at the maximum may have grown since. Clamp it so that it loads again.
+    // A loaded count may have grown past the largest one that the reader accepts, so clamp it.
     state.count = Math.min(state.count, Number.MAX_SAFE_INTEGER);
     const { aggregator, count } = state;
     this.#text(destinationName(view, rule));

@@ -49,7 +49,10 @@ export function replyEntries(reply: ReplyWriter, count: number): void {
   else reply.array(count);
 }
 
-/** RESP2 has a simple string with the shortest exact digits, such as `1.5`, `5E-1` or `1E21`. */
+/**
+ * In RESP2, a value is a simple string with the fewest digits that identify it, such as `1.5`,
+ * `5E-1` or `1E21`.
+ */
 function replyValue(reply: ReplyWriter, value: number): void {
   const magnitude = Math.abs(value);
   if (reply.resp === 3) reply.double(value);

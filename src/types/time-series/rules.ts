@@ -108,7 +108,8 @@ export class Links {
 }
 
 /**
- * The key of a record. A series whose key is too long for a name has no links and no index entry.
+ * Returns a record's key, for use as the name of its series, or undefined if the key is too long. A
+ * series without a name has no links and no index entry.
  */
 export function nameOfKey(view: View, ref: number): string | undefined {
   const start = view.base(ref) + keyAt(view, ref);

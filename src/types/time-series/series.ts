@@ -2,8 +2,8 @@
  * The samples of time series: their directory of chunks, and reading, inserting and deleting.
  * Appending takes constant time. Any other change re-encodes the chunks that it affects.
  *
- * (1) Retention hides samples at once (`oldestVisible`), but frees only whole chunks, when a new
- *     chunk is started.
+ * (1) Retention hides old samples at once (`oldestVisible`). Their memory is freed later, in whole
+ *     chunks, when a new chunk is started.
  */
 import type { Arena } from '../../memory/arena.ts';
 import { decodeChunk } from './chunk-decoder.ts';
@@ -46,7 +46,7 @@ export class Series {
     return this.chunkCount(root) === 0;
   }
 
-  /** 0 for an empty series, as is `lastValue`. */
+  /** Returns 0 for an empty series, as does `lastValue`. */
   lastTime(root: number): Time {
     return this.isEmpty(root) ? 0 : timeAt(this.arena, this.#lastChunk(root), chunkWords.lastTime);
   }
@@ -102,8 +102,9 @@ export class Series {
   }
 
   /**
-   * Passes the samples in a range to `visit`, one chunk at a time, until it returns false. It may
-   * modify the batch, but must not change the series or start another scan. Retention is ignored.
+   * Passes the samples in a range to `visit`, one chunk at a time, until it returns false. `visit`
+   * may modify the batch, but must not change the series or start another scan. Retention is
+   * ignored.
    */
   scan(root: number, { from, isReverse, to }: Scan, visit: (batch: Samples) => boolean): void {
     const first = this.chunkIndexOf(root, from);
@@ -119,8 +120,9 @@ export class Series {
   }
 
   /**
-   * The usual case of adding a sample: it is later than all others and fits the last chunk, and the
-   * series has no rule and no IGNORE setting. Otherwise returns false and changes nothing.
+   * The fast path for adding a sample. It applies if the sample is later than all others and fits
+   * the last chunk, and the series has no rule and no IGNORE setting. Otherwise returns false and
+   * changes nothing.
    *
    * @hot bench/time-series.ts
    */

@@ -6,7 +6,10 @@ import { rootBytes, rootDoubles, rootWords } from './layout.ts';
 import type { Resolver } from './series.ts';
 import { setTimeAt, type Time, timeAt } from './time.ts';
 
-/** By their numbers in RDB files. A series without a policy follows `ts-duplicate-policy`. */
+/**
+ * The duplicate policies, indexed by their numbers in RDB files. A series without a policy follows
+ * `ts-duplicate-policy`.
+ */
 export const policyNames = [undefined, 'block', 'last', 'first', 'min', 'max', 'sum'] as const;
 export type Policy = NonNullable<(typeof policyNames)[number]>;
 

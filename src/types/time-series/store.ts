@@ -67,7 +67,7 @@ export class TimeSeriesStore implements TypeStore {
     return bytes + (measured === 0 ? 0 : Math.round((chunkBytes / measured) * chunks));
   }
 
-  /** The copy has no links. It gets its name when it is attached. */
+  /** The copy has no compaction links. It gets its name when `attached` is called. */
   copy(ref: number): number {
     const arena = this.#arena;
     const original = rootOf(arena, ref);

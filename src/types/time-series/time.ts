@@ -15,7 +15,7 @@ export const endless = Number.POSITIVE_INFINITY;
 export const timeMax = 2n ** 63n - 1n;
 
 const halfRange = 2 ** 32;
-/** A high half below this belongs to a safe integer. */
+/** A time is a safe integer if its high half is below this. */
 const safeHighEnd = 2 ** 21;
 
 export function timeOf(value: bigint): Time {

@@ -14,7 +14,8 @@ const drawsMax = 64;
 
 /**
  * Returns the bucket's new count. If the count reaches 0, the new item takes over the bucket, and
- * the result is the negated count that it starts with. `random` returns a number in (0, 1).
+ * the result is negative: it is minus the new item's initial count. `random` returns a number in
+ * (0, 1).
  */
 export function decayed(
   count: number,

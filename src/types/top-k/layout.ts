@@ -17,8 +17,9 @@ import {
 } from '../probabilistic/layout.ts';
 
 /**
- * Doubles of the root. `random` is the state of the sketch's own generator. Entries from index
- * `owned` on hold no item. `owned` is below k only while the sketch is being loaded or freed.
+ * The fields of the root, as indexes of doubles. `random` is the state of the sketch's own random
+ * generator. Entries from index `owned` on hold no item. `owned` is below k only while the sketch
+ * is being loaded or freed.
  */
 export const topKFields = { k: 1, width: 2, depth: 3, decay: 4, random: 5, owned: 6 } as const;
 export const bucketsPart = firstPart;
@@ -29,7 +30,7 @@ export const wordsPerEntry = 4;
 export const entryBytes = 16;
 export const fingerprintSeed = 1919;
 
-/** Adding an item searches the whole heap. */
+/** k is limited because adding an item searches the whole heap. */
 const kMax = 1_000_000;
 export const limitsText = 'the limit of 500 MiB, 65536 rows or a k of 1000000';
 
@@ -49,7 +50,10 @@ export function entryWord(view: View, root: number, entry: number, word: number)
   );
 }
 
-/** The bytes of an entry's item, valid until the next change or, in a snapshot, the next read. */
+/**
+ * The bytes of an entry's item. They are valid until the sketch changes or, if `view` is a
+ * snapshot, until the next read from it.
+ */
 export function itemOf(view: View, root: number, entry: number): Uint8Array | undefined {
   const itemRef = entryWord(view, root, entry, entryWords.item);
   if (itemRef === 0) return undefined;

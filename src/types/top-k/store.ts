@@ -153,7 +153,10 @@ export class TopKStore extends PartStore {
     return -1;
   }
 
-  /** For a listed item, buckets that have decayed below the list's minimum are ignored. */
+  /**
+   * Returns the highest count among the item's buckets. If the item is in the heap, buckets whose
+   * count has decayed below the heap's minimum are ignored.
+   */
   estimate(root: number, item: Uint8Array): number {
     const least = this.find(root, item) < 0 ? 0 : this.#countAt(0);
     const buckets = this.cursor.open(root, bucketsPart);

@@ -22,7 +22,7 @@ import { reportedDistance, Vector } from './vector-space.ts';
 const degrees = { default: 16, min: 4, max: 4096 } as const;
 const efLimits = { default: 200, max: 1_000_000 } as const;
 const badCount = 'ERR COUNT value is not an integer';
-/** By quantization. */
+/** The names in replies, indexed by `Quantization`. */
 const quantizationNames = ['f32', 'int8', 'bin'] as const;
 
 const vector = new Vector();

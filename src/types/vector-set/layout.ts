@@ -8,9 +8,10 @@
  *   node      see structures/vectors/layout.ts; its owner is the element, and the owner's words
  *             are the norm and the range of the vector, as 32-bit floats
  *
- * Vectors are normalized, so that a dot product measures similarity. The bytes are the same as in
- * Redis's RDB files: floats; or integers from -127 to 127, where 127 stands for the range; or one
- * bit per component, set if it is positive.
+ * Vectors are normalized, so that a dot product measures similarity. A vector's range is the
+ * largest magnitude among its components. The stored bytes are the same as in Redis's RDB files.
+ * Depending on the quantization, a component is a float, an integer from -127 to 127 (where 127
+ * stands for the range), or a bit that is set if the component is positive.
  */
 import type { View } from '../../memory/view.ts';
 import { formats, type VectorFormat, vectorBytes } from '../../structures/vectors/formats.ts';
@@ -27,7 +28,7 @@ export const vectorWords = {
   inputDimension: 10,
   /** Identifies the set within this process. */
   id: 11,
-  /** Tree of the elements, ordered by name because all have the score 0. */
+  /** Tree of the elements. All have the score 0, so they are ordered by name. */
   order: 14,
   /** Table of the elements. */
   elements: 15,
@@ -40,14 +41,17 @@ export const vectorRootBytes = 64;
 export const quantizations = { none: 0, int8: 1, binary: 2 } as const;
 export type Quantization = (typeof quantizations)[keyof typeof quantizations];
 
-/** By quantization. */
+/** The vector formats, indexed by `Quantization`. */
 export const quantizedFormats: readonly VectorFormat[] = [
   { element: 'float32', measure: 'dot' },
   { element: 'int8', measure: 'dot' },
   { element: 'bit', measure: 'hamming' },
 ];
 
-/** The owner's words of a node, which start at `normAt`: the norm and the range. */
+/**
+ * The number of words that a vector set keeps in each graph node: the norm and the range. They
+ * start at `normAt`.
+ */
 export const ownerWords = 2;
 export const elementWords = { node: 1, attribute: 2 } as const;
 export const attributeHeadBytes = 4;

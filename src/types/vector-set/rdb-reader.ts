@@ -187,7 +187,7 @@ export class VectorSetReader {
       if (id < 0) return id;
       ids.push(id);
     }
-    // Skip the cached farthest link, which is computed on demand.
+    // Skip the cached farthest link. We compute it on demand instead.
     return hasFarthest ? Math.min(0, this.#next()) : 0;
   }
 

@@ -4,8 +4,9 @@
  *
  *   client's floats ──project──▶ floats ──take──▶ normalized and quantized Vector
  *
- * (1) Everything that determines the stored bytes uses 32-bit floats in the same order as Redis
- *     8.0, and no kernel, so that every replica stores the same vector.
+ * (1) Every calculation that determines the stored bytes uses 32-bit floats, in the same order of
+ *     operations as Redis 8.0, and avoids the distance kernels (structures/vectors/kernels.ts).
+ *     Every replica therefore stores the same vector.
  * (2) A zero vector has no direction, and its distance from any vector is 1.
  */
 import type { Arena } from '../../memory/arena.ts';

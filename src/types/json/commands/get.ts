@@ -68,7 +68,10 @@ function getOptions({ args, reply }: Context): GetOptions {
   return options;
 }
 
-/** Writes the first match or an array of all. Returns false if the first one is missing. */
+/**
+ * Writes the first match if `isFirst` is set, and otherwise an array of all matches. Returns false
+ * if `isFirst` is set and nothing matches.
+ */
 function writeMatches(root: JsonNode, path: JsonPath, isFirst: boolean, out: TextBuffer): boolean {
   if (isFirst) {
     const match = selectFirst(root, path);
@@ -122,7 +125,7 @@ export function mget(ctx: Context): void {
     // Redis replies to an invalid path with nulls.
     if (!(error instanceof ReplyError)) throw error;
   }
-  // All texts are written first, because a limit may still turn the reply into an error.
+  // Build all texts before replying, because exceeding a limit turns the whole reply into an error.
   const out = output.reset();
   const ends: number[] = [];
   for (let i = 1; i < last; i++) {

@@ -8,7 +8,10 @@ import { selectAll, selectFirst } from '../selection.ts';
 import { replyBytes, replyResp } from './replies.ts';
 import { integerAt, jsonAt, jsonErrors, pathAt, readRoot, replyEach, storeOf } from './support.ts';
 
-/** What a command replies in each case that has no result. `undefined` is the null reply. */
+/**
+ * The error that a command replies with in each case in which it has no result. `undefined` means a
+ * null reply instead.
+ */
 interface Query {
   /** The kind of value that the command applies to, if not all. */
   readonly kind?: JsonKind;

@@ -28,7 +28,7 @@ type Operand = bigint | number;
 
 interface Arithmetic {
   readonly event: string;
-  /** Returns undefined if the result is no integer or is far too large. */
+  /** Returns undefined if the result is not an integer or is far too large. */
   integers(a: bigint, b: bigint): bigint | undefined;
   floats(a: number, b: number): number;
 }

@@ -77,7 +77,7 @@ export function mset(ctx: Context): void {
     const planned = planAt(i);
     if (typeof planned === 'string') fail(planned);
   }
-  // An assignment is planned again, because an earlier one may have changed the same document.
+  // Each assignment is planned again, because an earlier one may have changed the same document.
   let at = 1;
   try {
     for (; at < count; at += 3) {
@@ -157,7 +157,11 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   };
 }
 
-/** Only the last step of a static path may be missing, and only if it is a name. */
+/**
+ * Plans an assignment that adds a new member to an object. The path must be static, which means
+ * that it can match only one value. Only its last step may be missing, and that step must be a
+ * name.
+ */
 function planMember(editor: JsonEditor, { path, value }: Assignment): Plan {
   if (!isStaticPath(path)) return 'Err wrong static path';
   if (selectFirst(editor.root(), path) !== undefined) return undefined;

@@ -32,7 +32,10 @@ export const jsonErrors = {
   notInteger: "Couldn't parse as integer",
 } as const;
 
-/** Widening a float array (floats.ts) makes its text at most this many times as long. */
+/**
+ * Widening, which converts a float array (floats.ts) to an ordinary array, makes its text at most
+ * this many times as long.
+ */
 const wideningMax = 6;
 
 export const legacyRoot: JsonPath = compilePath('.');
@@ -67,7 +70,7 @@ function checked(ctx: Context, ref: number): number {
   return isWrong ? fail(jsonErrors.wrongKeyType) : ref;
 }
 
-/** Selects in the document at argument 1, which must exist. */
+/** Finds the matches of `path` in the document at argument 1, which must exist. */
 export function targetsOf(ctx: Context, path: JsonPath): Targets {
   const editor = storeOf(ctx).editor(writeRecord(ctx, 1) || fail(jsonErrors.noKey));
   return { editor, path, matches: selectAll(editor.root(), path) };
@@ -87,7 +90,7 @@ export function jsonAt(ctx: Context, index: number, errorPrefix = ''): ParsedTex
   return storeOf(ctx).parser.parse(text, errorPrefix);
 }
 
-/** The integer at an argument. `fallback` replaces the error for an invalid one. */
+/** The integer at an argument. If it is invalid, returns `fallback`, or fails if there is none. */
 export function integerAt({ args }: Context, index: number, fallback?: number): number {
   const value = parseIntegerLossy(args.bytes, args.start(index), args.end(index));
   return Number.isNaN(value) ? (fallback ?? fail(jsonErrors.notInteger)) : value;
@@ -138,7 +141,10 @@ export function replyEach<T>(
   }
 }
 
-/** Replies with all results for JSONPath, and with the last one that exists for a legacy path. */
+/**
+ * For a JSONPath, replies with all results. For a legacy path, replies with the last result that is
+ * not undefined.
+ */
 export function replyIntegers(
   ctx: Context,
   path: JsonPath,

@@ -9,7 +9,10 @@ import { chars, encodeString, type JsonText } from '../text.ts';
 import { TextBuffer } from '../text-buffer.ts';
 import { firstSizeCode, floatArrays, fromShortBits, majors, simples } from './cbor.ts';
 
-/** Integer arrays have the tags 0b0100_sell: signed, little-endian, and log2 of the size. */
+/**
+ * The tags of integer arrays have the bits 0100sell: `s` means signed, `e` means little-endian, and
+ * `ll` is log2 of the element size.
+ */
 const integerTags: ReadonlySet<number> = new Set([64, 69, 70, 71, 72, 77, 78, 79]);
 const signedBit = 8;
 

@@ -15,7 +15,7 @@ export const majors = {
 /** The low five bits of a head with the major type `simple`. */
 export const simples = { false: 20, true: 21, null: 22, fp16: 25, fp32: 26, fp64: 27 } as const;
 
-/** From this value on, the low five bits give the size of the argument: 1, 2, 4 or 8 bytes. */
+/** If the low five bits of a head are 24 to 27, an argument of 1, 2, 4 or 8 bytes follows. */
 export const firstSizeCode = 24;
 
 /** The tag of the little-endian array, and the element size, by float format. */

@@ -63,7 +63,7 @@ export class JsonReader implements TypeReader {
     const input = this.#input;
     let outcome = input.string(this.#string);
     if (outcome >= 0 && this.#version === 2) {
-      // A flag, and if it is set the name and path of a search index that no longer exists.
+      // Skip a flag and, if it is set, the name and path of an obsolete kind of search index.
       outcome = input.unsigned();
       const strings = outcome > 0 ? 2 : 0;
       for (let i = 0; i < strings && outcome >= 0; i++) outcome = input.string(this.#ignored);
