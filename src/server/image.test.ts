@@ -117,3 +117,23 @@ test('clients that watch, block on or cache a key are notified of the new data',
   assert.equal(waiter.heard(), '*2\r\n$4\r\nlist\r\n$1\r\na\r\n');
   assert.equal(cacher.heard(), '>2\r\n$10\r\ninvalidate\r\n_\r\n');
 });
+
+test('an image records whether its streams need the RDB format of Redis 8.8', () => {
+  for (const lines of [
+    ['XADD stream IDMP producer message * a b'],
+    ['XREADGROUP GROUP group ada STREAMS stream >', 'XNACK stream group FAIL IDS 1 1-1'],
+  ]) {
+    const { client, test: original } = filled();
+    for (const line of lines) assert.doesNotMatch(client.ask(...line.split(' ')), /^-/);
+    const copy = new TestServer();
+    const empty = keptImage(copy);
+    const { streams } = copy.server.engine.keyspace.values;
+    take(copy, imageOf(original.server));
+    assert.equal(streams.needRedis88, true, lines[0]);
+    take(copy, empty);
+    assert.equal(streams.needRedis88, false, lines[0]);
+    take(copy, imageOf(original.server));
+    copy.connect().ask('DEL', 'stream');
+    assert.deepEqual([streams.producers.size, streams.groups.namelessConsumers], [0, 0]);
+  }
+});

@@ -87,6 +87,8 @@ export class Values {
   become(other: Values): void {
     this.hashes.forms.become(other.hashes.forms);
     this.records.tagCounts.set(other.records.tagCounts);
+    this.streams.producers.size = other.streams.producers.size;
+    this.streams.groups.namelessConsumers = other.streams.groups.namelessConsumers;
   }
 
   /** Frees a record with its whole value. */
