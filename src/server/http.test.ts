@@ -208,3 +208,14 @@ test('any malformed request gets a response', () => {
   assert.equal(visit.ask('/api/commands', { commands: many }).status, 413);
   assert.deepEqual(visit.run(), []);
 });
+
+test('no command runs in database 0 after the opening SELECT of a request fails', () => {
+  const visit = new BrowserSession();
+  visit.client.ask('ACL', 'SETUSER', 'ann', 'on', '>secret', '+@all', '-select', '~*');
+  visit.logIn('ann', 'secret');
+  assert.deepEqual(visit.run(['select', '1'], ['SET', 'k', 'v']), [
+    { error: "NOPERM User ann has no permissions to run the 'select' command" },
+    { error: 'ERR The command was not run because SELECT failed' },
+  ]);
+  assert.deepEqual(visit.run(['GET', 'k']), [null]);
+});

@@ -111,7 +111,7 @@ export async function run(
       commands: part.map((command) => command.map(String)),
     });
     const refusal = select.length === 0 ? undefined : errorOf(answer.replies[0]);
-    // If SELECT failed, the other replies came from database 0.
+    // If SELECT failed, the server did not run the other commands.
     if (refusal !== undefined) throw new ApiError(refusal);
     replies.push(...answer.replies.slice(select.length));
   }

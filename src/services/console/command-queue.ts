@@ -4,7 +4,10 @@
  * (1) Requests and their commands run sequentially. Each command waits for the previous reply, so
  *     other clients are served in between.
  * (2) Connection state that a request changes (SELECT, MULTI) is reset when it ends.
+ * (3) If a request starts with a SELECT that fails, its other commands are not sent, because they
+ *     would run in database 0.
  */
+import { asciiLower } from '../../base/ascii.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Commander } from './exchange.ts';
 import type { Json } from './json.ts';
@@ -13,6 +16,7 @@ import type { Json } from './json.ts';
 const requestsMax = 32;
 /** The limit on the total size of a request's replies. */
 const replyBytesMax = 2 * 1024 * 1024;
+const notRun = { error: 'ERR The command was not run because SELECT failed' };
 
 export type Commands = readonly (readonly string[])[];
 export type RepliedAll = (replies: readonly Json[]) => void;
@@ -69,6 +73,9 @@ export class CommandQueue {
       this.#send(commands[replies.length], leftBytes, (reply, keptBytes) => {
         leftBytes -= keptBytes;
         replies.push(reply === undefined ? { error: this.#options.lost } : reply);
+        if (replies.length === 1 && isFailedSelect(commands[0], reply)) {
+          while (replies.length < commands.length) replies.push(notRun);
+        }
         next();
       });
     };
@@ -85,4 +92,9 @@ export class CommandQueue {
     if (error === undefined) commander.send(words, bytesMax, replied);
     else clock.soon(() => replied({ error }, 0));
   }
+}
+
+function isFailedSelect([name]: readonly string[], reply: Json | undefined): boolean {
+  const isError = typeof reply === 'object' && reply !== null && 'error' in reply;
+  return isError && asciiLower(name) === 'select';
 }
