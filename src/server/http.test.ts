@@ -171,6 +171,18 @@ test('commands that never end or take over the connection are refused', () => {
   assert.deepEqual(visit.run(['XREAD', 'STREAMS', 's', '0'], ['PING']), [null, { status: 'PONG' }]);
 });
 
+test('a stream, a group or a consumer may be named "block"', () => {
+  const visit = new BrowserSession();
+  visit.logIn();
+  visit.client.ask('XGROUP', 'CREATE', 'block', 'block', '0', 'MKSTREAM');
+  const read = ['XREADGROUP', 'GROUP', 'block', 'block', 'STREAMS', 'block', '>'];
+  assert.deepEqual(visit.run(['XREAD', 'STREAMS', 'block', '0'], read), [null, null]);
+  assert.deepEqual(
+    visit.run(['XREADGROUP', 'GROUP', 'streams', 'c', 'BLOCK', '0', 'STREAMS', 'block', '>']),
+    [{ error: 'ERR XREADGROUP can block and is not supported in the console' }],
+  );
+});
+
 test('only same-origin requests are accepted', () => {
   const visit = new BrowserSession();
   const login = { user: 'default', password: '' };

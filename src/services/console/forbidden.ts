@@ -5,8 +5,9 @@
 
 import { asciiUpper } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
-import { type Command, commandFlags } from '../../engine/command.ts';
+import type { Command } from '../../engine/command.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
+import { mayBlock } from '../http/may-block.ts';
 
 /** Keyed by full command name, as in COMMAND INFO. */
 const reasons: ReadonlyMap<string, string> = new Map([
@@ -28,7 +29,7 @@ const texts: Readonly<Record<string, string>> = {
 export function forbidden(registry: Registry, words: readonly string[]): string | undefined {
   const command = commandOf(registry, words);
   if (command === undefined) return undefined;
-  const why = waits(command, words) ? 'waits' : reasons.get(command.name);
+  const why = mayBlock(command, words) ? 'waits' : reasons.get(command.name);
   return why === undefined ? undefined : `ERR ${asciiUpper(command.name)} ${texts[why]}`;
 }
 
@@ -38,11 +39,4 @@ function commandOf(registry: Registry, words: readonly string[]): Command | unde
   if (command?.subcommandNames === undefined || words.length === 1) return command;
   const sub = latin1Bytes(words[1]);
   return registry.findSubcommand(command, sub, 0, sub.length) ?? command;
-}
-
-function waits({ flags, name }: Command, words: readonly string[]): boolean {
-  if (name === 'wait' || name === 'waitaof') return true;
-  if ((flags & commandFlags.blocking) === 0) return false;
-  // XREAD and XREADGROUP block only with the BLOCK option.
-  return !name.startsWith('xread') || words.some((word) => asciiUpper(word) === 'BLOCK');
 }

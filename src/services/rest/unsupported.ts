@@ -7,6 +7,7 @@ import { asciiUpper } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { type Command, commandFlags } from '../../engine/command.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
+import { mayBlock } from '../http/may-block.ts';
 import type { Words } from './request.ts';
 
 const groups = [
@@ -55,18 +56,4 @@ function commandOf(registry: Registry, words: Words): Command | undefined {
   if (command?.subcommandNames === undefined || words.length === 1) return command;
   const subcommand = latin1Bytes(words[1]);
   return registry.findSubcommand(command, subcommand, 0, subcommand.length) ?? command;
-}
-
-function mayBlock({ flags, name }: Command, words: Words): boolean {
-  if (!name.startsWith('xread')) {
-    return (flags & commandFlags.blocking) !== 0 || name === 'wait' || name === 'waitaof';
-  }
-  // Parse the options in order, because a group, a consumer or a key may be named "block".
-  for (let i = 1; i < words.length; i++) {
-    const option = asciiUpper(words[i].slice(0, 8));
-    if (option === 'STREAMS') break;
-    if (option === 'BLOCK') return true;
-    if (option === 'GROUP') i += 2;
-  }
-  return false;
 }
