@@ -3,6 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { DirectiveRow } from '../../engine/config/directive.ts';
+import { directives } from '../../engine/config/directives/table.ts';
 import { History, isSensitive } from './history.ts';
 
 test('lines with a password are not saved in the history', () => {
@@ -18,6 +20,14 @@ test('lines with a password are not saved in the history', () => {
   ]) {
     assert.ok(isSensitive(line.split(' ')), line);
   }
+});
+
+test('CONFIG SET is not saved for any directive that the server treats as sensitive', () => {
+  const secrets = Object.entries<DirectiveRow>(directives).filter(([, { flags }]) =>
+    flags?.includes('sensitive'),
+  );
+  assert.ok(secrets.length > 0);
+  for (const [name] of secrets) assert.ok(isSensitive(['CONFIG', 'SET', name, 'secret']), name);
 });
 
 test('lines that only resemble them are saved', () => {

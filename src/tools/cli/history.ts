@@ -67,11 +67,18 @@ function withoutRepeat(words: readonly string[]): readonly string[] {
 }
 
 const secretParameters = new Set([
+  'backup-s3-access-key',
+  'backup-s3-secret-key',
+  'backup-s3-session-token',
+  'http-rest-readonly-tokens',
+  'http-rest-tokens',
   'masterauth',
   'masteruser',
   'primaryauth',
   'primaryuser',
   'requirepass',
+  'tls-client-key-file-pass',
+  'tls-key-file-pass',
 ]);
 
 /** Returns true if the command's arguments may contain a password. */
