@@ -26,6 +26,7 @@ test('the latest resyncs are kept, their IDs increase, and the latest full sync 
   }
   const all = journal.latest(Number.POSITIVE_INFINITY);
   assert.equal(all.length, 128);
+  assert.deepEqual(journal.latest(0), []);
   assert.deepEqual(
     journal.latest(2).map(({ atMs, entryId }) => [atMs, entryId]),
     [

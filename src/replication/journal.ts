@@ -64,7 +64,7 @@ export class ResyncJournal {
 
   /** Returns the latest entries, newest first. */
   latest(count: number): JournalEntry[] {
-    return this.#entries.slice(-count).reverse();
+    return count <= 0 ? [] : this.#entries.slice(-count).reverse();
   }
 }
 
