@@ -85,7 +85,7 @@ export abstract class Launch<Node extends Runtime> {
   /** Returns the commands. The node does not exist yet; call `node` when a command runs. */
   protected abstract families(node: () => Node): readonly (readonly CommandDefinition[])[];
 
-  /** The mode in the `Running mode=` log line. */
+  /** The mode in the logo and in the `Running mode=` log line. */
   protected abstract readonly mode: string;
 
   /** Validates the configuration and returns the error, if any. */
@@ -213,7 +213,7 @@ export abstract class Launch<Node extends Runtime> {
     const port = this.config.integer('port') || this.config.integer('tls-port');
     const isSeen = host.isTerminal && this.config.text('logfile') === '';
     if (isSeen || this.config.bool('always-show-logo')) {
-      this.log.raw(logo(host.pid, port, host.archBits));
+      this.log.raw(logo(host.pid, port, host.archBits, this.mode));
     } else {
       this.log.write('notice', `Running mode=${this.mode}, port=${port}.`);
     }

@@ -1,13 +1,13 @@
 /** The start-up logo. Tools search it for ` PID: N`. */
 import { redisVersion, starlingVersion } from '../engine/version.ts';
 
-export function logo(pid: number, port: number, bits: number): string {
+export function logo(pid: number, port: number, bits: number, mode: string): string {
   return [
     '',
     '         __',
     `        /  \\>        Starling ${starlingVersion} (Redis ${redisVersion}) ${bits} bit`,
     '   ____/   /',
-    '  /  .  . /          Running in standalone mode',
+    `  /  .  . /          Running in ${mode} mode`,
     ` /_.  .  /           Port: ${port}`,
     ` \`-.____/            PID: ${pid}`,
     '    | |',

@@ -88,6 +88,18 @@ test('the server accepts connections once its process ID is in the log', () => {
   assert.deepEqual([seen, isNamed()], [[false], true]);
 });
 
+test('the logo shows the mode of the server', () => {
+  for (const [isCluster, mode] of [
+    ['no', 'standalone'],
+    ['yes', 'cluster'],
+  ]) {
+    const server = new SimServer(1);
+    server.start(['--always-show-logo', 'yes', '--cluster-enabled', isCluster]);
+    assert(server.isReady());
+    assert.match(server.machine.lines.join('\n'), new RegExp(`Running in ${mode} mode`));
+  }
+});
+
 test('save points and fsyncs keep their schedule when the wall clock is set back', () => {
   const server = new SimServer(21);
   server.start(['--save', '5 1', '--appendonly', 'yes']);
