@@ -7,6 +7,7 @@ import { findingsOf } from './findings.ts';
 import { grouped } from './groups.ts';
 import { History } from './history.ts';
 import { Info } from './info.ts';
+import { redirectionOf } from './reply.ts';
 import { isCut } from './slow-log.ts';
 import { hexLines, indentedJson } from './string-forms.ts';
 import { bucketsOf } from './time-line.ts';
@@ -191,4 +192,11 @@ test('events are counted in parts of the range, each with its worst level', () =
       [1, 'info'],
     ],
   );
+});
+
+test('a retry after ASK starts with ASKING, and a retry after MOVED does not', () => {
+  const node = '127.0.0.1:7001';
+  assert.deepEqual(redirectionOf({ error: `ASK 5 ${node}` }), { node, before: [['ASKING']] });
+  assert.deepEqual(redirectionOf({ error: `MOVED 5 ${node}` }), { node, before: [] });
+  assert.equal(redirectionOf(`ASK 5 ${node}`), undefined);
 });

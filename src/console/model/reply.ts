@@ -27,6 +27,13 @@ export function errorOf(reply: Reply | undefined): string | undefined {
   return isObject(reply) && 'error' in reply ? unicodeText(reply.error) : undefined;
 }
 
+/** For a MOVED or ASK error, the node to retry on and the commands to send there first. */
+export function redirectionOf(reply: Reply): { node: string; before: string[][] } | undefined {
+  const found = /^(MOVED|ASK) \d+ (\S+)$/.exec(errorOf(reply) ?? '');
+  if (found === null) return undefined;
+  return { node: found[2], before: found[1] === 'ASK' ? [['ASKING']] : [] };
+}
+
 /** Returns a string, status or number reply as a byte string. */
 export function bytesOf(reply: Reply | undefined): string {
   if (typeof reply === 'string') return reply;

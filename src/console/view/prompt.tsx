@@ -8,7 +8,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { splitWords } from '../../base/words.ts';
 import { type CommandDoc, candidates, type Hint, hintOf, readDocs } from '../model/command-docs.ts';
-import { errorOf, type Reply, replyLines } from '../model/reply.ts';
+import { errorOf, type Reply, redirectionOf, replyLines } from '../model/reply.ts';
 import { shellCommand } from '../model/text.ts';
 import { micros } from '../model/units.ts';
 import { type CommandTarget, run, runOne, type Session } from './api.ts';
@@ -91,10 +91,11 @@ export function Prompt({ session }: { session: Session }): VNode {
 /** Runs a command and follows one cluster redirection. */
 async function answerOf(words: readonly string[], target: CommandTarget): Promise<Reply> {
   const [reply] = await run([words], target);
-  const moved = /^(?:MOVED|ASK) \d+ (\S+)$/.exec(errorOf(reply) ?? '');
-  if (moved === null) return reply;
-  const [again] = await run([words], { ...target, node: moved[1] });
-  return again;
+  const redirection = redirectionOf(reply);
+  if (redirection === undefined) return reply;
+  const { before, node } = redirection;
+  const replies = await run([...before, words], { ...target, node });
+  return replies[before.length];
 }
 
 /** Multi-line text, such as the reply to INFO or LATENCY DOCTOR, is shown unquoted. */
