@@ -2,7 +2,7 @@
  * Writes many listpack entries as bulk strings using WebAssembly. The source is `entry-bulks.wat`
  * and the compiled bytes are in `entry-bulks-module.ts`.
  *
- * WebAssembly can copy 16 bytes per instruction, so an element takes 4 to 7 ns instead of 17 to 50
+ * WebAssembly can copy 16 bytes per instruction, so an element takes 4 to 9 ns instead of 17 to 50
  * ns in JavaScript. The module can access only its own memory, so a piece of the listpack is copied
  * in and the reply is copied out. Each of these native copies costs about as much as a few elements
  * (docs/decisions/replies-by-webassembly.md).
