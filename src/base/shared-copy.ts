@@ -97,7 +97,10 @@ function hasSameAlignment(
   return ((source.byteOffset + start - target.byteOffset - at) & wordMask) === 0;
 }
 
-/** Copies a range that fits in the stage: in by words, realigned there, and out by words. */
+/**
+ * Copies a range that fits in the staging buffer. The range is realigned inside the buffer, so that
+ * V8 can copy whole words both into and out of it.
+ */
 function copyStaged(
   source: Uint8Array,
   start: number,

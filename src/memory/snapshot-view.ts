@@ -21,14 +21,18 @@ import type { Lead, View } from './view.ts';
 const chunkShift = 22;
 const chunkUnitMask = 0x3fffff;
 /**
- * Far more slots than are needed at once, even by a walk that has cursors and compares elements.
+ * The number of cached blocks. It is far more than a reader needs at once, even one that traverses
+ * a structure with several cursors and compares elements.
  */
 export const slotCount = 16;
-/** Limits on the number and size of prepared blocks. Half of the entries are for linked blocks. */
+/**
+ * Limits on the number and size of prepared blocks. Each block passed to `prepare` counts twice:
+ * once for itself and once for the block that it links to.
+ */
 const preparedMax = 64;
 const preparedBytesMax = 1024;
 const slotBytesMin = preparedBytesMax;
-/** The slot that holds a prepared block while its `Lead` function runs. */
+/** An extra slot that holds a prepared block while the `leadsTo` callback reads its link. */
 const askedSlot = slotCount;
 /** Slots up to this many bytes keep their memory for the next block. */
 const keptBytesMax = 1 << 20;

@@ -1,7 +1,8 @@
 /**
  * Loads function libraries and calls their functions. All libraries live in one pausable Lua state.
- * An EVAL script starts in the faster plain mode and restarts if it has to pause (`scripts.ts`). A
- * function cannot be restarted, because its library keeps variables between calls.
+ * An EVAL script starts in a faster mode that cannot pause, and is restarted in pausable mode if
+ * necessary (`scripts.ts`). A function cannot be restarted, because its library keeps variables
+ * between calls.
  */
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
@@ -85,7 +86,10 @@ export class FunctionRunner {
     return args.longText(index);
   }
 
-  /** Compiles and runs a library without adding it. `isBound` disables the time limit. */
+  /**
+   * Compiles and runs a library without adding it. `isBound` means that the server must accept the
+   * library, because it comes from the primary or from stored data. The time limit does not apply.
+   */
   compile(code: string, isBound: boolean): FunctionLibrary {
     const { name, body } = readMetadata(code);
     const library: FunctionLibrary = { name, code, functions: new Map() };

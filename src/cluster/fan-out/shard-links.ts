@@ -3,7 +3,7 @@
  * use. They go to the client port, because the cluster bus has no authentication and a large reply
  * would delay its heartbeats.
  *
- * (1) Each command is preceded by SHARDSCOPE, which makes the other node answer only for itself.
+ * (1) Each command is preceded by SHARDSCOPE, which restricts it to the other node's own keys.
  * (2) No command is sent before the node has accepted SHARDSCOPE once. Otherwise a node that
  *     refuses it would run the command as a client's, and fan it out again.
  */

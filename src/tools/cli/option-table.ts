@@ -75,7 +75,7 @@ export const optionRows: readonly OptionRow[] = [
   },
   {
     names: ['--askpass'],
-    help: 'Ask for the password on the terminal; -a and the variables are ignored.',
+    help: 'Prompt for the password; -a, REDISCLI_AUTH and VALKEYCLI_AUTH are ignored.',
     apply: (o) => {
       o.askPassword = true;
     },
@@ -120,7 +120,7 @@ export const optionRows: readonly OptionRow[] = [
   {
     names: ['-i'],
     value: 'seconds',
-    help: 'Seconds between repetitions (e.g. 0.1); also applies to --scan, --stat and samplers.',
+    help: 'Seconds between repetitions (e.g. 0.1); also for --stat and modes that scan keys.',
     apply: (o, v) => {
       o.interval = Number.parseFloat(v) || 0;
     },
@@ -253,7 +253,7 @@ export const optionRows: readonly OptionRow[] = [
   {
     names: ['--pattern'],
     value: 'glob',
-    help: 'Only keys that match, in --scan and the samplers.',
+    help: 'Limit --scan, --bigkeys, --memkeys and --hotkeys to keys that match.',
     apply: (o, v) => {
       o.pattern = v;
     },
@@ -267,7 +267,7 @@ export const optionRows: readonly OptionRow[] = [
   {
     names: ['--type'],
     value: 'type',
-    help: 'Only keys of this type, in --scan and the samplers.',
+    help: 'Limit --scan, --bigkeys, --memkeys and --hotkeys to keys of this type.',
     apply: (o, v) => {
       o.typeFilter = v;
     },

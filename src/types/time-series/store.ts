@@ -29,7 +29,7 @@ import { Series } from './series.ts';
 import { settingsOf } from './settings.ts';
 import { endless } from './time.ts';
 
-/** The words of the root that refer to a single block. */
+/** The fields of the root block that each refer to one block, rather than to a linked list. */
 const blockWords = [rootWords.directory, rootWords.labels, rootWords.source, rootWords.name];
 
 export class TimeSeriesStore implements TypeStore {
