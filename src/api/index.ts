@@ -156,8 +156,8 @@ export interface TestClock {
 
 export interface RestartOptions {
   /**
-   * Whether the node keeps its files. Default: true. A server then restarts with all its data or,
-   * if its directives configure persistence, with only what those settings wrote to disk. With
+   * Whether the node keeps its files. Default: true. If you configured persistence, the server
+   * restarts with what it had written to disk; otherwise it restarts with all its data. With
    * `false`, the node starts with an empty disk and keeps only its group configuration.
    */
   readonly disk?: boolean;

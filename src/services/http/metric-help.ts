@@ -242,7 +242,7 @@ backup_last_time_sec Duration of the last backup
 backup_last_size Size of the last backup, in bytes
 backup_last_verified_time Unix time of the last verified backup
 backup_changes_unsent_bytes Bytes of the change log that are not yet uploaded
-backup_changes_unsent_ms Age of the oldest change that is not yet uploaded
+backup_changes_unsent_ms Age of the restorable data while changes wait for upload; otherwise 0
 backup_changes_status 1 if the change log is being uploaded, 0 if that fails or the primary is lost
 backup_health 1 if backups work and are recent, 0 if not
 backup_safe_time Unix time of the newest data that can be restored; 0 if there is none
