@@ -1,6 +1,6 @@
 /**
- * Runs each README command, changing only the port. Those for a clone share one, and each of the
- * others gets an empty project. `install.test.ts` covers installation from a git URL.
+ * Runs each README command on a free port. Those for a clone share one, and each of the others gets
+ * an empty project. `install.test.ts` covers installation from a git URL.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';

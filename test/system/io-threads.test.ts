@@ -24,13 +24,13 @@ function rawClient(t: TestContext, port: number): Socket {
   return socket;
 }
 
-/** Returns everything received until the connection closes. */
+/** Returns everything received until the connection is closed or reset. */
 async function receivedBy(socket: Socket): Promise<string> {
   let received = '';
   socket.on('data', (bytes) => {
     received += String(bytes);
   });
-  await once(socket, 'close');
+  await new Promise((resolve) => socket.once('close', resolve));
   return received;
 }
 
@@ -172,16 +172,15 @@ test('a client that does not read is closed at its output limit', async (t) => {
 
 test('replies written before shutdown still arrive', async (t) => {
   const { port, program } = await start(t);
-  const sockets = Array.from({ length: 8 }, () => rawClient(t, port));
-  await Promise.all(sockets.map((socket) => once(socket, 'connect')));
-  const received = Promise.all(sockets.map(receivedBy));
-  for (const socket of sockets.slice(1)) socket.write('PING\r\n');
-  await Promise.all(sockets.slice(1).map((socket) => once(socket, 'data')));
-  for (const socket of sockets.slice(1)) socket.write('ECHO last\r\n');
-  sockets[0].write('SHUTDOWN NOSAVE\r\n');
-  const replies = await received;
+  const subscribers = Array.from({ length: 7 }, () => rawClient(t, port));
+  const received = Promise.all(subscribers.map(receivedBy));
+  for (const socket of subscribers) socket.write('SUBSCRIBE news\r\n');
+  await Promise.all(subscribers.map((socket) => once(socket, 'data')));
+  // As in Redis, replies of the event loop iteration that runs SHUTDOWN are not sent.
+  const publisher = rawClient(t, port);
+  publisher.write('PUBLISH news last\r\n');
+  await once(publisher, 'data');
+  publisher.write('SHUTDOWN NOSAVE\r\n');
+  for (const text of await received) assert.match(text, /\$4\r\nlast\r\n$/);
   assert.equal((await program.end()).code, 0);
-  for (const reply of replies.slice(1)) {
-    assert.match(reply, /^\+PONG\r\n(?:\$4\r\nlast\r\n)?$/);
-  }
 });
