@@ -15,8 +15,8 @@ import { cachePathOf, exportsOf, scriptFrom } from '../src/programs/code-cache.t
 const program = fileURLToPath(import.meta.url);
 
 /** Only warns on failure (if the server cannot listen, for example): the cache is optional. */
-export function makeCache(scriptPath: string): void {
-  const { status, stderr } = spawnSync(process.execPath, [program, scriptPath], {
+export function makeCache(scriptPath: string, node = process.execPath): void {
+  const { status, stderr } = spawnSync(node, [program, scriptPath], {
     encoding: 'utf8',
   });
   if (status !== 0) process.stderr.write(`the package has no code cache: ${stderr}\n`);

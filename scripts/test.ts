@@ -18,12 +18,13 @@
  * Node version. A compiled test whose source has been deleted is ignored.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installRuntimes } from '../test/runtimes/installed.ts';
 import { bundleIfOld } from './bundle.ts';
+import { makeCache } from './bundle-cache.ts';
 import { batched } from './test-batches.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -92,6 +93,20 @@ async function nodeWithDirectSockets(): Promise<string> {
 }
 
 /**
+ * Gives the bundle a code cache for another Node version, which makes each server start three times
+ * as fast. Returns a function that removes the cache, so that it is not packed.
+ */
+function addCodeCache(node: string): () => void {
+  const directory = join(root, 'dist', 'package');
+  const before = readdirSync(directory);
+  makeCache(join(directory, before.find((name) => /^main-\w+\.cjs$/.test(name))!), node);
+  const added = readdirSync(directory).filter((name) => !before.includes(name));
+  return () => {
+    for (const name of added) rmSync(join(directory, name));
+  };
+}
+
+/**
  * By default Node leaves one core free, so it runs files serially on a two-core machine. Unit and
  * system tests often wait, so two can run at once. The option was added in Node 20.10.
  */
@@ -138,5 +153,7 @@ const isDirect = group === '--direct';
 const node = isDirect ? await nodeWithDirectSockets() : process.execPath;
 const env = isDirect ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;
 const entries = words.length === 0 ? batched(join(root, 'dist'), files) : files;
+const removeCache = isDirect ? addCodeCache(node) : undefined;
 const run = spawnSync(node, [...options, ...entries], { env, stdio: 'inherit' });
+removeCache?.();
 process.exit(run.status ?? 1);

@@ -48,7 +48,9 @@ function manifestOf(name: string): string {
 /** Packs the current bundle. `readme.test.ts` covers the build that `npm pack` starts. */
 export async function packed(): Promise<string> {
   const directory = newDirectory('packed-file');
-  await run(root, 'npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', directory);
+  // npm 10 runs `prepare` despite --ignore-scripts, so it gets a shell that does nothing.
+  const noBuild = onWindows ? '--ignore-scripts' : '--script-shell=true';
+  await run(root, 'npm', 'pack', '--silent', noBuild, '--pack-destination', directory);
   return join(directory, readdirSync(directory)[0]);
 }
 

@@ -31,7 +31,8 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   const tool = join(root, 'dist/package/bin/starling-cli.cjs');
   const text = `#!/bin/sh\nexec "${process.execPath}" "${tool}" "$@"\n`;
   writeFileSync(join(scratch, 'redis-cli'), text, { mode: 0o755 });
-  const env = { ...process.env, PATH: `${scratch}:${process.env.PATH}` };
+  const npmSettings = { npm_config_audit: 'false', npm_config_prefer_offline: 'true' };
+  const env = { ...process.env, ...npmSettings, PATH: `${scratch}:${process.env.PATH}` };
 
   const clone = join(scratch, 'clone');
   await run('git', ['clone', '--quiet', root, clone]);
@@ -64,7 +65,11 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   for (const [i, line] of lines.entries()) {
     if (line.includes('git+ssh:')) continue;
     const [written, note = ''] = line.split(/ +# /);
-    const command = written.replaceAll('7000', String(port)).replace('npx ', 'npx --yes ');
+    const command = written
+      .replaceAll('7000', String(port))
+      .replace('npx ', 'npx --yes ')
+      // The clone's dependencies are installed by the first command.
+      .replace(packed === '' ? /^$/ : /^npm ci && /, '');
     if (command.startsWith('redis-cli')) {
       assert.equal((await run('sh', ['-c', command], { env })).stdout, 'OK\n', line);
       continue;

@@ -4,25 +4,16 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { blocksFor } from '../compat/manual/blocks.ts';
 import { freePort } from '../system/program.ts';
 import { manualSamples } from './manual-samples.ts';
+import { packed, root } from './projects.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
 const scratch = mkdtempSync(join(tmpdir(), 'starling-runners-'));
 const project = join(scratch, 'examples');
 after(() => rmSync(scratch, { recursive: true, force: true }));
@@ -50,11 +41,14 @@ cpSync(join(root, 'examples'), project, {
   recursive: true,
   filter: (path) => !/(?:node_modules|package-lock\.json)$/.test(path),
 });
-sh(root, `npm pack --silent --ignore-scripts --pack-destination "${scratch}"`);
-const packed = `file:../${readdirSync(scratch).find((name) => name.endsWith('.tgz'))}`;
+const tarball = `file:${await packed()}`;
 const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
 // TypeScript 5 still has the resolution that `module: commonjs` selects, which ignores `exports`.
-Object.assign(manifest.devDependencies, { starling: packed, renamed: packed, typescript: '5.9.3' });
+Object.assign(manifest.devDependencies, {
+  starling: tarball,
+  renamed: tarball,
+  typescript: '5.9.3',
+});
 // Only the manual uses these.
 Object.assign(manifest.devDependencies, {
   '@upstash/ratelimit': '2.2.3',
