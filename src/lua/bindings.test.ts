@@ -9,8 +9,8 @@ import { first, type LuaValue } from './value.ts';
 function runs(text: string, inputs: readonly LuaValue[], isScript: boolean): LuaValue[] {
   const lua = newLua({});
   const { globals } = lua;
-  for (let place = globals.seek(0); place >= 0; place = globals.seek(place + 1)) {
-    const value = globals.valueAt(place);
+  for (let position = globals.seek(0); position >= 0; position = globals.seek(position + 1)) {
+    const value = globals.valueAt(position);
     if (value instanceof LuaTable) value.isReadOnly = true;
   }
   globals.set('INPUT', lua.newTable(0, 0));
@@ -87,16 +87,16 @@ test('errors name the variables that were replaced by constants', () => {
   }
 });
 
-test('the environment that a run gives a function does not reach the next run', () => {
-  const ways = [
+test('a function environment set in one run does not leak into the next', () => {
+  const cases = [
     'setfenv',
     '_G.setfenv',
     'getfenv().setfenv',
     'loadstring("return setfenv")()',
     'load(string.gmatch("return setfenv", ".+"))()',
   ];
-  for (const way of ways) {
-    const change = `if INPUT == 2 then ${way}(f, {INPUT = 9}) end`;
+  for (const variant of cases) {
+    const change = `if INPUT == 2 then ${variant}(f, {INPUT = 9}) end`;
     check(`local function f() return INPUT end ${change} return f()`, [1, 9, 3]);
   }
 });

@@ -127,7 +127,7 @@ export class Bindings {
   }
 
   /** Generates the code that clears the static variables (1). */
-  clearing(): string {
+  resetCode(): string {
     return this.#statics.map((name) => `${name}=void 0;`).join('');
   }
 }

@@ -4,7 +4,7 @@ import { Prng } from '../base/prng.ts';
 import { ByteBuilder } from './byte-builder.ts';
 import { Heap } from './heap.ts';
 
-test('a builder gives the concatenation of its pieces, and counts it', () => {
+test('a builder concatenates its pieces and charges them to the heap', () => {
   const random = new Prng(1);
   for (let round = 0; round < 100; round++) {
     const heap = new Heap(() => 2 ** 30);

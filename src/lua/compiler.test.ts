@@ -22,7 +22,7 @@ const words = new Set(
 const numbered = /^[cghklt]\d+$/;
 
 /** Returns the parts of the code that are not template words, numbered names or punctuation. */
-function strangers(code: string): string[] {
+function unexpectedTokens(code: string): string[] {
   const found = code.match(/[\w$]+/g) ?? [];
   const others = code.replace(/[\w$]+/g, '').match(/[^(){}[\]\s.,;:?=!<>&|+\-*/%']/g) ?? [];
   const isKnown = (word: string): boolean =>
@@ -59,7 +59,7 @@ const programs: readonly string[] = [
   'local t, a = type, x local function f() return t(a) end return f(function() end)',
 ];
 
-test('nothing of a script stands in its code', () => {
+test('generated code contains no text from the script', () => {
   for (const program of programs) {
     for (const [canPause, traces] of [
       [false, false],
@@ -68,13 +68,17 @@ test('nothing of a script stands in its code', () => {
     ]) {
       for (const form of [{}, { script }]) {
         const { code } = translate(program, '=test', { canPause, traces, heap, ...form });
-        assert.deepEqual(strangers(code), [], `${program}\n${code}`);
+        assert.deepEqual(unexpectedTokens(code), [], `${program}\n${code}`);
       }
     }
   }
 });
 
-test('the check finds what does not belong there', () => {
-  assert.deepEqual(strangers('return process.exit(1234567)'), ['process', 'exit', '1234567']);
-  assert.deepEqual(strangers('l1=`x`'), ['x', '`', '`']);
+test('the token check detects injected text', () => {
+  assert.deepEqual(unexpectedTokens('return process.exit(1234567)'), [
+    'process',
+    'exit',
+    '1234567',
+  ]);
+  assert.deepEqual(unexpectedTokens('l1=`x`'), ['x', '`', '`']);
 });

@@ -3,11 +3,11 @@
  * explains why a script cannot inject anything into it.
  */
 import { bindingsOf, type ScriptEnvironment } from './bindings.ts';
-import { chunkName, nameRoom } from './chunk-name.ts';
+import { chunkName, nameLengthMax } from './chunk-name.ts';
 import { LuaError } from './error.ts';
 import { writeMain } from './function-writer.ts';
 import type { Heap } from './heap.ts';
-import { type Linkage, passing } from './linkage.ts';
+import { type Linkage, recordUnwind } from './linkage.ts';
 import { parse } from './parser.ts';
 import type { LuaTable } from './table.ts';
 import { ChunkTrace, type Tracer } from './trace.ts';
@@ -35,7 +35,7 @@ export interface ChunkCode {
   readonly writer: ChunkWriter;
 }
 
-interface Translation {
+interface TranslateOptions {
   readonly canPause: boolean;
   readonly traces: boolean;
   readonly heap: Heap;
@@ -45,9 +45,9 @@ interface Translation {
 /**
  * Translates a chunk to JavaScript, or throws a Lua syntax error. See `chunk-name.ts` for `name`.
  */
-export function translate(text: string, name: string, options: Translation): ChunkCode {
+export function translate(text: string, name: string, options: TranslateOptions): ChunkCode {
   const { canPause, heap, script, traces } = options;
-  const source = chunkName(name, nameRoom.syntax);
+  const source = chunkName(name, nameLengthMax.syntax);
   try {
     const chunk = parse(text, source, heap);
     const writer = new ChunkWriter(
@@ -75,10 +75,11 @@ export function compile(text: string, name: string, compiler: Compiler): Compile
     heap: linkage.R.heap,
     script,
   });
-  const source = chunkName(name, nameRoom.run);
+  const source = chunkName(name, nameLengthMax.run);
   const { scopes, sites } = writer;
   const trace = tracer === undefined ? undefined : new ChunkTrace(tracer, source, sites, scopes);
-  const pass = (thrown: unknown, site: number): unknown => passing(thrown, source, sites[site]);
+  const pass = (thrown: unknown, site: number): unknown =>
+    recordUnwind(thrown, source, sites[site]);
   const names = Object.keys(linkage);
   const values: unknown[] = Object.values(linkage);
   try {

@@ -52,7 +52,7 @@ export class LuaError {
   }
 
   /** Creates an error whose message is prefixed with the running function's line. */
-  static inRun(text: string): LuaError {
+  static runtime(text: string): LuaError {
     return new LuaError(text, 1);
   }
 
@@ -81,7 +81,7 @@ export class LuaError {
   }
 
   /** Finalises the message when the error reaches a library function such as `pcall`. */
-  settle(): this {
+  finalize(): this {
     if (this.#detail !== undefined) this.value = describe(this.#detail, undefined);
     this.#detail = undefined;
     // If there is no position, Lua prefixes an empty string, which turns a number into a string.
@@ -96,11 +96,11 @@ function textOf(value: string | number): string {
 }
 
 /**
- * Calls `settle` on a Lua error. A library function uses this when a function that it called has
+ * Calls `finalize` on a Lua error. A library function uses this when a function that it called has
  * thrown, so that no position is added to the message later.
  */
-export function settled(thrown: unknown): unknown {
-  return thrown instanceof LuaError ? thrown.settle() : thrown;
+export function finalized(thrown: unknown): unknown {
+  return thrown instanceof LuaError ? thrown.finalize() : thrown;
 }
 
 function describe(detail: Detail, site: Site | undefined): string {

@@ -50,7 +50,7 @@ export abstract class ExpressionParser {
   protected abstract statements(): Block;
 
   protected enter(): void {
-    if (++this.depth > depthMax) this.lexer.failWithout('chunk has too many syntax levels');
+    if (++this.depth > depthMax) this.lexer.failWithoutToken('chunk has too many syntax levels');
   }
 
   protected leave(): void {
@@ -135,7 +135,7 @@ export abstract class ExpressionParser {
       lexer.next();
       this.load(left);
       const right = this.#operation(priority[1]);
-      if (operator === 'and' || operator === 'or') left = either(operator, left, right);
+      if (operator === 'and' || operator === 'or') left = logicalExpression(operator, left, right);
       else {
         const line = lexer.lastLine;
         const binary = operator as BinaryOperator;
@@ -182,7 +182,7 @@ export abstract class ExpressionParser {
       case '...': {
         const { body } = this.scopes;
         if (!body.isVariadic) lexer.fail("cannot use '...' outside a vararg function");
-        body.usesDots = true;
+        body.usesVarargs = true;
         const line = lexer.lastLine;
         lexer.next();
         return { is: 'variadic', line };
@@ -319,7 +319,7 @@ export abstract class ExpressionParser {
       parameters,
       isVariadic: false,
       arg: undefined,
-      usesDots: false,
+      usesVarargs: false,
       block: [],
       line,
       endLine: line,
@@ -338,7 +338,7 @@ export abstract class ExpressionParser {
       } while (!body.isVariadic && this.test(','));
     }
     const { arg } = body;
-    scopes.show(arg === undefined ? parameters : [...parameters, arg]);
+    scopes.activate(arg === undefined ? parameters : [...parameters, arg]);
     this.expect(')');
     body.block = this.statements();
     this.match('end', 'function', line);
@@ -376,7 +376,7 @@ function folded(
  * short-circuit, as in `true and x`, Lua drops the constant. Error messages then use the name of
  * the right operand.
  */
-function either(is: 'and' | 'or', left: Expression, right: Expression): Expression {
+function logicalExpression(is: 'and' | 'or', left: Expression, right: Expression): Expression {
   const isDecided = left.is === 'constant' && isTrue(left.value) === (is === 'and');
   return isDecided ? { is: 'parentheses', inner: right } : { is, left, right };
 }

@@ -56,24 +56,24 @@ export abstract class ExpressionWriter {
     switch (expression.is) {
       case 'constant':
       case 'local':
-        return this.#marked(expression.line, this.#operand(expression));
-      case 'held':
+        return this.#withLineEvent(expression.line, this.#operand(expression));
+      case 'temporary':
         return expression.code;
       case 'global':
         return this.#global(expression.name, expression.line);
       case 'index':
         return this.#index(expression);
       case 'variadic':
-        return this.#marked(expression.line, 'V[0]');
+        return this.#withLineEvent(expression.line, 'V[0]');
       case 'function':
-        return this.#marked(expression.body.endLine, this.closure(expression.body));
+        return this.#withLineEvent(expression.body.endLine, this.closure(expression.body));
       case 'parentheses':
         return this.value(expression.inner);
       case 'call':
         return `one(${this.results(expression)})`;
       case 'and':
       case 'or':
-        return this.#either(expression.is, expression.left, expression.right);
+        return this.#logical(expression.is, expression.left, expression.right);
       case 'unary':
         return expression.operator === 'not' ? this.condition(expression) : this.#unary(expression);
       case 'table':
@@ -84,8 +84,8 @@ export abstract class ExpressionWriter {
   }
 
   /** The name of a constant or a variable in the code. */
-  #operand(expression: Extract<Expression, { is: 'constant' | 'local' | 'held' }>): string {
-    if (expression.is === 'held') return expression.code;
+  #operand(expression: Extract<Expression, { is: 'constant' | 'local' | 'temporary' }>): string {
+    if (expression.is === 'temporary') return expression.code;
     if (expression.is === 'constant') return this.chunk.constant(expression.value);
     const known = this.chunk.bindings?.constantOf(expression);
     return known === undefined ? `l${expression.variable.id}` : this.chunk.constant(known);
@@ -96,21 +96,21 @@ export abstract class ExpressionWriter {
    * upvalue. PUC Lua's instructions refer to such operands directly, without loading them first.
    */
   #direct(expression: Expression): string {
-    const isNamed = expression.is === 'constant' || isOwn(expression);
+    const isNamed = expression.is === 'constant' || isUncapturedLocal(expression);
     return isNamed ? this.#operand(expression) : this.value(expression);
   }
 
   /** Prefixes `code` with a line event if the chunk is traced. */
-  #marked(line: number, code: string): string {
+  #withLineEvent(line: number, code: string): string {
     const { chunk } = this;
     return chunk.traces ? `(${chunk.mark(line, ',')}${code})` : code;
   }
 
   /** Generates all results of the expression: a value if there is exactly one, or else a list. */
   results(expression: Expression): string {
-    if (expression.is === 'variadic') return this.#marked(expression.line, 'V');
+    if (expression.is === 'variadic') return this.#withLineEvent(expression.line, 'V');
     if (expression.is !== 'call') return this.value(expression);
-    return this.temporaries.during(() => {
+    return this.temporaries.scoped(() => {
       const { code, called } = this.call(expression);
       return this.chunk.canPause ? `(${code},${called}.suspends?yield T:T)` : `(${code})`;
     });
@@ -120,8 +120,8 @@ export abstract class ExpressionWriter {
   protected call(call: CallExpression): { readonly code: string; readonly called: string } {
     this.calls = true;
     const name = calledName(call);
-    const note = environmentNames.has(name?.name ?? '') ? 'R.caller=this,' : '';
-    const site = `${note}${this.chunk.callSite(call.line, name)}`;
+    const recordCaller = environmentNames.has(name?.name ?? '') ? 'R.caller=this,' : '';
+    const site = `${recordCaller}${this.chunk.callSite(call.line, name)}`;
     if (call.method === undefined && this.chunk.bindings?.isFunction(call.called) === true) {
       const known = this.value(call.called);
       return { code: this.#run(known, '', call.args, site), called: known };
@@ -134,7 +134,9 @@ export abstract class ExpressionWriter {
     }
     const object = this.temporaries.take();
     const getSite = this.chunk.site(call.line, nameOf(call.called));
-    const method = this.#finishing(`O.field(${object},${this.chunk.key(call.method)},${getSite})`);
+    const method = this.#awaitMetamethod(
+      `O.field(${object},${this.chunk.key(call.method)},${getSite})`,
+    );
     const run = this.#run(called, object, call.args, site);
     const code = `${object}=${this.#direct(call.called)},${called}=${method},${find},${run}`;
     return { code, called };
@@ -151,9 +153,9 @@ export abstract class ExpressionWriter {
       return `${site},T=${called}.run(${start}${this.list(args)})`;
     }
     const before = args.slice(0, -1).map((arg) => `${this.value(arg)},`);
-    const isMany = last.is === 'call' || last.is === 'variadic';
-    const value = isMany ? `all(${this.results(last)})` : this.value(last);
-    const end = `${isMany ? '...' : ''}(T=${value},${site},T)`;
+    const isMultiValue = last.is === 'call' || last.is === 'variadic';
+    const value = isMultiValue ? `all(${this.results(last)})` : this.value(last);
+    const end = `${isMultiValue ? '...' : ''}(T=${value},${site},T)`;
     return `T=${called}.run(${start}${before.join('')}${end})`;
   }
 
@@ -162,8 +164,10 @@ export abstract class ExpressionWriter {
     return expressions
       .map((expression, i) => {
         const isLast = i === expressions.length - 1;
-        const isMany = expression.is === 'call' || expression.is === 'variadic';
-        return isLast && isMany ? `...all(${this.results(expression)})` : this.value(expression);
+        const isMultiValue = expression.is === 'call' || expression.is === 'variadic';
+        return isLast && isMultiValue
+          ? `...all(${this.results(expression)})`
+          : this.value(expression);
       })
       .join(',');
   }
@@ -177,7 +181,7 @@ export abstract class ExpressionWriter {
     switch (expression.is) {
       case 'constant': {
         const isKept = isTrue(expression.value);
-        return isKept === jumpsIf ? this.#marked(expression.line, `${isKept}`) : `${isKept}`;
+        return isKept === jumpsIf ? this.#withLineEvent(expression.line, `${isKept}`) : `${isKept}`;
       }
       case 'parentheses':
         return this.condition(expression.inner, jumpsIf);
@@ -208,19 +212,19 @@ export abstract class ExpressionWriter {
     return `((T=${mark === '' ? value : `(T=${value},${mark}T)`})!==void 0&&T!==false)`;
   }
 
-  #either(is: 'and' | 'or', left: Expression, right: Expression): string {
+  #logical(is: 'and' | 'or', left: Expression, right: Expression): string {
     const test = is === 'and' ? 'T===void 0||T===false' : 'T!==void 0&&T!==false';
     return `(T=${this.value(left)},${test}?T:${this.value(right)})`;
   }
 
   /** Wraps an operator that may have to wait for a metamethod. */
-  #finishing(operator: string): string {
+  #awaitMetamethod(operator: string): string {
     this.calls = true;
     return this.chunk.canPause ? `((T=${operator})===Q?${finish}:T)` : operator;
   }
 
-  /** Like `#finishing`, for a comparison. The code evaluates to a JavaScript boolean. */
-  #deciding(operator: string): string {
+  /** Like `#awaitMetamethod`, for a comparison. The code evaluates to a JavaScript boolean. */
+  #awaitComparison(operator: string): string {
     this.calls = true;
     return this.chunk.canPause ? `((T=${operator})===Q?yes(yield R.steps):T)` : operator;
   }
@@ -229,13 +233,13 @@ export abstract class ExpressionWriter {
     const input = this.chunk.bindings?.input(name);
     if (input !== undefined) return input;
     const site = this.chunk.site(line, undefined);
-    return this.#finishing(`O.field(this.env,${this.chunk.key(name)},${site})`);
+    return this.#awaitMetamethod(`O.field(this.env,${this.chunk.key(name)},${site})`);
   }
 
   #index({ object, key, line }: IndexExpression): string {
     const site = this.chunk.site(line, nameOf(object));
     const target = this.#direct(object);
-    return this.#finishing(
+    return this.#awaitMetamethod(
       key.is === 'constant' && typeof key.value === 'string'
         ? `O.field(${target},${this.chunk.key(key.value)},${site})`
         : `O.index(${target},${this.#direct(key)},${site})`,
@@ -243,7 +247,7 @@ export abstract class ExpressionWriter {
   }
 
   /** Generates a store to a global or a field. It evaluates to `Q` if a metamethod is pending. */
-  protected storing(target: Target, value: string, line: number): string {
+  protected storeCode(target: Target, value: string, line: number): string {
     if (target.is === 'index') {
       const site = this.chunk.site(line, nameOf(target.object));
       const object = this.#direct(target.object);
@@ -260,24 +264,26 @@ export abstract class ExpressionWriter {
   #unary({ operator, operand, line }: UnaryExpression): string {
     const name = nameOf(operand);
     const site = this.chunk.site(line, name, name);
-    if (operator === '#') return this.#finishing(`O.length(${this.#direct(operand)},${site})`);
-    return this.temporaries.during(() => {
-      const { code, before } = this.#hold(operand, undefined);
-      const slow = this.#finishing(`O.arithmetic('__unm',${code},${code},${site})`);
+    if (operator === '#')
+      return this.#awaitMetamethod(`O.length(${this.#direct(operand)},${site})`);
+    return this.temporaries.scoped(() => {
+      const { code, before } = this.#spill(operand, undefined);
+      const slow = this.#awaitMetamethod(`O.arithmetic('__unm',${code},${code},${site})`);
       return `(${before}typeof ${code}==='number'?-${code}:${slow})`;
     });
   }
 
   /**
    * Prepares an operand that the generated code uses several times. The operand is stored in a
-   * temporary, unless it is a constant or a variable that can safely be read later (`isSteady`).
-   * `next` is the expression that is evaluated between this operand and its use.
+   * temporary, unless it is a constant or a variable that can safely be read later
+   * (`needsNoTemporary`). `next` is the expression that is evaluated between this operand and its
+   * use.
    */
-  #hold(
+  #spill(
     operand: Expression,
     next: Expression | undefined,
   ): { readonly code: string; readonly before: string } {
-    if (isSteady(operand, next)) {
+    if (needsNoTemporary(operand, next)) {
       const isUpvalue = operand.is === 'local' && operand.isUpvalue;
       const before = isUpvalue ? this.chunk.mark(operand.line, ',') : '';
       return { code: this.#operand(operand), before };
@@ -296,17 +302,17 @@ export abstract class ExpressionWriter {
       const method = this.#innerConcat === expression ? 'concatInner' : 'concat';
       const first = this.value(left);
       this.#innerConcat = right;
-      return this.#finishing(`O.${method}(${first},${this.value(right)},${site})`);
+      return this.#awaitMetamethod(`O.${method}(${first},${this.value(right)},${site})`);
     }
-    return this.temporaries.during(() => {
-      const a = this.#hold(left, right);
-      const b = this.#hold(right, undefined);
+    return this.temporaries.scoped(() => {
+      const a = this.#spill(left, right);
+      const b = this.#spill(right, undefined);
       const event = events[operator as keyof typeof events];
-      const fast = quickly(operator, a.code, b.code);
+      const fast = numericFastPath(operator, a.code, b.code);
       const before = `${a.before}${b.before}${this.chunk.mark(line, ',')}`;
       const tests = numberTests(left, a.code, right, b.code);
       if (tests === '') return `(${before}${fast})`;
-      const slow = this.#finishing(`O.arithmetic('${event}',${a.code},${b.code},${site})`);
+      const slow = this.#awaitMetamethod(`O.arithmetic('${event}',${a.code},${b.code},${site})`);
       return `(${before}${tests}?${fast}:${slow})`;
     });
   }
@@ -322,14 +328,14 @@ export abstract class ExpressionWriter {
       }
       const site = this.chunk.site(line, undefined);
       const operands = `${this.#direct(left)},${this.#direct(right)}`;
-      return `${not}${this.#deciding(`O.equal(${operands},${site})`)}`;
+      return `${not}${this.#awaitComparison(`O.equal(${operands},${site})`)}`;
     }
     if (operator !== '<' && operator !== '>' && operator !== '<=' && operator !== '>=') {
       return undefined;
     }
-    return this.temporaries.during(() => {
-      const a = this.#hold(left, right);
-      const b = this.#hold(right, undefined);
+    return this.temporaries.scoped(() => {
+      const a = this.#spill(left, right);
+      const b = this.#spill(right, undefined);
       const before = `${a.before}${b.before}${this.chunk.mark(line, ',')}`;
       const fast = `${a.code}${operator}${b.code}`;
       const tests = numberTests(left, a.code, right, b.code);
@@ -337,25 +343,25 @@ export abstract class ExpressionWriter {
       const [x, y] = operator[0] === '<' ? [a.code, b.code] : [b.code, a.code];
       const method = operator.length === 1 ? 'less' : 'lessEqual';
       const call = `O.${method}(${x},${y},${this.chunk.site(line, undefined)})`;
-      return `(${before}${tests}?${fast}:${this.#deciding(call)})`;
+      return `(${before}${tests}?${fast}:${this.#awaitComparison(call)})`;
     });
   }
 
   #table({ endLine, items, line }: TableExpression): string {
-    const listed = items.filter(({ key }) => key === undefined);
+    const positional = items.filter(({ key }) => key === undefined);
     const last = items.at(-1);
     const isOpen =
       last?.key === undefined && (last?.value.is === 'call' || last?.value.is === 'variadic');
-    const arraySize = roundedSize(listed.length - (isOpen ? 1 : 0));
-    const hashSize = roundedSize(items.length - listed.length);
-    const table = this.#marked(line, `table(${arraySize},${hashSize})`);
+    const arraySize = roundedSize(positional.length - (isOpen ? 1 : 0));
+    const hashSize = roundedSize(items.length - positional.length);
+    const table = this.#withLineEvent(line, `table(${arraySize},${hashSize})`);
     if (items.length === 0) return table;
-    if (listed.length === items.length) {
+    if (positional.length === items.length) {
       const values = `[${this.list(items.map(({ value }) => value))}]`;
       const end = this.chunk.mark(endLine, ',');
       return `list(${table},${end === '' ? values : `(T=${values},${end}T)`})`;
     }
-    return this.temporaries.during(() => this.#mixedTable({ endLine, items }, table, isOpen));
+    return this.temporaries.scoped(() => this.#mixedTable({ endLine, items }, table, isOpen));
   }
 
   #mixedTable(
@@ -375,8 +381,9 @@ export abstract class ExpressionWriter {
         return `O.setIndex(${target},${this.#direct(key)},${this.#direct(value)},${site})`;
       }
       hasValues = true;
-      const isMany = isOpen && i === items.length - 1;
-      return `${values}.push(${isMany ? `...all(${this.results(value)})` : this.value(value)})`;
+      const isMultiValue = isOpen && i === items.length - 1;
+      const pushed = isMultiValue ? `...all(${this.results(value)})` : this.value(value);
+      return `${values}.push(${pushed})`;
     });
     const start = hasValues ? `${target}=${table},${values}=[]` : `${target}=${table}`;
     const end = hasValues ? `${this.chunk.mark(endLine, ',')}list(${target},${values})` : target;
@@ -384,7 +391,7 @@ export abstract class ExpressionWriter {
   }
 }
 
-function quickly(operator: string, a: string, b: string): string {
+function numericFastPath(operator: string, a: string, b: string): string {
   if (operator === '%') return `${a}-floor(${a}/${b})*${b}`;
   return operator === '^' ? `pow(${a},${b})` : `${a}${operator}${b}`;
 }
@@ -403,13 +410,15 @@ function isNumber(expression: Expression): boolean {
 }
 
 /** Returns true for a local variable that is not an upvalue. */
-function isOwn(expression: Expression): expression is Extract<Expression, { is: 'local' }> {
+function isUncapturedLocal(
+  expression: Expression,
+): expression is Extract<Expression, { is: 'local' }> {
   return expression.is === 'local' && !expression.isUpvalue;
 }
 
 /** Returns true if evaluating the expression records no site. */
 function hasNoSite({ is }: Expression): boolean {
-  return is === 'constant' || is === 'local' || is === 'variadic' || is === 'held';
+  return is === 'constant' || is === 'local' || is === 'variadic' || is === 'temporary';
 }
 
 /**
@@ -417,11 +426,11 @@ function hasNoSite({ is }: Expression): boolean {
  * `next` has been evaluated. This holds for every local variable that is not an upvalue, because
  * PUC Lua also reads such a variable only when the operator runs.
  */
-function isSteady(
+function needsNoTemporary(
   operand: Expression,
   next: Expression | undefined,
-): operand is Extract<Expression, { is: 'constant' | 'local' | 'held' }> {
-  if (operand.is === 'constant' || operand.is === 'held') return true;
+): operand is Extract<Expression, { is: 'constant' | 'local' | 'temporary' }> {
+  if (operand.is === 'constant' || operand.is === 'temporary') return true;
   if (operand.is !== 'local') return false;
   if (!operand.isUpvalue || !operand.variable.isAssigned) return true;
   return next === undefined || next.is === 'constant' || next.is === 'local';
@@ -446,7 +455,7 @@ export function nameOf(expression: Expression): Name | undefined {
     case 'and':
     case 'or':
       return jumpsToRight(expression.is, expression.left) ? nameOf(expression.right) : undefined;
-    case 'held':
+    case 'temporary':
       return nameOf(expression.origin);
     default:
       return undefined;
@@ -460,18 +469,18 @@ export function nameOf(expression: Expression): Name | undefined {
  */
 function jumpsToRight(is: 'and' | 'or', left: Expression): boolean {
   const other = is === 'and' ? 'or' : 'and';
-  const outer = bare(left);
+  const outer = withoutParentheses(left);
   // A constant that does not short-circuit emits no jump, only the right operand.
   if (outer.is === 'constant') {
     return (outer.value !== undefined && outer.value !== false) === (is === 'and');
   }
   let first: Expression = outer;
-  while (first.is === other) first = bare(first.left);
+  while (first.is === other) first = withoutParentheses(first.left);
   return first !== outer && first.is !== is;
 }
 
-function bare(expression: Expression): Expression {
-  return expression.is === 'parentheses' ? bare(expression.inner) : expression;
+function withoutParentheses(expression: Expression): Expression {
+  return expression.is === 'parentheses' ? withoutParentheses(expression.inner) : expression;
 }
 
 function calledName(call: CallExpression): Name | undefined {

@@ -43,11 +43,11 @@ class FunctionWriter extends ExpressionWriter {
   #variables = 0;
   readonly #trace = new TraceWriter(this.chunk);
   /** Set while writing code that runs at most once in each run of a script. */
-  #once: Bindings | undefined;
+  #runOnceBindings: Bindings | undefined;
 
-  constructor(chunk: ChunkWriter, once: Bindings | undefined) {
+  constructor(chunk: ChunkWriter, runOnceBindings: Bindings | undefined) {
     super(chunk);
-    this.#once = once;
+    this.#runOnceBindings = runOnceBindings;
   }
 
   /**
@@ -67,32 +67,36 @@ class FunctionWriter extends ExpressionWriter {
     const parameters = body.parameters.map(declared);
     if (body.isVariadic) parameters.push('...V');
     const arg = body.arg === undefined ? '' : `let ${declared(body.arg)}${argOf(body)};`;
-    this.#trace.show(body.arg === undefined ? body.parameters : [...body.parameters, body.arg]);
+    this.#trace.activate(body.arg === undefined ? body.parameters : [...body.parameters, body.arg]);
     const block = this.#block(body.block);
-    const ends = body.block.at(-1)?.is === 'return' ? '' : `${this.#trace.end(body)}return Z;`;
-    const code = `${arg}${this.#inputs()}${block}${ends}`;
-    const clearing = this.#once?.clearing() ?? '';
+    const implicitReturn =
+      body.block.at(-1)?.is === 'return' ? '' : `${this.#trace.end(body)}return Z;`;
+    const code = `${arg}${this.#inputs()}${block}${implicitReturn}`;
+    const resetCode = this.#runOnceBindings?.resetCode() ?? '';
     const head = `let S=0,T${this.temporaries.declarations()};`;
     const list = parameters.join(',');
-    const caught = `catch(e){throw pass(e,S)}`;
+    const catchClause = `catch(e){throw pass(e,S)}`;
     const count = (): string => this.#count(body.line, code, body.isVariadic);
     if (this.chunk.traces) {
       const enter = `${head}let J=0;const G=D.enter();try{${count()}`;
-      return `function*(${list}){${enter}${code}}${caught}finally{G.leave()}},true`;
+      return `function*(${list}){${enter}${code}}${catchClause}finally{G.leave()}},true`;
     }
-    if (!this.calls && clearing === '') return `function(${list}){${head}${code}},false`;
+    if (!this.calls && resetCode === '') return `function(${list}){${head}${code}},false`;
     if (this.chunk.canPause) {
-      return `function*(${list}){${head}try{${count()}${code}}${caught}},true`;
+      return `function*(${list}){${head}try{${count()}${code}}${catchClause}},true`;
     }
     // The JavaScript stack is small and its free space is unknown, so calls count their slots.
-    const slots = frameSlots + this.#variables + this.temporaries.most;
+    const slots = frameSlots + this.#variables + this.temporaries.peak;
     const enter = `if((R.slots+=${slots})>${slotsMax})deep();${count()}`;
-    const leave = `finally{R.slots-=${slots};${clearing}}`;
-    return `function(${list}){${head}try{${enter}${code}}${caught}${leave}},false`;
+    const leave = `finally{R.slots-=${slots};${resetCode}}`;
+    return `function(${list}){${head}try{${enter}${code}}${catchClause}${leave}},false`;
   }
 
   protected override closure(body: FunctionBody): string {
-    return this.#once?.define(this.#shared(body, this.#once)) ?? `close(this,${this.#inner(body)})`;
+    return (
+      this.#runOnceBindings?.define(this.#shared(body, this.#runOnceBindings)) ??
+      `close(this,${this.#inner(body)})`
+    );
   }
 
   #inner(body: FunctionBody): string {
@@ -106,7 +110,7 @@ class FunctionWriter extends ExpressionWriter {
 
   /** Generates the code that copies a script's inputs to their variables. */
   #inputs(): string {
-    const inputs = [...(this.#once?.usedInputs ?? [])];
+    const inputs = [...(this.#runOnceBindings?.usedInputs ?? [])];
     return inputs
       .map(([name, code]) => `${code}=O.field(this.env,${this.chunk.key(name)});`)
       .join('');
@@ -114,25 +118,25 @@ class FunctionWriter extends ExpressionWriter {
 
   #block(block: Block): string {
     const write = (statement: Statement): string => {
-      const once = this.#once;
-      if (loops.has(statement.is)) this.#once = undefined;
+      const runOnceBindings = this.#runOnceBindings;
+      if (loops.has(statement.is)) this.#runOnceBindings = undefined;
       const code = this.#trace.statement() + this.#statement(statement);
-      this.#once = once;
+      this.#runOnceBindings = runOnceBindings;
       return code;
     };
     return this.#trace.block(() =>
-      block.map((statement) => this.temporaries.during(() => write(statement))).join(''),
+      block.map((statement) => this.temporaries.scoped(() => write(statement))).join(''),
     );
   }
 
   #statement(statement: Statement): string {
-    if (statement.is !== 'declare' || !statement.values.every(isNil)) this.#trace.acts();
+    if (statement.is !== 'declare' || !statement.values.every(isNil)) this.#trace.noteInstruction();
     switch (statement.is) {
       case 'declare': {
         const { line, values, variables } = statement;
         const isEmpty = this.chunk.traces && values.every(isNil);
         const code = this.#declare(variables, isEmpty ? [] : values);
-        this.#trace.show(variables);
+        this.#trace.activate(variables);
         return isEmpty ? this.#trace.nil(line) + code : code;
       }
       case 'declare-function':
@@ -148,15 +152,15 @@ class FunctionWriter extends ExpressionWriter {
         const condition = this.condition(statement.condition);
         const code = this.#block(block);
         const body = `${this.#count(line, condition + code)}${code}`;
-        const back = this.#trace.jump(endLine) + this.#trace.back();
-        return `while(${condition}){${body}${back}}${this.#trace.arrives(true)}`;
+        const backEdge = this.#trace.jump(endLine) + this.#trace.backEdge();
+        return `while(${condition}){${body}${backEdge}}${this.#trace.setJumpFlag(true)}`;
       }
       case 'repeat': {
         const block = this.#block(statement.block);
         const condition = this.condition(statement.condition);
-        const end = `{${this.#trace.arrives(false)}break;}`;
+        const end = `{${this.#trace.setJumpFlag(false)}break;}`;
         const count = this.#count(statement.line, block + condition);
-        return `for(;;){${count}${block}if(${condition})${end}${this.#trace.back()}}`;
+        return `for(;;){${count}${block}if(${condition})${end}${this.#trace.backEdge()}}`;
       }
       case 'if':
         return this.#if(statement);
@@ -167,14 +171,14 @@ class FunctionWriter extends ExpressionWriter {
       case 'return':
         return `${this.#return(statement.values, statement.line)};`;
       case 'break':
-        return `${this.#trace.mark(statement.line)}${this.#trace.arrives(true)}break;`;
+        return `${this.#trace.mark(statement.line)}${this.#trace.setJumpFlag(true)}break;`;
     }
   }
 
   #declare(variables: readonly Variable[], values: readonly Expression[]): string {
     const [only] = values;
     const isSingle = variables.length === 1 && values.length === 1;
-    if (isSingle && only.is === 'function' && this.#once !== undefined) {
+    if (isSingle && only.is === 'function' && this.#runOnceBindings !== undefined) {
       return this.#declareFunction(variables[0], only.body);
     }
     this.#variables += variables.length;
@@ -183,21 +187,21 @@ class FunctionWriter extends ExpressionWriter {
       this.chunk.bindings?.declare(variables[i], value);
     }
     if (isSingle) return this.#let(variables[0], this.value(only));
-    const { code, names } = this.#spread(values, variables.length);
+    const { code, names } = this.#adjustValues(values, variables.length);
     return code + variables.map((variable, i) => this.#let(variable, names[i])).join('');
   }
 
   #declareFunction(variable: Variable, body: FunctionBody): string {
     const name = declared(variable);
-    const once = this.#once;
+    const runOnceBindings = this.#runOnceBindings;
     if (!variable.isAssigned) this.chunk.bindings?.declareFunction(variable);
-    if (once === undefined) {
-      this.#trace.show([variable]);
+    if (runOnceBindings === undefined) {
+      this.#trace.activate([variable]);
       const mark = this.#trace.mark(body.endLine);
       return `let ${name};${mark}${name}=${this.closure(body)};`;
     }
     if (variable.isAssigned) return this.#let(variable, this.closure(body));
-    once.define(this.#shared(body, once), name);
+    runOnceBindings.define(this.#shared(body, runOnceBindings), name);
     return '';
   }
 
@@ -205,8 +209,8 @@ class FunctionWriter extends ExpressionWriter {
   #let(variable: Variable, value: string): string {
     const name = declared(variable);
     if (this.chunk.bindings?.isConstant(variable) === true) return '';
-    if (this.#once === undefined || !variable.isCaptured) return `let ${name}=${value};`;
-    this.#once.addStatic(name);
+    if (this.#runOnceBindings === undefined || !variable.isCaptured) return `let ${name}=${value};`;
+    this.#runOnceBindings.addStatic(name);
     return `${name}=${value};`;
   }
 
@@ -214,7 +218,7 @@ class FunctionWriter extends ExpressionWriter {
    * Generates `code` that evaluates all values. `names` has a JavaScript expression for each
    * result, and is padded with nil up to `wanted` results.
    */
-  #spread(
+  #adjustValues(
     values: readonly Expression[],
     wanted: number,
   ): { readonly code: string; readonly names: readonly string[] } {
@@ -222,17 +226,17 @@ class FunctionWriter extends ExpressionWriter {
     const steps: string[] = [];
     for (const [i, value] of values.entries()) {
       const isLast = i === values.length - 1;
-      const isMany = value.is === 'call' || value.is === 'variadic';
-      if (isLast && isMany && wanted > values.length) {
-        const list = this.#keep(`all(${this.results(value)})`, steps);
+      const isMultiValue = value.is === 'call' || value.is === 'variadic';
+      if (isLast && isMultiValue && wanted > values.length) {
+        const list = this.#toTemporary(`all(${this.results(value)})`, steps);
         for (let at = 0; i + at < wanted; at++) names.push(`${list}[${at}]`);
-      } else names.push(this.#keep(this.value(value), steps));
+      } else names.push(this.#toTemporary(this.value(value), steps));
     }
     while (names.length < wanted) names.push('void 0');
     return { code: `${steps.join(',')};`, names };
   }
 
-  #keep(value: string, steps: string[]): string {
+  #toTemporary(value: string, steps: string[]): string {
     const name = this.temporaries.take();
     steps.push(`${name}=${value}`);
     return name;
@@ -247,42 +251,46 @@ class FunctionWriter extends ExpressionWriter {
     }
     // Objects and keys are evaluated before the values. The stores run from last to first.
     const steps: string[] = [];
-    const held = targets.map((target): Target => {
+    const spilledTargets = targets.map((target): Target => {
       if (target.is !== 'index') return target;
-      const object = this.#held(target.object, steps);
-      return { ...target, object, key: this.#held(target.key, steps) };
+      const object = this.#spill(target.object, steps);
+      return { ...target, object, key: this.#spill(target.key, steps) };
     });
-    const { code, names } = this.#spread(values, targets.length);
-    const stores = held.map((target, i) => this.#store(target, names[i], line)).reverse();
+    const { code, names } = this.#adjustValues(values, targets.length);
+    const stores = spilledTargets.map((target, i) => this.#store(target, names[i], line)).reverse();
     const before = steps.length === 0 ? '' : `${steps.join(',')};`;
     const mark = targets.at(-1)?.is === 'local' ? this.chunk.mark(line, ';') : '';
     return `${before}${code}${mark}${stores.join('')}`;
   }
 
   /** Stores the value in a temporary. The result keeps the expression's name for errors. */
-  #held(expression: Expression, steps: string[]): Expression {
+  #spill(expression: Expression, steps: string[]): Expression {
     if (expression.is === 'constant') return expression;
-    return { is: 'held', code: this.#keep(this.value(expression), steps), origin: expression };
+    return {
+      is: 'temporary',
+      code: this.#toTemporary(this.value(expression), steps),
+      origin: expression,
+    };
   }
 
   #store(target: Target, value: string, line: number): string {
     if (target.is === 'local') return `${declared(target.variable)}=${value};`;
     this.calls = true;
-    const store = this.storing(target, value, line);
+    const store = this.storeCode(target, value, line);
     return this.chunk.canPause ? `if(${store}===Q)yield R.steps;` : `${store};`;
   }
 
   #if({ arms, otherwise }: Extract<Statement, { is: 'if' }>): string {
     const parts = arms.map(({ block, condition, endLine }, i) => {
       const isLast = i === arms.length - 1 && otherwise === undefined;
-      const [test, code] = this.#leaves(condition, block) ?? [
+      const [test, code] = this.#conditionalBreak(condition, block) ?? [
         this.condition(condition),
         this.#block(block),
       ];
       const end = isLast ? '' : this.#trace.leave(endLine);
       return `if(${test}){${code}${end}}`;
     });
-    const skip = this.#trace.arrives(true);
+    const skip = this.#trace.setJumpFlag(true);
     const none = skip === '' ? '' : `else{${skip}}`;
     const last = otherwise === undefined ? none : `else{${this.#block(otherwise)}}`;
     return `${parts.join('else ')}${last}`;
@@ -292,7 +300,10 @@ class FunctionWriter extends ExpressionWriter {
    * Generates `if a or b then break` for a traced chunk, and returns undefined for anything else.
    * If `a` is true, Lua jumps out of the loop directly, so there is no line event for the `break`.
    */
-  #leaves(condition: Expression, [first]: Block): [test: string, code: string] | undefined {
+  #conditionalBreak(
+    condition: Expression,
+    [first]: Block,
+  ): [test: string, code: string] | undefined {
     if (!this.chunk.traces || first?.is !== 'break' || condition.is !== 'or') return undefined;
     const left = this.condition(condition.left);
     const right = this.condition(condition.right);
@@ -303,31 +314,31 @@ class FunctionWriter extends ExpressionWriter {
   #numericFor({ variable, from, to, step, block, line, loopLine }: NumericFor): string {
     this.#variables += 4;
     const site = this.chunk.site(line, undefined);
-    const by = step === undefined ? '1' : this.value(step);
-    const start = `let a=${this.value(from)},b=${this.value(to)},c=${by};`;
+    const stepValue = step === undefined ? '1' : this.value(step);
+    const start = `let a=${this.value(from)},b=${this.value(to)},c=${stepValue};`;
     const check =
       `${site};if(typeof a!=='number')a=count(a,0);if(typeof b!=='number')b=count(b,1);` +
       "if(typeof c!=='number')c=count(c,2);";
-    const isUp = step === undefined || (step.is === 'constant' && Number(step.value) > 0);
-    const goesOn = isUp ? 'a<=b' : '(c>0?a<=b:b<=a)';
+    const isAscending = step === undefined || (step.is === 'constant' && Number(step.value) > 0);
+    const loopCondition = isAscending ? 'a<=b' : '(c>0?a<=b:b<=a)';
     return this.#trace.block(() => {
-      this.#trace.showHidden({ '(for index)': 'a', '(for limit)': 'b', '(for step)': 'c' });
-      const look = this.#trace.round(loopLine);
-      this.#trace.show([variable]);
+      this.#trace.activateHidden({ '(for index)': 'a', '(for limit)': 'b', '(for step)': 'c' });
+      const loopEvent = this.#trace.loopTest(loopLine);
+      this.#trace.activate([variable]);
       const code = this.#block(block);
       const body = `${this.#count(loopLine, code)}let ${declared(variable)}=a;${code}`;
       if (this.chunk.traces) {
-        const next = `a+=c;${look}if(!(${goesOn}))break;${this.#trace.back()}`;
+        const next = `a+=c;${loopEvent}if(!(${loopCondition}))break;${this.#trace.backEdge()}`;
         return `{${start}${check}for(a-=c;;){${next}${body}}}`;
       }
       // As in Lua, the first value is computed as (start - step) + step.
-      return `{${start}${check}for(a-=c;a+=c,${goesOn};){${body}}}`;
+      return `{${start}${check}for(a-=c;a+=c,${loopCondition};){${body}}}`;
     });
   }
 
   #genericFor({ variables, values, block, line, startLine }: GenericFor): string {
     this.#variables += 4 + variables.length;
-    const { code, names } = this.#spread(values, 3);
+    const { code, names } = this.#adjustValues(values, 3);
     const start = `${code}let f=${names[0]},s=${names[1]},c=${names[2]},p=0;`;
     const [key, value] = variables.map(declared);
     const others = variables.map(declared).slice(value === undefined ? 1 : 2);
@@ -351,11 +362,16 @@ class FunctionWriter extends ExpressionWriter {
       `else if(f===inext&&s instanceof B&&typeof c==='number'){${byIndex}}else{${byCall}}`;
     return this.#trace.block(() => {
       const enter = this.#trace.mark(startLine);
-      this.#trace.showHidden({ '(for generator)': 'f', '(for state)': 's', '(for control)': 'c' });
-      const look = this.#trace.round(line);
-      this.#trace.show(variables);
-      const body = `${this.#trace.back()}${this.#block(block)}`;
-      return `{${start}${enter}for(;;){${this.#count(line, body)}${declare}${look}${step}${body}}}`;
+      this.#trace.activateHidden({
+        '(for generator)': 'f',
+        '(for state)': 's',
+        '(for control)': 'c',
+      });
+      const loopEvent = this.#trace.loopTest(line);
+      this.#trace.activate(variables);
+      const body = `${this.#trace.backEdge()}${this.#block(block)}`;
+      const count = this.#count(line, body);
+      return `{${start}${enter}for(;;){${count}${declare}${loopEvent}${step}${body}}}`;
     });
   }
 
@@ -370,11 +386,11 @@ class FunctionWriter extends ExpressionWriter {
     if (!this.chunk.canPause) return `return ${code}`;
     // Returning a library function's results is not a tail call, because its errors must report the
     // position in the calling function.
-    const given = `${called}.suspends?${called}.isNative?yield T:`;
-    if (mark === '') return `return ${code},${given}(R.steps=T,W):T`;
-    const arrives = `T=${called}.suspends?yield T:T,${mark}T`;
+    const nativeCall = `${called}.suspends?${called}.isNative?yield T:`;
+    if (mark === '') return `return ${code},${nativeCall}(R.steps=T,W):T`;
+    const awaitResults = `T=${called}.suspends?yield T:T,${mark}T`;
     const isTail = `${called}.suspends&&!${called}.isNative`;
-    return `return ${code},${isTail}?(D.follows(),R.steps=T,W):(${arrives})`;
+    return `return ${code},${isTail}?(D.follows(),R.steps=T,W):(${awaitResults})`;
   }
 
   #result(only: Expression | undefined): string {
@@ -393,11 +409,11 @@ function isNil(value: Expression): boolean {
 
 /** Returns true if a local is assigned to itself, for which Lua emits no instruction. */
 function isSame(target: Target, value: Expression): boolean {
-  const isOwn = target.is === 'local' && !target.isUpvalue;
-  return isOwn && value.is === 'local' && value.variable === target.variable;
+  const isUncapturedLocal = target.is === 'local' && !target.isUpvalue;
+  return isUncapturedLocal && value.is === 'local' && value.variable === target.variable;
 }
 
 /** The table `arg` is created only if the function does not use `...`. */
 function argOf(body: FunctionBody): string {
-  return body.usesDots ? '' : '=arg(V)';
+  return body.usesVarargs ? '' : '=arg(V)';
 }

@@ -17,11 +17,11 @@ import type { LuaObject, LuaValue } from './value.ts';
 /** The approximate size of each kind of object in V8, in bytes. */
 export const objectBytes = { table: 120, slot: 8, node: 32, closure: 120, thread: 400 } as const;
 
-const firstBytes = 1024 * 1024;
+const initialAllowanceBytes = 1024 * 1024;
 /** The estimate for uncounted allocations between two ticks (3): 128 bytes for each step. */
 const tickBytes = 1280 * 1024;
 /** A script is stopped at a tick if fewer than this many bytes are available to it. */
-const tickRoomBytes = 16 * 1024;
+const tickHeadroomBytes = 16 * 1024;
 
 /**
  * `flat` flattens a string by reading a character, and stores that character here. The optimizer
@@ -46,15 +46,15 @@ export class Heap {
   /**
    * Large hash parts that tables have outgrown, emptied for reuse (`table.ts`). Keyed by length.
    */
-  readonly outgrown = new Map<number, LuaValue[]>();
+  readonly nodePool = new Map<number, LuaValue[]>();
   /**
    * Keeps alive one instance of each class whose objects last only for a library call. Otherwise
    * each full garbage collection would discard V8's hidden class for it, and all optimized code
    * that depends on that hidden class.
    */
-  readonly specimens: object[] = [];
+  readonly pinnedInstances: object[] = [];
   /** The remaining allowance. The initial value is enough for the libraries. */
-  #spare = firstBytes;
+  #remaining = initialAllowanceBytes;
   #allocated = 0;
   #lastAddress = 0;
   readonly #allowance: Allowance;
@@ -71,8 +71,8 @@ export class Heap {
   /** Counts bytes that are about to be allocated. Stops the script if there is no room. */
   charge(bytes: number): void {
     this.#allocated += bytes;
-    this.#spare -= bytes;
-    if (this.#spare < 0) this.#refill(bytes);
+    this.#remaining -= bytes;
+    if (this.#remaining < 0) this.#refill(bytes);
   }
 
   /** As `charge`, for a string. */
@@ -89,14 +89,14 @@ export class Heap {
 
   /** As `charge`, for working memory that `collectgarbage('count')` does not report. */
   reserve(bytes: number): void {
-    this.#spare -= bytes;
-    if (this.#spare < 0) this.#refill(bytes);
+    this.#remaining -= bytes;
+    if (this.#remaining < 0) this.#refill(bytes);
   }
 
   /** Called whenever a script has used up its budget of steps. */
   chargeTick(): void {
-    this.#spare -= tickBytes;
-    if (this.#spare < 0) this.#refill(tickRoomBytes);
+    this.#remaining -= tickBytes;
+    if (this.#remaining < 0) this.#refill(tickHeadroomBytes);
   }
 
   /** Returns the object's pseudo-address, a serial number that is assigned on first use. */
@@ -107,7 +107,7 @@ export class Heap {
 
   #refill(bytes: number): void {
     const allowance = this.#allowance(bytes);
-    this.#spare = Math.max(0, allowance - bytes);
+    this.#remaining = Math.max(0, allowance - bytes);
     if (allowance < bytes) throw new Stop('memory');
   }
 }

@@ -5,7 +5,7 @@
  */
 import { LuaError } from './error.ts';
 import type { Heap } from './heap.ts';
-import { textNumber } from './number-text.ts';
+import { parseNumber } from './number-text.ts';
 import { TextBuilder } from './text-builder.ts';
 
 export const tokens = {
@@ -99,19 +99,19 @@ export class Lexer {
   }
 
   /** Throws an error that quotes nothing. */
-  failWithout(message: string): never {
+  failWithoutToken(message: string): never {
     throw new LuaError(`${this.source}:${this.line}: ${message}`, 0);
   }
 
   #failAt(message: string, token: string): never {
     // In PUC Lua this character is token 0, which means "no token".
-    if (token === '\0') return this.failWithout(message);
+    if (token === '\0') return this.failWithoutToken(message);
     const quoted =
       token === tokens.name || token === tokens.string || token === tokens.number
         ? this.#spelling
         : tokenText(token);
     // As in C, the quoted string ends at a zero byte.
-    return this.failWithout(`${message} near '${quoted.split('\0', 1)[0]}'`);
+    return this.failWithoutToken(`${message} near '${quoted.split('\0', 1)[0]}'`);
   }
 
   #match(pattern: RegExp): string {
@@ -174,7 +174,7 @@ export class Lexer {
   #number(): string {
     const found = this.#match(numeral);
     this.#spelling = found;
-    const value = textNumber(found);
+    const value = parseNumber(found);
     if (value === undefined) return this.#failAt('malformed number', tokens.number);
     this.value = value;
     return tokens.number;

@@ -9,12 +9,12 @@ import { pending, type State, tail } from './state.ts';
 import { Stop } from './stop.ts';
 import { LuaTable } from './table.ts';
 import {
+  allResults,
+  emptyResults,
   first,
   isTrue,
   LuaFunction,
   type LuaValue,
-  many,
-  nothing,
   type Results,
   type Run,
 } from './value.ts';
@@ -30,7 +30,7 @@ export interface Linkage {
   readonly W: typeof tail;
   readonly Z: readonly LuaValue[];
   readonly one: typeof first;
-  readonly all: typeof many;
+  readonly all: typeof allResults;
   /** The first result of a call, as a boolean. */
   readonly yes: (results: Results) => boolean;
   readonly floor: (value: number) => number;
@@ -45,7 +45,7 @@ export interface Linkage {
   readonly tick: () => void;
   /** Called when a script in plain mode exceeds the stack limit. */
   readonly deep: () => never;
-  readonly seek: (table: LuaTable, place: number, key: LuaValue) => number;
+  readonly seek: (table: LuaTable, position: number, key: LuaValue) => number;
   readonly next: LuaFunction;
   readonly inext: LuaFunction;
 }
@@ -53,7 +53,7 @@ export interface Linkage {
 const loopParts = ['initial value', 'limit', 'step'] as const;
 
 /** Records the site in a Lua error that leaves a function. Other exceptions are unchanged. */
-export function passing(thrown: unknown, source: string, site: Site): unknown {
+export function recordUnwind(thrown: unknown, source: string, site: Site): unknown {
   if (thrown instanceof LuaError) thrown.pass(source, site);
   return thrown;
 }
@@ -81,9 +81,9 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
     B: LuaTable,
     Q: pending,
     W: tail,
-    Z: nothing(),
+    Z: emptyResults(),
     one: first,
-    all: many,
+    all: allResults,
     yes: (results) => isTrue(first(results)),
     floor: Math.floor,
     pow: power,
@@ -102,7 +102,7 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
     count: (value, which) => {
       const number = toNumber(value);
       if (number !== undefined) return number;
-      throw LuaError.inRun(`'for' ${loopParts[which]} must be a number`);
+      throw LuaError.runtime(`'for' ${loopParts[which]} must be a number`);
     },
     tick,
     deep: () => {
@@ -116,12 +116,12 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
 
 /**
  * Returns the table position of the next entry in a loop over `next`, or -1 at the end. `key` is
- * the previous key, and `place` is the position after it. If a change to the table has moved that
+ * the previous key, and `position` is the one after it. If a change to the table has moved that
  * key, it is looked up again.
  */
-function seek(table: LuaTable, place: number, key: LuaValue): number {
-  const isThere = place === 0 ? key === undefined : table.keyAt(place - 1) === key;
-  const from = isThere ? place : table.after(key);
+function seek(table: LuaTable, position: number, key: LuaValue): number {
+  const isKeyUnmoved = position === 0 ? key === undefined : table.keyAt(position - 1) === key;
+  const from = isKeyUnmoved ? position : table.positionAfter(key);
   if (from < 0) throw new LuaError("invalid key to 'next'", 0);
   return table.seek(from);
 }

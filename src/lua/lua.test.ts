@@ -212,7 +212,7 @@ test('a script can be paused at any loop or call, resumed, and discarded', () =>
         false,
         program,
       );
-    lua.machine.forget();
+    lua.machine.discard();
     lua.call(lua.functionOf(lua.compile('return 42', '=test')), []);
     assert.equal(lua.machine.results, 42);
   }
@@ -267,10 +267,10 @@ test('a script that is killed at a pause reports its line', () => {
 
 test('a plain script that takes too long is stopped, whatever it catches', () => {
   const program = 'while true do pcall(function() while true do end end) end';
-  assert.equal(print(program, 'test.lua', { isOver: () => true }).stopped, 'time');
+  assert.equal(print(program, 'test.lua', { shouldStop: () => true }).stopped, 'time');
 });
 
-test('large tables hold what they are given, whichever part grows', () => {
+test('large tables keep their entries when the array or hash part grows', () => {
   const program = `
     local function filled(first, last, step)
       local t = {}
@@ -301,7 +301,7 @@ test('large tables hold what they are given, whichever part grows', () => {
   }
 });
 
-test('a script that is paused again and again computes the same', () => {
+test('repeated pausing does not change the result of a script', () => {
   const program = `
     local function fib(n) if n < 2 then return n end return fib(n - 1) + fib(n - 2) end
     local t = {}
@@ -317,7 +317,7 @@ test('a script that is paused again and again computes the same', () => {
 });
 
 test('a script that fills memory is stopped long before it runs out', () => {
-  const hungry = [
+  const memoryHogs = [
     'local t = {} while true do t[#t + 1] = {} end',
     'local t = {} for i = 1, 1e9 do t[i] = i end',
     'local s = "x" while true do s = s .. s end',
@@ -326,7 +326,7 @@ test('a script that fills memory is stopped long before it runs out', () => {
     'local t = {} for i = 1, 1e9 do t[i] = function() return i end end',
     'pcall(string.rep, "abc", 5e8) pcall(string.rep, "abc", 5e8)',
   ];
-  for (const program of hungry) {
+  for (const program of memoryHogs) {
     for (const canPause of [false, true]) {
       let left = 50_000_000;
       const allowance = (): number => {
@@ -339,7 +339,7 @@ test('a script that fills memory is stopped long before it runs out', () => {
   }
 });
 
-test('joined strings are counted where the engine copies them', () => {
+test('concatenated strings are charged when the engine flattens them', () => {
   for (const length of [500_000, 2_000_000]) {
     const program = `
       local a, t = ("x"):rep(${length}), {}

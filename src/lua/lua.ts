@@ -13,14 +13,14 @@ import type { Library } from './library/arguments.ts';
 import { baseLibrary, inext, next } from './library/base.ts';
 import { bitLibrary } from './library/bit.ts';
 import { coroutineLibrary } from './library/coroutine.ts';
-import { type JsonSettings, jsonSpecimens, jsonTable } from './library/json.ts';
+import { type JsonSettings, jsonPinnedInstances, jsonTable } from './library/json.ts';
 import { mathLibrary, type Random } from './library/math.ts';
 import { messagePackLibrary } from './library/message-pack.ts';
 import { stringLibrary } from './library/string.ts';
 import { structLibrary } from './library/struct.ts';
 import { tableLibrary } from './library/table.ts';
 import { linkageOf } from './linkage.ts';
-import { budgetMax, driven, Machine } from './machine.ts';
+import { budgetMax, Machine, runToCompletion } from './machine.ts';
 import { Operators, power } from './operators.ts';
 import { RecordBuilder } from './record.ts';
 import type { State } from './state.ts';
@@ -36,7 +36,7 @@ export interface LuaOptions {
   readonly listener?: LineListener;
   readonly allowance: Allowance;
   /** Polled while a script that cannot pause is running. Returns true to stop the script. */
-  readonly isOver: () => boolean;
+  readonly shouldStop: () => boolean;
   readonly json: JsonSettings;
   readonly random: Random;
   /** Maps an error to the value that `pcall` returns for it. */
@@ -53,7 +53,7 @@ export class Lua {
   readonly #state: State;
   readonly #compiler: Compiler;
 
-  constructor({ canPause, allowance, isOver, json, caught, listener, random }: LuaOptions) {
+  constructor({ canPause, allowance, shouldStop, json, caught, listener, random }: LuaOptions) {
     this.#canPause = canPause;
     this.heap = new Heap(allowance);
     const { heap } = this;
@@ -73,7 +73,7 @@ export class Lua {
     const { globals } = this;
     const tick = (): void => {
       heap.chargeTick();
-      if (isOver()) throw new Stop('time');
+      if (shouldStop()) throw new Stop('time');
       state.budget = budgetMax;
     };
     const linkage = linkageOf({ state, operators, power, tick, next, inext });
@@ -97,13 +97,13 @@ export class Lua {
     const math = this.addLibrary('math', mathLibrary(random));
     math.set('pi', Math.PI);
     math.set('huge', Infinity);
-    this.#addPacking(json);
+    this.#addRedisLibraries(json);
   }
 
   /** The libraries that Redis adds to Lua's own. */
-  #addPacking(json: JsonSettings): void {
+  #addRedisLibraries(json: JsonSettings): void {
     const { heap } = this;
-    heap.specimens.push(new RecordBuilder(heap), ...jsonSpecimens(json, heap));
+    heap.pinnedInstances.push(new RecordBuilder(heap), ...jsonPinnedInstances(json, heap));
     this.globals.set('cjson', jsonTable(json, heap));
     const cmsgpack = this.addLibrary('cmsgpack', messagePackLibrary(heap));
     cmsgpack.set('_NAME', 'cmsgpack');
@@ -122,7 +122,7 @@ export class Lua {
 
   #add(table: LuaTable, library: Library): void {
     for (const [name, value] of Object.entries(library)) {
-      table.set(name, this.#canPause ? value : driven(value));
+      table.set(name, this.#canPause ? value : runToCompletion(value));
     }
   }
 

@@ -60,9 +60,10 @@ export class Machine {
 
   /**
    * Runs the function that `begin` called. Returns true when it finishes, or throws its error. Each
-   * time the budget is used up it calls `isOver`, and if that is true it pauses and returns false.
+   * time the budget is used up it calls `shouldStop`, and if that is true it pauses and returns
+   * false.
    */
-  run(isOver: () => boolean): boolean {
+  run(shouldStop: () => boolean): boolean {
     const state = this.#state;
     let { frames } = this.#thread;
     let steps = frames[frames.length - 1];
@@ -108,7 +109,7 @@ export class Machine {
       } else if (value === undefined) {
         input = undefined;
         state.heap.chargeTick();
-        if (isOver()) {
+        if (shouldStop()) {
           this.#input = undefined;
           return false;
         }
@@ -119,7 +120,7 @@ export class Machine {
         steps = frames[frames.length - 1];
       } else {
         input = undefined;
-        if (frames.length >= framesMax) error = LuaError.inRun('stack overflow');
+        if (frames.length >= framesMax) error = LuaError.runtime('stack overflow');
         else {
           steps = value as Steps;
           frames.push(steps);
@@ -134,7 +135,7 @@ export class Machine {
   }
 
   /** Runs `work`, which may call other Lua functions, and preserves the paused script. */
-  aside(work: () => void): void {
+  runIsolated(work: () => void): void {
     const thread = this.#thread;
     const input = this.#input;
     try {
@@ -155,10 +156,10 @@ export class Machine {
     } catch (thrown) {
       assert(thrown === error, 'lua: an error leaves the function that it ends');
     }
-    this.forget();
+    this.discard();
   }
 
-  forget(): void {
+  discard(): void {
     this.#thread = new Thread(undefined);
     this.#input = undefined;
   }
@@ -189,13 +190,13 @@ export class Machine {
     if (body === undefined) return values;
     to.body = undefined;
     const called = body;
-    to.frames.push(starting(called, values));
+    to.frames.push(coroutineEntry(called, values));
     return undefined;
   }
 }
 
 /** The first frame of a coroutine. It is needed because the body may not be a generator. */
-function* starting(body: LuaFunction, args: readonly LuaValue[]): Steps {
+function* coroutineEntry(body: LuaFunction, args: readonly LuaValue[]): Steps {
   const results = body.run(...args);
   return body.suspends ? ((yield results) as Results) : (results as Results);
 }
@@ -204,7 +205,7 @@ function* starting(body: LuaFunction, args: readonly LuaValue[]): Steps {
  * Wraps a library function that can suspend, for use by scripts that cannot pause. The wrapper runs
  * the function's generator to completion in one call.
  */
-export function driven(called: LuaFunction): LuaFunction {
+export function runToCompletion(called: LuaFunction): LuaFunction {
   if (!called.suspends) return called;
   const run = (...args: LuaValue[]): Results => {
     const steps = called.run(...args) as Steps;
@@ -220,7 +221,7 @@ export function driven(called: LuaFunction): LuaFunction {
 /** Returns the Lua value of a caught error. Rethrows anything that is not a Lua error. */
 export function errorValue(thrown: unknown, heap: Heap): LuaValue {
   if (!(thrown instanceof LuaError)) throw thrown;
-  const { value } = thrown.settle();
+  const { value } = thrown.finalize();
   // The position was concatenated with a string of any length, so count and flatten the result.
   return typeof value === 'string' ? heap.flatten(value) : value;
 }

@@ -5,7 +5,7 @@ import { Prng } from '../base/prng.ts';
 import { Heap } from './heap.ts';
 import { JsonSettings } from './library/json.ts';
 import { JsonReader } from './library/json-reader.ts';
-import { numberText, textNumber } from './number-text.ts';
+import { numberText, parseNumber } from './number-text.ts';
 
 test('the fast conversions of numbers agree with the exact ones', () => {
   const random = new Prng(1);
@@ -22,7 +22,7 @@ test('the fast conversions of numbers agree with the exact ones', () => {
     );
     assert.equal(numberText(value), formatGeneral(value, 14, false));
     for (const text of [`${-value}`, numberText(value)]) {
-      assert.equal(textNumber(text), Number(text));
+      assert.equal(parseNumber(text), Number(text));
       assert.equal(new JsonReader(` ${text}\n`, new JsonSettings(), heap).read(), Number(text));
     }
   }

@@ -98,7 +98,7 @@ const hexText =
 const wordText = /^[ \t\n\v\f\r]*([+-]?)(?:(inf(?:inity)?)|nan(?:\([\w]*\))?)[ \t\n\v\f\r]*$/i;
 
 /** Parses a number, or returns undefined. As in C, the string ends at a zero byte. */
-export function textNumber(text: string): number | undefined {
+export function parseNumber(text: string): number | undefined {
   const short = shortDecimal(text, 0, text.length);
   if (!Number.isNaN(short)) return short;
   const zeroAt = text.indexOf('\0');

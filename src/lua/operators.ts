@@ -8,7 +8,7 @@
  */
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
-import { numberText, textNumber } from './number-text.ts';
+import { numberText, parseNumber } from './number-text.ts';
 import { pending, type State } from './state.ts';
 import { hashOfString, LuaTable } from './table.ts';
 import { typeName } from './type-name.ts';
@@ -42,7 +42,7 @@ function metaEvent(meta: LuaTable | undefined, event: string): LuaValue {
 
 export function toNumber(value: LuaValue): number | undefined {
   if (typeof value === 'number') return value;
-  return typeof value === 'string' ? textNumber(value) : undefined;
+  return typeof value === 'string' ? parseNumber(value) : undefined;
 }
 
 /** C's pow: 1 to the power of anything is 1, and so is -1 to an infinite one. */
@@ -146,7 +146,7 @@ export class Operators {
       if (handler instanceof LuaFunction) return this.invoke(handler, at, key);
       at = handler;
     }
-    throw LuaError.inRun('loop in gettable');
+    throw LuaError.runtime('loop in gettable');
   }
 
   /** Assigns `object[key]`. Returns `pending` if a metamethod still has to run. */
@@ -170,7 +170,7 @@ export class Operators {
     for (let i = 0; i < chainMax; i++) {
       let handler: LuaValue;
       if (at instanceof LuaTable) {
-        if (at.isReadOnly) throw LuaError.inRun('Attempt to modify a readonly table');
+        if (at.isReadOnly) throw LuaError.runtime('Attempt to modify a readonly table');
         handler = at.get(key) === undefined ? metaEvent(at.meta, '__newindex') : undefined;
         // A nil or NaN key is an error even if there is a `__newindex` handler.
         if (handler === undefined || key === undefined || Number.isNaN(key)) {
@@ -184,7 +184,7 @@ export class Operators {
       if (handler instanceof LuaFunction) return this.invoke(handler, at, key, value);
       at = handler;
     }
-    throw LuaError.inRun('loop in settable');
+    throw LuaError.runtime('loop in settable');
   }
 
   arithmetic(event: Arithmetic, a: LuaValue, b: LuaValue): LuaValue {
@@ -293,7 +293,7 @@ function failToCompare(a: LuaValue, b: LuaValue): never {
   const right = typeName(b);
   // PUC Lua compares only the third letter of the type names, so its message calls a string and a
   // thread "two string values".
-  throw LuaError.inRun(
+  throw LuaError.runtime(
     left[2] === right[2]
       ? `attempt to compare two ${left} values`
       : `attempt to compare ${left} with ${right}`,

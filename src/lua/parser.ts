@@ -36,7 +36,7 @@ class Parser extends ExpressionParser {
       parameters: [],
       isVariadic: true,
       arg: undefined,
-      usesDots: true,
+      usesVarargs: true,
       block: [],
       line: 0,
       endLine: 0,
@@ -191,7 +191,7 @@ class Parser extends ExpressionParser {
   #loopBody(variables: readonly Variable[], line: number): Block {
     this.expect('do');
     const block = this.scopes.block(() => {
-      this.scopes.show(variables);
+      this.scopes.activate(variables);
       return this.#block();
     });
     this.match('end', 'for', line);
@@ -216,7 +216,7 @@ class Parser extends ExpressionParser {
 
   #localFunction(): Statement {
     const variable = this.scopes.create(this.name(), 0);
-    this.scopes.show([variable]);
+    this.scopes.activate([variable]);
     return { is: 'declare-function', variable, body: this.body(false, this.lexer.line) };
   }
 
@@ -226,7 +226,7 @@ class Parser extends ExpressionParser {
     do variables.push(scopes.create(this.name(), variables.length));
     while (this.test(','));
     const values = this.test('=') ? this.expressions() : [];
-    scopes.show(variables);
+    scopes.activate(variables);
     return { is: 'declare', variables, values, line: this.lexer.lastLine };
   }
 
@@ -250,7 +250,7 @@ class Parser extends ExpressionParser {
             ? 'main function'
             : `function at line ${this.scopes.body.line}`;
         const max = targetsMax - this.depth;
-        lexer.failWithout(`${owner} has more than ${max} variables in assignment`);
+        lexer.failWithoutToken(`${owner} has more than ${max} variables in assignment`);
       }
       targets.push(this.#target(next));
     }

@@ -8,8 +8,8 @@ import type { LuaValue } from './value.ts';
 
 function entriesOf(table: LuaTable): LuaValue[] {
   const entries: LuaValue[] = [];
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-    entries.push(place, table.keyAt(place), table.valueAt(place));
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+    entries.push(position, table.keyAt(position), table.valueAt(position));
   }
   return entries;
 }

@@ -22,7 +22,7 @@ class FunctionScope {
   }
 }
 
-export interface Found {
+export interface ResolvedVariable {
   readonly variable: Variable;
   readonly isUpvalue: boolean;
 }
@@ -55,7 +55,7 @@ export class Scopes {
   }
 
   /**
-   * Creates a variable that is not in scope until `show` is called. `pending` is the number of
+   * Creates a variable that is not in scope until `activate` is called. `pending` is the number of
    * earlier variables in the same declaration, which are not in scope yet either.
    */
   create(name: string, pending: number): Variable {
@@ -71,7 +71,7 @@ export class Scopes {
     };
   }
 
-  show(variables: readonly Variable[]): void {
+  activate(variables: readonly Variable[]): void {
     this.#scope.visible.push(...variables);
   }
 
@@ -100,7 +100,7 @@ export class Scopes {
   }
 
   /** Resolves a name in the current scope. Returns undefined for a global. */
-  find(name: string): Found | undefined {
+  find(name: string): ResolvedVariable | undefined {
     for (let scope = this.#current; scope !== undefined; scope = scope.outer) {
       const variable = scope.visible.findLast((candidate) => candidate.name === name);
       if (variable === undefined) continue;
@@ -124,6 +124,6 @@ export class Scopes {
   #limit(count: number, max: number, what: string, body: FunctionBody = this.body): void {
     if (count <= max) return;
     const owner = body.line === 0 ? 'main function' : `function at line ${body.line}`;
-    this.#lexer.failWithout(`${owner} has more than ${max} ${what}`);
+    this.#lexer.failWithoutToken(`${owner} has more than ${max} ${what}`);
   }
 }

@@ -6,9 +6,9 @@
  * - `memory`: the script exceeded its memory allowance.
  */
 export class Stop {
-  readonly why: 'time' | 'depth' | 'coroutine' | 'memory';
+  readonly reason: 'time' | 'depth' | 'coroutine' | 'memory';
 
-  constructor(why: Stop['why']) {
-    this.why = why;
+  constructor(reason: Stop['reason']) {
+    this.reason = reason;
   }
 }

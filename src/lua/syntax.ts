@@ -29,7 +29,7 @@ export interface FunctionBody {
   readonly isVariadic: boolean;
   /** The implicit `arg` of a vararg function. It holds the extra arguments unless `...` is used. */
   readonly arg: Variable | undefined;
-  usesDots: boolean;
+  usesVarargs: boolean;
   block: Block;
   readonly line: number;
   /** The line of its last token, which is also that of the implicit return. */
@@ -56,7 +56,7 @@ export type Expression =
   | UnaryExpression
   | TableExpression
   /** A value that the code generator (`function-writer.ts`) has put into a temporary variable. */
-  | { readonly is: 'held'; readonly code: string; readonly origin: Expression };
+  | { readonly is: 'temporary'; readonly code: string; readonly origin: Expression };
 
 export interface IndexExpression {
   readonly is: 'index';

@@ -38,7 +38,7 @@ for (let i = 1; i <= 6; i++) emptyNodes.push([...emptyNodes[i - 1], ...emptyNode
  * Outgrown hash parts in this range of lengths are kept for reuse, 8 MiB at most. V8 allocates
  * fresh memory for each array of this size, and the first write to such memory is slow.
  */
-const keptLengths = [2 ** 14, 2 ** 19] as const;
+const pooledLengths = [2 ** 14, 2 ** 19] as const;
 
 /** Filler for gaps in an array part. */
 const blank: readonly undefined[] = Array.from({ length: 4096 }, () => undefined);
@@ -73,7 +73,7 @@ export interface Layout {
   readonly nodes: readonly LuaValue[];
   readonly free: number;
   /** The node of each key, or -1 if it has none. */
-  readonly places: readonly number[];
+  readonly nodeOffsets: readonly number[];
 }
 
 export class LuaTable implements LuaObject {
@@ -110,11 +110,11 @@ export class LuaTable implements LuaObject {
    * must be those that the layout was made for. The caller counts the memory of the nodes.
    */
   static ofLayout(heap: Heap, layout: Layout, fields: readonly LuaValue[]): LuaTable {
-    const { free, places } = layout;
+    const { free, nodeOffsets } = layout;
     const table = new LuaTable(heap, 0, 0);
     const nodes = layout.nodes.slice();
-    for (let i = 0; i < places.length; i++) {
-      if (places[i] >= 0) nodes[places[i] + 1] = fields[2 * i + 1];
+    for (let i = 0; i < nodeOffsets.length; i++) {
+      if (nodeOffsets[i] >= 0) nodes[nodeOffsets[i] + 1] = fields[2 * i + 1];
     }
     table.#nodes = nodes;
     table.#mask = (nodes.length / width - 1) | 0;
@@ -127,7 +127,9 @@ export class LuaTable implements LuaObject {
     return {
       nodes: this.#nodes.map((value, i) => (i % width === 1 ? undefined : value)),
       free: this.#free,
-      places: keys.map((key) => this.#find(key, this.#placeOf(key, hashOf(key, this.#heap)))),
+      nodeOffsets: keys.map((key) =>
+        this.#find(key, this.#mainPosition(key, hashOf(key, this.#heap))),
+      ),
     };
   }
 
@@ -139,7 +141,7 @@ export class LuaTable implements LuaObject {
     if (typeof key === 'string') return this.getString(key, hashOfString(key));
     if (typeof key === 'number') return this.getNumber(key);
     if (key === undefined || this.#nodes === noNodes) return undefined;
-    const at = this.#find(key, this.#placeOf(key, hashOf(key, this.#heap)));
+    const at = this.#find(key, this.#mainPosition(key, hashOf(key, this.#heap)));
     return at < 0 ? undefined : this.#nodes[at + 1];
   }
 
@@ -159,14 +161,14 @@ export class LuaTable implements LuaObject {
     const index = key - 1;
     if (index >= 0 && index < array.length && (index | 0) === index) return array[index];
     if (this.#nodes === noNodes) return undefined;
-    const at = this.#find(key, this.#placeOf(key, hashOfNumber(key)));
+    const at = this.#find(key, this.#mainPosition(key, hashOfNumber(key)));
     return at < 0 ? undefined : this.#nodes[at + 1];
   }
 
   /** Sets a value without metamethods. Throws if the key is nil or NaN. */
   set(key: LuaValue, value: LuaValue): void {
     if (typeof key === 'number') this.setNumber(key, value);
-    else if (key === undefined) throw LuaError.inRun('table index is nil');
+    else if (key === undefined) throw LuaError.runtime('table index is nil');
     else this.#setHashed(key, hashOf(key, this.#heap), value);
   }
 
@@ -183,7 +185,7 @@ export class LuaTable implements LuaObject {
       else this.#extend(index, value);
       return;
     }
-    if (Number.isNaN(key)) throw LuaError.inRun('table index is NaN');
+    if (Number.isNaN(key)) throw LuaError.runtime('table index is NaN');
     this.#setHashed(key, hashOfNumber(key), value);
   }
 
@@ -220,41 +222,41 @@ export class LuaTable implements LuaObject {
       }
       return low;
     }
-    return this.#nodes === noNodes ? size : this.#borderBeyond(size);
+    return this.#nodes === noNodes ? size : this.#unboundSearch(size);
   }
 
   /**
    * Returns the position after `key`, from which `seek` continues: 0 for nil, or -1 if the key is
    * not in the table.
    */
-  after(key: LuaValue): number {
+  positionAfter(key: LuaValue): number {
     if (key === undefined) return 0;
     const size = this.#size;
     if (typeof key === 'number' && key > 0 && key <= size && (key | 0) === key) return key;
-    const at = this.#find(key, this.#placeOf(key, hashOf(key, this.#heap)));
+    const at = this.#find(key, this.#mainPosition(key, hashOf(key, this.#heap)));
     return at < 0 ? none : size + at / width + 1;
   }
 
-  /** Returns the first position from `place` on that holds a value, or -1. */
-  seek(place: number): number {
+  /** Returns the first position from `position` on that holds a value, or -1. */
+  seek(position: number): number {
     const array = this.#array;
     const size = this.#size;
-    for (let at = place; at < array.length; at++) if (array[at] !== undefined) return at;
+    for (let at = position; at < array.length; at++) if (array[at] !== undefined) return at;
     const nodes = this.#nodes;
-    for (let node = Math.max(0, place - size) * width; node < nodes.length; node += width) {
+    for (let node = Math.max(0, position - size) * width; node < nodes.length; node += width) {
       if (nodes[node + 1] !== undefined) return size + node / width;
     }
     return none;
   }
 
-  keyAt(place: number): LuaValue {
+  keyAt(position: number): LuaValue {
     const size = this.#size;
-    return place < size ? place + 1 : this.#nodes[(place - size) * width];
+    return position < size ? position + 1 : this.#nodes[(position - size) * width];
   }
 
-  valueAt(place: number): LuaValue {
+  valueAt(position: number): LuaValue {
     const size = this.#size;
-    return place < size ? this.#array[place] : this.#nodes[(place - size) * width + 1];
+    return position < size ? this.#array[position] : this.#nodes[(position - size) * width + 1];
   }
 
   /**
@@ -304,7 +306,7 @@ export class LuaTable implements LuaObject {
     if (index > array.length) {
       this.#hasHoles = true;
       if (index - array.length >= blank.length) {
-        this.#array = stretched(array, index + 1);
+        this.#array = padArray(array, index + 1);
         this.#array[index] = value;
         return;
       }
@@ -313,7 +315,7 @@ export class LuaTable implements LuaObject {
     array.push(value);
   }
 
-  #borderBeyond(size: number): number {
+  #unboundSearch(size: number): number {
     let low = size;
     let high = size + 1;
     while (this.getNumber(high) !== undefined) {
@@ -337,14 +339,14 @@ export class LuaTable implements LuaObject {
   }
 
   /** Returns the main position of a key. */
-  #placeOf(key: LuaValue, hash: number): number {
+  #mainPosition(key: LuaValue, hash: number): number {
     if (typeof key === 'string' || typeof key === 'boolean') return (hash & this.#mask) * width;
     return key === 0 ? 0 : (hash % (this.#mask | 1)) * width;
   }
 
-  #find(key: LuaValue, place: number): number {
+  #find(key: LuaValue, position: number): number {
     const nodes = this.#nodes;
-    let at = place;
+    let at = position;
     do {
       if (nodes[at] === key) return at;
       at = nodes[at + 2] as number;
@@ -354,7 +356,7 @@ export class LuaTable implements LuaObject {
 
   #setHashed(key: LuaValue, hash: number, value: LuaValue): void {
     const nodes = this.#nodes;
-    const main = this.#placeOf(key, hash);
+    const main = this.#mainPosition(key, hash);
     const at = this.#find(key, main);
     if (at >= 0) {
       nodes[at + 1] = value;
@@ -376,14 +378,14 @@ export class LuaTable implements LuaObject {
   /** Inserts a key whose main position `main` is occupied, using a free node. */
   #insert(main: number, free: number, { key, hash, value }: Entry): void {
     const nodes = this.#nodes;
-    const othersMain = this.#placeOf(nodes[main], nodes[main + 3] as number);
+    const colliderMain = this.#mainPosition(nodes[main], nodes[main + 3] as number);
     let at = free;
-    if (othersMain === main) {
+    if (colliderMain === main) {
       nodes[free + 2] = nodes[main + 2];
       nodes[main + 2] = free;
     } else {
       // The colliding node is not in its main position, so move it to the free node.
-      let before = othersMain;
+      let before = colliderMain;
       while (nodes[before + 2] !== main) before = nodes[before + 2] as number;
       nodes[before + 2] = free;
       for (let i = 0; i < width; i++) nodes[free + i] = nodes[main + i];
@@ -471,8 +473,8 @@ export class LuaTable implements LuaObject {
       if (typeof key === 'number') this.setNumber(key, old[at + 1]);
       else this.#setHashed(key, old[at + 3] as number, old[at + 1]);
     }
-    if (old.length >= keptLengths[0] && old.length <= keptLengths[1]) {
-      this.#heap.outgrown.set(old.length, emptied(old));
+    if (old.length >= pooledLengths[0] && old.length <= pooledLengths[1]) {
+      this.#heap.nodePool.set(old.length, clearNodes(old));
     }
   }
 
@@ -493,7 +495,7 @@ export class LuaTable implements LuaObject {
     const count = 1 << power;
     this.#heap.charge(count * objectBytes.node);
     this.#nodes =
-      power < emptyNodes.length ? emptyNodes[power].slice() : manyNodes(count, this.#heap);
+      power < emptyNodes.length ? emptyNodes[power].slice() : allocateLargeNodes(count, this.#heap);
     this.#mask = count - 1;
     this.#free = count * width;
   }
@@ -502,7 +504,7 @@ export class LuaTable implements LuaObject {
 /**
  * Pads the array to `length` in one step, because growing it gradually would copy it repeatedly.
  */
-function stretched(array: LuaValue[], length: number): LuaValue[] {
+function padArray(array: LuaValue[], length: number): LuaValue[] {
   const pieces: (readonly undefined[])[] = [];
   for (let left = length - array.length; left > 0; left -= blank.length) {
     pieces.push(left < blank.length ? blank.slice(0, left) : blank);
@@ -515,15 +517,15 @@ function stretched(array: LuaValue[], length: number): LuaValue[] {
  * template would cost twice as much as filling the array. An outgrown hash part is reused if
  * possible, because writing to new memory takes several times as long.
  */
-function manyNodes(count: number, { outgrown }: Heap): LuaValue[] {
+function allocateLargeNodes(count: number, { nodePool }: Heap): LuaValue[] {
   const length = count * width;
-  const kept = outgrown.get(length);
-  if (kept === undefined) return emptied(new Array<LuaValue>(length));
-  outgrown.delete(length);
+  const kept = nodePool.get(length);
+  if (kept === undefined) return clearNodes(new Array<LuaValue>(length));
+  nodePool.delete(length);
   return kept;
 }
 
-function emptied(nodes: LuaValue[]): LuaValue[] {
+function clearNodes(nodes: LuaValue[]): LuaValue[] {
   for (let at = 0; at < nodes.length; at += width) {
     nodes[at] = undefined;
     nodes[at + 1] = undefined;

@@ -6,16 +6,16 @@ import { JsonSettings } from './library/json.ts';
 import { Random } from './library/math.ts';
 import { Lua, type LuaOptions } from './lua.ts';
 import { Stop } from './stop.ts';
-import { nothing } from './value.ts';
+import { emptyResults } from './value.ts';
 
-const roomy = 2 ** 30;
+const largeAllowance = 2 ** 30;
 
 export function newLua(options: Partial<LuaOptions>): Lua {
   const json = new JsonSettings();
   return new Lua({
     canPause: false,
-    allowance: () => roomy,
-    isOver: () => false,
+    allowance: () => largeAllowance,
+    shouldStop: () => false,
     json,
     random: new Random(),
     caught: (error) => error,
@@ -26,7 +26,7 @@ export function newLua(options: Partial<LuaOptions>): Lua {
 export interface Printed {
   readonly output: string;
   /** Why a plain script did not run to its end. */
-  readonly stopped: Stop['why'] | undefined;
+  readonly stopped: Stop['reason'] | undefined;
 }
 
 /** `name` is the file name for messages. An uncaught error is printed too. */
@@ -35,14 +35,14 @@ export function print(text: string, name: string, options: Partial<LuaOptions>):
   const lines: string[] = [];
   const show = plain((...args) => {
     lines.push(args.map((value) => describe(value, lua.heap)).join('\t'));
-    return nothing();
+    return emptyResults();
   });
   lua.globals.set('print', show);
-  let stopped: Stop['why'] | undefined;
+  let stopped: Stop['reason'] | undefined;
   try {
     lua.call(lua.compileScript(text, `@${name}`, []), []);
   } catch (error) {
-    if (error instanceof Stop) stopped = error.why;
+    if (error instanceof Stop) stopped = error.reason;
     else if (error instanceof LuaError) lines.push(`error: ${describe(error.value, lua.heap)}`);
     else throw error;
   }

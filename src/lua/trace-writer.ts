@@ -10,7 +10,7 @@
 import type { FunctionBody, Variable } from './syntax.ts';
 import type { ChunkWriter } from './writer.ts';
 
-interface Visible {
+interface VisibleVariable {
   readonly name: string;
   readonly code: string;
 }
@@ -18,9 +18,9 @@ interface Visible {
 export class TraceWriter {
   readonly isOn: boolean;
   readonly #chunk: ChunkWriter;
-  readonly #visible: Visible[] = [];
+  readonly #visible: VisibleVariable[] = [];
   /** The kind of the last instruction. */
-  #latest: 'none' | 'nil' | 'other' = 'none';
+  #lastInstruction: 'none' | 'nil' | 'other' = 'none';
 
   constructor(chunk: ChunkWriter) {
     this.#chunk = chunk;
@@ -28,12 +28,12 @@ export class TraceWriter {
   }
 
   /** Brings the variables into scope from the next statement on. */
-  show(variables: readonly Variable[]): void {
+  activate(variables: readonly Variable[]): void {
     for (const { id, name } of variables) this.#visible.push({ name, code: `l${id}` });
   }
 
-  /** Like `show`, for the control variables of a loop. */
-  showHidden(names: Readonly<Record<string, string>>): void {
+  /** Like `activate`, for the control variables of a loop. */
+  activateHidden(names: Readonly<Record<string, string>>): void {
     for (const [name, code] of Object.entries(names)) this.#visible.push({ name, code });
   }
 
@@ -46,7 +46,7 @@ export class TraceWriter {
   }
 
   /** Generates code that reports the variables in scope. */
-  scope(visible: readonly Visible[] = this.#visible): string {
+  scope(visible: readonly VisibleVariable[] = this.#visible): string {
     if (!this.isOn) return '';
     const id = this.#chunk.scopes.push(visible.map(({ name }) => name)) - 1;
     return `G.sees(${id},()=>[${visible.map(({ code }) => code).join(',')}]);`;
@@ -54,25 +54,25 @@ export class TraceWriter {
 
   /** Generates the start of a statement. */
   statement(): string {
-    return this.scope() + this.arrives(false);
+    return this.scope() + this.setJumpFlag(false);
   }
 
   /** Generates the line event for an instruction on this line. */
   mark(line: number): string {
-    this.#latest = 'other';
+    this.#lastInstruction = 'other';
     return this.#chunk.mark(line, ';');
   }
 
   /** Records a statement for which Lua always emits an instruction. */
-  acts(): void {
-    this.#latest = 'other';
+  noteInstruction(): void {
+    this.#lastInstruction = 'other';
   }
 
   /** Generates the line event for variables that are declared as nil, unless Lua omits it. */
   nil(line: number): string {
-    const isLeftOut = this.#latest !== 'other';
-    if (this.#latest === 'other') this.#latest = 'nil';
-    return isLeftOut ? '' : this.#chunk.mark(line, ';');
+    const isOmitted = this.#lastInstruction !== 'other';
+    if (this.#lastInstruction === 'other') this.#lastInstruction = 'nil';
+    return isOmitted ? '' : this.#chunk.mark(line, ';');
   }
 
   /** Generates the line event for the jump at the end of a block, unless it is skipped (1). */
@@ -82,21 +82,21 @@ export class TraceWriter {
 
   /** Like `jump`, and records that the code after the block is reached by a jump. */
   leave(line: number): string {
-    return this.jump(line) + this.arrives(true);
+    return this.jump(line) + this.setJumpFlag(true);
   }
 
   /** Generates the line event for the test that starts another loop iteration. */
-  round(line: number): string {
-    return this.scope() + this.arrives(false) + this.mark(line);
+  loopTest(line: number): string {
+    return this.scope() + this.setJumpFlag(false) + this.mark(line);
   }
 
   /** Records whether the following code is reached by a jump. */
-  arrives(byJump: boolean): string {
+  setJumpFlag(byJump: boolean): string {
     return this.isOn ? `J=${byJump ? 1 : 0};` : '';
   }
 
   /** Generates code for a backward jump, which forces a line event at the next instruction. */
-  back(): string {
+  backEdge(): string {
     return this.isOn ? 'G.line=0;' : '';
   }
 

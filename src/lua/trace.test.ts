@@ -18,7 +18,7 @@ function traced<T>(text: string, look: (frame: Frame) => T): T[] {
   return seen;
 }
 
-test('a line begins with its first instruction, and behind each jump back', () => {
+test('a line event fires at the first instruction of a line and after each backward jump', () => {
   const text = `local function add(a, b)
   return a + b
 end
@@ -41,7 +41,7 @@ return sum`;
   assert.deepEqual(lines, [3, 4, ...round, ...round, 5, 10, 11, 11, 12, 14, 17]);
 });
 
-test('a function shows the variables that there are', () => {
+test('a frame lists the variables in scope', () => {
   const text = `local a, b = 1, 2
 do
   local a = 3

@@ -68,7 +68,7 @@ export const nullPointer: Userdata = new Userdata(true, undefined);
 const noResults: readonly LuaValue[] = Object.freeze([]);
 
 /** Returns the empty result list. */
-export function nothing(): readonly LuaValue[] {
+export function emptyResults(): readonly LuaValue[] {
   return noResults;
 }
 
@@ -78,7 +78,7 @@ export function first(results: Results): LuaValue {
 }
 
 /** All results of a call. */
-export function many(results: Results): readonly LuaValue[] {
+export function allResults(results: Results): readonly LuaValue[] {
   return Array.isArray(results) ? results : [results as LuaValue];
 }
 

@@ -49,8 +49,8 @@ export class ChunkWriter {
   }
 
   /** Generates a line event, at which the script may pause. Returns '' if it is not traced. */
-  mark(line: number, behind: ',' | ';'): string {
-    return this.traces ? `G.line===${line}||G.begins(${line})&&(yield)${behind}` : '';
+  mark(line: number, separator: ',' | ';'): string {
+    return this.traces ? `G.line===${line}||G.begins(${line})&&(yield)${separator}` : '';
   }
 
   /** The name of a constant in the code. */
@@ -131,16 +131,16 @@ function nameKey(name: Name | undefined): string {
 /** The temporary variables of one function, allocated like a stack. */
 export class Temporaries {
   #used = 0;
-  #most = 0;
+  #peak = 0;
 
   take(): string {
     this.#used++;
-    this.#most = Math.max(this.#most, this.#used);
+    this.#peak = Math.max(this.#peak, this.#used);
     return `t${this.#used}`;
   }
 
   /** Runs `write` and then releases the temporaries that it took. */
-  during(write: () => string): string {
+  scoped(write: () => string): string {
     const used = this.#used;
     const code = write();
     this.#used = used;
@@ -148,11 +148,11 @@ export class Temporaries {
   }
 
   /** The maximum number in use at once. */
-  get most(): number {
-    return this.#most;
+  get peak(): number {
+    return this.#peak;
   }
 
   declarations(): string {
-    return Array.from({ length: this.#most }, (_, i) => `,t${i + 1}`).join('');
+    return Array.from({ length: this.#peak }, (_, i) => `,t${i + 1}`).join('');
   }
 }

@@ -31,8 +31,8 @@ export function refusalOf(engine: Engine, session: Session, flags: number): stri
   const readRefusal = session.isPrimary ? undefined : role?.readRefusal;
   if ((flags & compatible) !== 0) return readRefusal;
   if ((flags & scriptFlags['no-writes']) === 0 && !session.isPrimary) {
-    const mayFill = (flags & scriptFlags['allow-oom']) !== 0;
-    if (!mayFill && engine.memoryLimit.keep() === 'full') return replyErrors.oom;
+    const allowsOom = (flags & scriptFlags['allow-oom']) !== 0;
+    if (!allowsOom && engine.memoryLimit.keep() === 'full') return replyErrors.oom;
     const refusal = writeRefusal ?? role?.writeRefusal;
     if (refusal !== undefined) return refusal;
   }

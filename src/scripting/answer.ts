@@ -12,17 +12,22 @@ import { textOfError } from './script-lua.ts';
 import { replyValue } from './value-reply.ts';
 
 /** `scriptResp` is the protocol version that the script selected with `redis.setresp`. */
-export function answer(engine: Engine, run: ScriptRun, value: LuaValue, scriptResp: 2 | 3): void {
+export function replyResult(
+  engine: Engine,
+  run: ScriptRun,
+  value: LuaValue,
+  scriptResp: 2 | 3,
+): void {
   const to = {
     reply: engine.replyOf(run.caller),
     scriptResp,
-    error: (text: string, isCounted: boolean): void => tell(engine, run, text, isCounted),
+    error: (text: string, isCounted: boolean): void => sendError(engine, run, text, isCounted),
   };
   replyValue(to, value);
 }
 
 /** Replies with a Lua error or an out-of-memory error. Rethrows any other exception. */
-export function answerFailure(engine: Engine, run: ScriptRun, lua: Lua, error: unknown): void {
+export function replyScriptFailure(engine: Engine, run: ScriptRun, lua: Lua, error: unknown): void {
   const { caller, name } = run;
   if (error instanceof Stop) {
     replyError(engine, caller, `ERR not enough memory script: ${name}`);
@@ -33,16 +38,16 @@ export function answerFailure(engine: Engine, run: ScriptRun, lua: Lua, error: u
   const text = textOfError(value);
   const shown = text instanceof LuaTable ? 'unknown error' : describe(text, lua.heap);
   const message = value === text ? `ERR ${shown}` : shown;
-  const place = source === undefined ? '' : ` script: ${name}, on @${source}:${line}.`;
+  const location = source === undefined ? '' : ` script: ${name}, on @${source}:${line}.`;
   const isCounted = value instanceof LuaTable && value.get('ignore_error_stats_update') === true;
-  tell(engine, run, message + place, isCounted);
+  sendError(engine, run, message + location, isCounted);
 }
 
 /**
  * Replies with an error. `isCounted` is true if the error came from a `redis.call`, in which case
  * the error statistics already include it.
  */
-function tell(engine: Engine, run: ScriptRun, text: string, isCounted: boolean): void {
+function sendError(engine: Engine, run: ScriptRun, text: string, isCounted: boolean): void {
   const { caller, command } = run;
   if (isCounted) engine.stats.commands.failed[command.id]++;
   else countError(engine, text, true);

@@ -15,7 +15,7 @@ import type { LuaValue } from '../lua/value.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
 import { ScriptRequest } from './request.ts';
-import { followers, type ScriptRun } from './run.ts';
+import { propagationTargets, type ScriptRun } from './run.ts';
 
 const carrier: Carrier = { ...noCarrier, remoteAddress: 'lua' };
 
@@ -24,7 +24,7 @@ const argumentTypeError = 'Lua redis lib command arguments must be strings or in
 /** These errors occur before a command is looked up, so the error statistics do not count them. */
 export const argumentErrors: ReadonlySet<string> = new Set([noArguments, argumentTypeError]);
 
-const crossed = 'Script attempted to access keys that do not hash to the same slot';
+const crossSlotError = 'Script attempted to access keys that do not hash to the same slot';
 
 const writeOrReplicateFlags = commandFlags.write | commandFlags.mayReplicate;
 
@@ -136,28 +136,28 @@ export class ScriptCalls {
   #redirection(run: ScriptRun, command: Command): string | undefined {
     const { cluster } = this.#engine;
     if (cluster === undefined || run.caller.isPrimary) return undefined;
-    const answer = cluster.redirect(this.session, command);
-    if (answer === undefined) {
+    const redirection = cluster.redirect(this.session, command);
+    if (redirection === undefined) {
       const slot = run.slot === undefined ? -1 : cluster.slotOf(command);
       if (slot < 0 || slot === run.slot) return undefined;
-      if (run.slot !== -1) return crossed;
+      if (run.slot !== -1) return crossSlotError;
       run.slot = slot;
       const { transaction } = run.caller;
       if (transaction !== undefined) transaction.slot = slot;
       return undefined;
     }
-    if (!answer.startsWith('CLUSTERDOWN The cluster is down')) {
+    if (!redirection.startsWith('CLUSTERDOWN The cluster is down')) {
       return 'Script attempted to access a non local key in a cluster node';
     }
-    return answer.includes('read')
+    return redirection.includes('read')
       ? 'Script attempted to execute a write command while the cluster is down and readonly'
       : 'Script attempted to execute a command while the cluster is down';
   }
 
-  #rejected(command: Command | undefined, why: string): void {
+  #rejected(command: Command | undefined, reason: string): void {
     const { stats } = this.#engine;
     if (command !== undefined) stats.commands.rejected[command.id]++;
-    countError(this.#engine, why.startsWith('-') ? why.slice(1) : `ERR ${why}`);
+    countError(this.#engine, reason.startsWith('-') ? reason.slice(1) : `ERR ${reason}`);
     // Mark the error as attributed, so it does not count against the script, which may succeed.
     stats.errorsAttributed = stats.errorReplies;
   }
@@ -165,9 +165,9 @@ export class ScriptCalls {
   #run(run: ScriptRun, command: Command): void {
     const engine = this.#engine;
     const { feed } = engine;
-    if (run.followers === followers.none) engine.feed = undefined;
-    else if (run.followers !== followers.all) {
-      engine.feed = feed?.part(run.followers === followers.log ? 'log' : 'replicas');
+    if (run.followers === propagationTargets.none) engine.feed = undefined;
+    else if (run.followers !== propagationTargets.all) {
+      engine.feed = feed?.part(run.followers === propagationTargets.log ? 'log' : 'replicas');
     }
     try {
       callInside(engine, this.session, command, this.#request);

@@ -12,7 +12,7 @@ import { LuaError } from '../lua/error.ts';
 import { type Args, plain } from '../lua/library/arguments.ts';
 import type { Lua } from '../lua/lua.ts';
 import { LuaTable } from '../lua/table.ts';
-import { LuaFunction, type LuaValue, nothing } from '../lua/value.ts';
+import { emptyResults, LuaFunction, type LuaValue } from '../lua/value.ts';
 import { errorTable } from './reply-value.ts';
 import { flagOf } from './shebang.ts';
 
@@ -79,7 +79,7 @@ export function registration(lua: Lua, library: () => FunctionLibrary | undefine
     if (!/^\w+$/.test(found.name)) raise(badName);
     if (target.functions.has(found.name)) raise('Function already exists in the library');
     target.functions.set(found.name, found);
-    return nothing();
+    return emptyResults();
   });
 }
 
@@ -106,9 +106,9 @@ function named(table: LuaValue, raise: Raise): LibraryFunction {
   let description: string | undefined;
   let run: LuaFunction | undefined;
   let flags = 0;
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-    const key = table.keyAt(place);
-    const value = table.valueAt(place);
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+    const key = table.keyAt(position);
+    const value = table.valueAt(position);
     if (typeof key !== 'string' && typeof key !== 'number') {
       return raise('named argument key given to redis.register_function is not a string');
     }

@@ -4,7 +4,8 @@ import type { DocsOf } from '../engine/command-doc.ts';
 import { countedKeys, noted } from '../engine/registry/key-specs.ts';
 import { callArguments, flushType } from './script-rows.ts';
 
-const worst = 'We cannot tell how the keys will be used so we assume the worst, RW and UPDATE';
+const unknownKeyUseNote =
+  'We cannot tell how the keys will be used so we assume the worst, RW and UPDATE';
 const changes = {
   categories: 'scripting',
   since: '7.0.0',
@@ -17,13 +18,13 @@ export const functionRows = {
     ...common,
     arity: -3,
     flags: 'noscript stale skip_monitor may_replicate no_mandatory_keys',
-    keys: [noted(countedKeys(2, 'RW access update'), worst)],
+    keys: [noted(countedKeys(2, 'RW access update'), unknownKeyUseNote)],
   },
   fcall_ro: {
     ...common,
     arity: -3,
     flags: 'readonly noscript stale skip_monitor no_mandatory_keys',
-    keys: [noted(countedKeys(2, 'RO access'), worst)],
+    keys: [noted(countedKeys(2, 'RO access'), unknownKeyUseNote)],
   },
   function: {
     arity: -2,

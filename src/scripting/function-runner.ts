@@ -22,7 +22,7 @@ import {
   registration,
 } from './function-library.ts';
 import { Functions } from './functions.ts';
-import { requireRoom, rethrowAsReply } from './memory-refusal.ts';
+import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { addConstants, guarded } from './redis-library.ts';
 import { newRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
@@ -37,7 +37,7 @@ export class FunctionRunner {
   functions = new Functions();
   readonly #engine: Engine;
   readonly #runner: ScriptRunner;
-  #made: { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } | undefined;
+  #runtime: { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } | undefined;
   /** The library that is being loaded. */
   #loading: FunctionLibrary | undefined;
   #libraryGlobals: LuaTable | undefined;
@@ -82,7 +82,7 @@ export class FunctionRunner {
 
   /** Returns an argument as a string. Fails unless all of the request's arguments fit the heap. */
   textOf(args: Args, index: number): string {
-    requireRoom(this.#runner.machine.allowance, args);
+    requireHeapSpace(this.#runner.machine.allowance, args);
     return args.longText(index);
   }
 
@@ -120,9 +120,9 @@ export class FunctionRunner {
     try {
       if (machine.begin(main, [])) return;
       if (machine.run(() => this.#runner.monotonicUs > endUs)) return;
-      machine.forget();
+      machine.discard();
     } catch (error) {
-      machine.forget();
+      machine.discard();
       if (error instanceof Stop) fail('ERR Error registering functions: not enough memory');
       if (!(error instanceof LuaError)) throw error;
       fail(`ERR Error registering functions: ${messageOf(error.value)}`);
@@ -153,7 +153,7 @@ export class FunctionRunner {
 
   /** Functions see the script globals through a separate read-only table. */
   get #lua(): { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } {
-    if (this.#made !== undefined) return this.#made;
+    if (this.#runtime !== undefined) return this.#runtime;
     const lua = this.#runner.newLua(true, new JsonSettings());
     const env = lua.newTable(0, 0);
     const meta = lua.newTable(0, 1);
@@ -173,8 +173,8 @@ export class FunctionRunner {
     globals.set('redis', shown);
     globals.set(valkeyTable, shown);
     this.#libraryGlobals = guarded(lua, globals);
-    this.#made = { lua, env, meta };
-    return this.#made;
+    this.#runtime = { lua, env, meta };
+    return this.#runtime;
   }
 }
 

@@ -29,18 +29,18 @@ export class Functions {
   /** Adds a library, replacing any of the same name. Changes nothing on error. */
   add(library: FunctionLibrary): void {
     const old = this.libraries.get(library.name);
-    const leaving = old === undefined ? [] : [old];
-    this.#checkNames(library, leaving);
-    for (const each of leaving) this.remove(each);
+    const removed = old === undefined ? [] : [old];
+    this.#checkNames(library, removed);
+    for (const each of removed) this.remove(each);
     this.#link(library);
   }
 
   /** Fails if a function name is already used by a library that is not being replaced. */
-  #checkNames(library: FunctionLibrary, leaving: readonly FunctionLibrary[]): void {
+  #checkNames(library: FunctionLibrary, removed: readonly FunctionLibrary[]): void {
     for (const name of library.functions.keys()) {
       const known = this.find(name);
       if (known === undefined) continue;
-      if (leaving.some(({ functions }) => functions.get(known.name) === known)) continue;
+      if (removed.some(({ functions }) => functions.get(known.name) === known)) continue;
       fail(`ERR Function ${name} already exists`);
     }
   }

@@ -18,7 +18,7 @@ const argumentBytes = 48;
 const checkedBytesMin = 256 * 1024;
 
 /** Refuses a request whose arguments would not fit the heap as strings. */
-export function requireRoom(allowance: Allowance, args: Args): void {
+export function requireHeapSpace(allowance: Allowance, args: Args): void {
   let bytes = 0;
   for (let i = 1; i < args.count; i++) bytes += args.length(i) + argumentBytes;
   if (bytes >= checkedBytesMin && allowance(bytes) < bytes) fail(noMemory);

@@ -7,13 +7,13 @@ import { redisVersion, starlingVersion } from '../engine/version.ts';
 import { LuaError } from '../lua/error.ts';
 import { type Args, type Library, large, plain } from '../lua/library/arguments.ts';
 import type { Lua } from '../lua/lua.ts';
-import { numberText, textNumber } from '../lua/number-text.ts';
+import { numberText, parseNumber } from '../lua/number-text.ts';
 import { LuaTable } from '../lua/table.ts';
-import { type LuaFunction, type LuaValue, nothing } from '../lua/value.ts';
+import { emptyResults, type LuaFunction, type LuaValue } from '../lua/value.ts';
 import { argumentErrors, type ScriptCalls } from './calls.ts';
 import { type Entry, type Journal, okEntry } from './journal.ts';
 import { errorTable, ReplyReader } from './reply-value.ts';
-import { followers, type ScriptRun } from './run.ts';
+import { propagationTargets, type ScriptRun } from './run.ts';
 
 /** What the library functions can access. */
 export interface ScriptHost {
@@ -105,18 +105,18 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
     set_repl: once(host, (args) => {
       if (args.length !== 1) raise('redis.set_repl() requires one argument.');
       const flags = Math.trunc(numberOf(args[0]));
-      if ((flags & ~followers.all) !== 0) {
+      if ((flags & ~propagationTargets.all) !== 0) {
         raise('Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.');
       }
       host.run.followers = flags;
       return undefined;
     }),
     acl_check_cmd: once(host, (args) => {
-      const may = host.calls.mayRun(host.run, args);
-      return typeof may === 'string' ? raise(may) : may;
+      const permission = host.calls.mayRun(host.run, args);
+      return typeof permission === 'string' ? raise(permission) : permission;
     }),
     breakpoint: plain(() => false),
-    debug: plain(() => nothing()),
+    debug: plain(() => emptyResults()),
     replicate_commands: plain(() => true),
   };
 }
@@ -129,15 +129,15 @@ export function addConstants(table: LuaTable): void {
   table.set('REDIS_VERSION', redisVersion);
   table.set('STARLING_VERSION', starlingVersion);
   table.set('REPL_NONE', 0);
-  table.set('REPL_AOF', followers.log);
-  table.set('REPL_SLAVE', followers.replicas);
-  table.set('REPL_REPLICA', followers.replicas);
-  table.set('REPL_ALL', followers.all);
+  table.set('REPL_AOF', propagationTargets.log);
+  table.set('REPL_SLAVE', propagationTargets.replicas);
+  table.set('REPL_REPLICA', propagationTargets.replicas);
+  table.set('REPL_ALL', propagationTargets.all);
 }
 
 function numberOf(value: LuaValue): number {
   if (typeof value === 'number') return value;
-  return (typeof value === 'string' ? textNumber(value) : undefined) ?? 0;
+  return (typeof value === 'string' ? parseNumber(value) : undefined) ?? 0;
 }
 
 function textOf(value: LuaValue): string | undefined {
@@ -151,7 +151,7 @@ function textOf(value: LuaValue): string | undefined {
 /** Implements `redis.call`, and `redis.pcall`, which returns errors instead of raising them. */
 function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: boolean): LuaValue {
   const { journal } = host;
-  const entry = journal.isReading ? journal.next() : answerOf(host, args);
+  const entry = journal.isReading ? journal.next() : executeCommand(host, args);
   if (!(entry instanceof Uint8Array)) {
     if (typeof entry !== 'object') return entry;
     if ('status' in entry) return reader.ok();
@@ -174,11 +174,11 @@ function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: 
 }
 
 /** Runs a command. Returns the reply's bytes, or the error if it was refused. */
-function answerOf({ calls, journal, run }: ScriptHost, args: Args): Entry {
-  const answer = calls.call(run, args);
-  if (typeof answer !== 'string') return answer;
-  const text = answer.startsWith('-') ? answer.slice(1) : `ERR ${answer}`;
-  const error = { error: text, isCounted: !argumentErrors.has(answer) };
+function executeCommand({ calls, journal, run }: ScriptHost, args: Args): Entry {
+  const reply = calls.call(run, args);
+  if (typeof reply !== 'string') return reply;
+  const text = reply.startsWith('-') ? reply.slice(1) : `ERR ${reply}`;
+  const error = { error: text, isCounted: !argumentErrors.has(reply) };
   if (journal.isWriting) journal.add(error);
   return error;
 }
@@ -206,7 +206,7 @@ function log(engine: Engine, lua: Lua, args: Args, raise: (text: string) => neve
 }
 
 function isNaNText(text: string): boolean {
-  return textNumber(text) === undefined;
+  return parseNumber(text) === undefined;
 }
 
 /** Makes the global variables read-only, and makes reading an undefined one an error. */
@@ -227,22 +227,22 @@ export function guarded(lua: Lua, table: LuaTable): LuaTable {
 
 const missing = plain((...args) => {
   if (args.length !== 2) {
-    throw LuaError.inRun('Wrong number of arguments to luaProtectedTableError');
+    throw LuaError.runtime('Wrong number of arguments to luaProtectedTableError');
   }
   const name = textOf(args[1]);
   if (name === undefined) {
     const what = 'Second argument to luaProtectedTableError must be a string or number';
-    throw LuaError.inRun(what);
+    throw LuaError.runtime(what);
   }
-  throw LuaError.inRun(`Script attempted to access nonexistent global variable '${name}'`);
+  throw LuaError.runtime(`Script attempted to access nonexistent global variable '${name}'`);
 });
 
 /** Makes a table, its nested tables and its metatable read-only. */
 export function protect(table: LuaTable): void {
   if (table.isReadOnly) return;
   table.isReadOnly = true;
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-    const value = table.valueAt(place);
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+    const value = table.valueAt(position);
     if (value instanceof LuaTable) protect(value);
   }
   if (table.meta !== undefined) protect(table.meta);

@@ -11,7 +11,7 @@
 import { latin1, textBytesMax } from '../base/bytes.ts';
 import { flat } from '../lua/heap.ts';
 import type { Lua } from '../lua/lua.ts';
-import { textNumber } from '../lua/number-text.ts';
+import { parseNumber } from '../lua/number-text.ts';
 import { hashOfString, LuaTable } from '../lua/table.ts';
 import type { LuaValue } from '../lua/value.ts';
 
@@ -85,7 +85,7 @@ export class ReplyReader {
       case percent:
         return this.#map(this.#length());
       case comma:
-        return this.#labelled('double', textNumber(this.#line()));
+        return this.#labelled('double', parseNumber(this.#line()));
       case parenthesis:
         return this.#labelled('big_number', this.#line());
       case equals:

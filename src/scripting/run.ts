@@ -6,7 +6,7 @@ import { keepArgs, type QueuedCommand } from '../engine/transaction.ts';
 import { compatible, scriptFlags } from './shebang.ts';
 
 /** Propagation targets: REPL_AOF and REPL_REPLICA of `redis.set_repl`. */
-export const followers = { none: 0, log: 1, replicas: 2, all: 3 } as const;
+export const propagationTargets = { none: 0, log: 1, replicas: 2, all: 3 } as const;
 
 export interface ScriptRun {
   /** The SHA-1 of a script, or the name of a function. */
@@ -28,7 +28,7 @@ export interface ScriptRun {
   readonly startedMs: number;
   /** The cluster slot of its keys: -1 before the first key, undefined if any slot is allowed. */
   slot: number | undefined;
-  /** Bits of `followers`. */
+  /** Bits of `propagationTargets`. */
   followers: number;
   /** True once the script has written data. It must then run to completion. */
   hasWritten: boolean;
@@ -49,21 +49,21 @@ export function newRun(ctx: Context, options: RunOptions): ScriptRun {
   const { args, command, engine, nowMs, session } = ctx;
   const { flags, isFunction, isReadOnlyCommand, name, startedUs } = options;
   const declared = (flags & compatible) === 0 ? flags : 0;
-  const isTame = (declared & scriptFlags['no-writes']) !== 0;
-  const mayCross = (flags & (compatible | scriptFlags['allow-cross-slot-keys'])) !== 0;
-  const mayFill = session.isPrimary || (declared & scriptFlags['allow-oom']) !== 0;
+  const declaresNoWrites = (declared & scriptFlags['no-writes']) !== 0;
+  const allowsCrossSlot = (flags & (compatible | scriptFlags['allow-cross-slot-keys'])) !== 0;
+  const allowsOom = session.isPrimary || (declared & scriptFlags['allow-oom']) !== 0;
   return {
     name,
     isFunction,
     caller: session,
     command,
     request: isFunction ? keepArgs(command, args) : undefined,
-    isReadOnly: isReadOnlyCommand || isTame,
-    isOutOfMemory: !mayFill && engine.memoryLimit.keep() === 'full',
+    isReadOnly: isReadOnlyCommand || declaresNoWrites,
+    isOutOfMemory: !allowsOom && engine.memoryLimit.keep() === 'full',
     startedUs,
     startedMs: nowMs,
-    slot: mayCross || session.isPrimary ? undefined : slotOf(ctx),
-    followers: followers.all,
+    slot: allowsCrossSlot || session.isPrimary ? undefined : slotOf(ctx),
+    followers: propagationTargets.all,
     hasWritten: false,
     isKilled: false,
   };

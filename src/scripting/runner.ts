@@ -16,7 +16,7 @@ import { Random } from '../lua/library/math.ts';
 import type { Lua } from '../lua/lua.ts';
 import { Stop } from '../lua/stop.ts';
 import { first, type LuaFunction, type LuaValue } from '../lua/value.ts';
-import { answer, answerFailure } from './answer.ts';
+import { replyResult, replyScriptFailure } from './answer.ts';
 import { ScriptCalls } from './calls.ts';
 import { Journal } from './journal.ts';
 import type { ScriptHost } from './redis-library.ts';
@@ -29,7 +29,7 @@ export interface ScriptMachine {
   readonly monotonicUs: () => number;
   readonly allowance: Allowance;
   /** Schedules `slice` as a separate event. */
-  readonly goOn: (slice: () => void) => void;
+  readonly scheduleSlice: (slice: () => void) => void;
 }
 
 /** Duration of one slice of a busy script, which is how long other clients wait for a reply. */
@@ -45,9 +45,11 @@ export class ScriptRunner {
   #kill: (() => void) | undefined;
   readonly #host: ScriptHost;
   #run: ScriptRun | undefined;
-  /** `#lua` is the pausable Lua state in use. `#answer` sends the reply of a finished script. */
+  /**
+   * `#lua` is the pausable Lua state in use. `#sendResult` sends the reply of a finished script.
+   */
   #lua: Lua | undefined;
-  #answer: (() => void) | undefined;
+  #sendResult: (() => void) | undefined;
   #thresholdUs = 0;
   /** When the current slice ends. */
   #sliceEndUs = 0;
@@ -87,8 +89,8 @@ export class ScriptRunner {
   /** Creates a Lua state. `json` holds the `cjson` settings for its scripts. */
   newLua(canPause: boolean, json: JsonSettings): Lua {
     const { allowance } = this.machine;
-    const isOver = (): boolean => this.#isOver();
-    const options = { allowance, canPause, isOver, json, random: this.random };
+    const shouldStop = (): boolean => this.#shouldStop();
+    const options = { allowance, canPause, shouldStop, json, random: this.random };
     return newScriptLua(options, this.#host);
   }
 
@@ -114,12 +116,12 @@ export class ScriptRunner {
   }
 
   /** Registers the debugger's script as the running one. `kill` terminates it. */
-  lend(run: ScriptRun, kill: () => void): void {
+  attachDebugged(run: ScriptRun, kill: () => void): void {
     this.#run = run;
     this.#kill = kill;
   }
 
-  takeBack(): void {
+  detachDebugged(): void {
     this.#run = undefined;
     this.#kill = undefined;
   }
@@ -132,25 +134,25 @@ export class ScriptRunner {
   /** Calls a function in a pausable Lua state. Returns true if it has finished. */
   begin(lua: Lua, called: LuaFunction, args: readonly LuaValue[]): boolean {
     this.#lua = lua;
-    return this.#attempt(() => lua.machine.begin(called, args) || this.#goOn(lua));
+    return this.#attempt(() => lua.machine.begin(called, args) || this.#resume(lua));
   }
 
-  #goOn(lua: Lua): boolean {
-    return lua.machine.run(() => this.#isOver());
+  #resume(lua: Lua): boolean {
+    return lua.machine.run(() => this.#shouldStop());
   }
 
-  /** Runs part of the script. Returns true if it has finished, with its reply in `#answer`. */
+  /** Runs part of the script. Returns true if it has finished, with its reply in `#sendResult`. */
   #attempt(part: () => boolean): boolean {
     const lua = this.#lua as Lua;
     try {
       if (!part()) return false;
-      this.#answer = () => this.reply(first(lua.machine.results));
+      this.#sendResult = () => this.reply(first(lua.machine.results));
     } catch (error) {
-      lua.machine.forget();
+      lua.machine.discard();
       if (!(error instanceof LuaError || error instanceof Stop)) throw error;
-      this.#answer = () => this.replyFailure(lua, error);
+      this.#sendResult = () => this.replyFailure(lua, error);
     }
-    if (this.#engine.gates.busy === undefined) this.#answer();
+    if (this.#engine.gates.busy === undefined) this.#sendResult();
     return true;
   }
 
@@ -170,9 +172,9 @@ export class ScriptRunner {
     engine.blockWithoutKeys(caller, {
       timeoutMs: 0,
       ignoresClientUnblock: true,
-      ended: () => this.#answer?.(),
+      ended: () => this.#sendResult?.(),
     });
-    this.machine.goOn(this.#slice);
+    this.machine.scheduleSlice(this.#slice);
   }
 
   readonly #slice = (): void => {
@@ -190,7 +192,7 @@ export class ScriptRunner {
     frame(engine, this.calls.session, () => {
       hasEnded = this.#attempt(() => {
         if (run.isKilled) return this.#killed(lua);
-        return this.#goOn(lua);
+        return this.#resume(lua);
       });
     });
     engine.running = undefined;
@@ -198,14 +200,14 @@ export class ScriptRunner {
     if (!hasEnded) {
       engine.feed?.holdUnit();
       engine.propagateWait();
-      this.machine.goOn(this.#slice);
+      this.machine.scheduleSlice(this.#slice);
       return;
     }
     engine.gates.busy = undefined;
     engine.propagateWait();
     // The client may have disconnected in the meantime.
     if (run.caller.blocked !== undefined) engine.unblock(run.caller, undefined);
-    this.#answer = undefined;
+    this.#sendResult = undefined;
     this.#ended();
     if (engine.blocking.hasReady) engine.blocking.serve();
   };
@@ -243,18 +245,18 @@ export class ScriptRunner {
     this.#kill?.();
   }
 
-  #isOver(): boolean {
+  #shouldStop(): boolean {
     return this.#sliceEndUs !== Infinity && this.machine.monotonicUs() >= this.#sliceEndUs;
   }
 
   // Replies.
 
   reply(value: LuaValue): void {
-    answer(this.#engine, this.#run as ScriptRun, value, this.calls.session.reply.resp);
+    replyResult(this.#engine, this.#run as ScriptRun, value, this.calls.session.reply.resp);
   }
 
   replyFailure(lua: Lua, error: unknown): void {
-    answerFailure(this.#engine, this.#run as ScriptRun, lua, error);
+    replyScriptFailure(this.#engine, this.#run as ScriptRun, lua, error);
   }
 }
 

@@ -31,7 +31,7 @@ export interface Script {
 export class ScriptCache {
   readonly #scripts = new Map<string, Script>();
   /** Evictable scripts: those that were not loaded with SCRIPT LOAD. */
-  readonly #passing = new Set<Script>();
+  readonly #evictable = new Set<Script>();
   /** Total size of the scripts' source code. */
   textBytes = 0;
   /** Number of EVAL scripts evicted. */
@@ -63,14 +63,14 @@ export class ScriptCache {
   add(script: Script): void {
     this.use(script);
     this.#scripts.set(script.sha, script);
-    this.#passing.add(script);
+    this.#evictable.add(script);
     this.textBytes += script.body.length;
-    if (this.#passing.size > evalScriptsMax) this.#forgetOldest();
+    if (this.#evictable.size > evalScriptsMax) this.#forgetOldest();
   }
 
   /** Exempts the script from eviction. */
   keep(script: Script): void {
-    this.#passing.delete(script);
+    this.#evictable.delete(script);
   }
 
   use(script: Script): void {
@@ -84,7 +84,7 @@ export class ScriptCache {
     for (const script of other.#scripts.values()) {
       const own = { ...script };
       this.#scripts.set(own.sha, own);
-      if (other.#passing.has(script)) this.#passing.add(own);
+      if (other.#evictable.has(script)) this.#evictable.add(own);
     }
     this.textBytes = other.textBytes;
     this.#uses = other.#uses;
@@ -92,19 +92,19 @@ export class ScriptCache {
 
   clear(): void {
     this.#scripts.clear();
-    this.#passing.clear();
+    this.#evictable.clear();
     this.textBytes = 0;
     this.#recent.fill(undefined);
   }
 
   #forgetOldest(): void {
     let oldest: Script | undefined;
-    for (const script of this.#passing) {
+    for (const script of this.#evictable) {
       if (oldest === undefined || script.lastUse < oldest.lastUse) oldest = script;
     }
     if (oldest === undefined) return;
     this.evicted++;
-    this.#passing.delete(oldest);
+    this.#evictable.delete(oldest);
     this.#scripts.delete(oldest.sha);
     this.textBytes -= oldest.body.length;
     this.#recent.fill(undefined);

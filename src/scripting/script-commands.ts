@@ -60,12 +60,12 @@ export function scriptFamily(
   const runSha: Handler = (ctx) => {
     ctx.engine.feedMonitorsEarly(ctx);
     const { args } = ctx;
-    const isPossible = args.length(1) === shaLength;
-    if (isPossible && debuggers().modeOf(ctx.session) !== undefined) {
+    const hasShaLength = args.length(1) === shaLength;
+    if (hasShaLength && debuggers().modeOf(ctx.session) !== undefined) {
       fail('ERR Please use EVAL instead of EVALSHA for debugging');
     }
-    const script = isPossible ? scripts().cache.findBy(args, 1) : undefined;
-    if (!isPossible) fail(noScript);
+    const script = hasShaLength ? scripts().cache.findBy(args, 1) : undefined;
+    if (!hasShaLength) fail(noScript);
     const count = keyCountOf(ctx, 2);
     if (script === undefined) return fail(noScript);
     scripts().eval(ctx, script, count);
@@ -80,8 +80,8 @@ export function scriptFamily(
       exists: ({ args, reply }) => {
         reply.array(args.count - 2);
         for (let i = 2; i < args.count; i++) {
-          const isThere = args.length(i) === shaLength && scripts().cache.find(args.text(i));
-          reply.integer(isThere ? 1 : 0);
+          const exists = args.length(i) === shaLength && scripts().cache.find(args.text(i));
+          reply.integer(exists ? 1 : 0);
         }
       },
       flush: ({ args, reply }) => {
@@ -96,8 +96,8 @@ export function scriptFamily(
         reply.ok();
       },
       show: ({ args, reply }) => {
-        const isPossible = args.length(2) === shaLength;
-        const script = isPossible ? scripts().cache.find(args.text(2)) : undefined;
+        const hasShaLength = args.length(2) === shaLength;
+        const script = hasShaLength ? scripts().cache.find(args.text(2)) : undefined;
         if (script === undefined) fail('NOSCRIPT No matching script.');
         else reply.bulkText(script.text);
       },

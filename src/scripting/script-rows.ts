@@ -8,19 +8,24 @@ const unknownKeyUseNote =
 const evalFlags = 'noscript stale skip_monitor may_replicate no_mandatory_keys';
 const readFlags = 'readonly noscript stale skip_monitor no_mandatory_keys';
 const common = { arity: -3, group: 'scripting', categories: 'scripting' } as const;
-const changing = countedKeys(2, 'RW access update');
-const reading = countedKeys(2, 'RO access');
+const writeKeys = countedKeys(2, 'RW access update');
+const readKeys = countedKeys(2, 'RO access');
 
 export const scriptRows = {
-  eval: { ...common, flags: evalFlags, keys: [noted(changing, unknownKeyUseNote)], since: '2.6.0' },
-  evalsha: { ...common, flags: evalFlags, keys: [changing], since: '2.6.0' },
+  eval: {
+    ...common,
+    flags: evalFlags,
+    keys: [noted(writeKeys, unknownKeyUseNote)],
+    since: '2.6.0',
+  },
+  evalsha: { ...common, flags: evalFlags, keys: [writeKeys], since: '2.6.0' },
   eval_ro: {
     ...common,
     flags: readFlags,
-    keys: [noted(reading, 'We cannot tell how the keys will be used so we assume the worst, RO')],
+    keys: [noted(readKeys, 'We cannot tell how the keys will be used so we assume the worst, RO')],
     since: '7.0.0',
   },
-  evalsha_ro: { ...common, flags: readFlags, keys: [reading], since: '7.0.0' },
+  evalsha_ro: { ...common, flags: readFlags, keys: [readKeys], since: '7.0.0' },
   script: {
     arity: -2,
     flags: '',

@@ -20,7 +20,7 @@ import { Stop } from '../lua/stop.ts';
 import { LuaTable } from '../lua/table.ts';
 import { first, type LuaFunction } from '../lua/value.ts';
 import { admit } from './admission.ts';
-import { requireRoom, rethrowAsReply } from './memory-refusal.ts';
+import { requireHeapSpace, rethrowAsReply } from './memory-refusal.ts';
 import { newRun, type ScriptRun } from './run.ts';
 import type { ScriptRunner } from './runner.ts';
 import { type Script, ScriptCache } from './script-cache.ts';
@@ -44,7 +44,7 @@ export class Scripts {
 
   /** Returns the argument that holds the script's source code. */
   textOf(args: Args, index: number): string {
-    requireRoom(this.#runner.machine.allowance, args);
+    requireHeapSpace(this.#runner.machine.allowance, args);
     return args.longText(index);
   }
 
@@ -120,7 +120,7 @@ export class Scripts {
       script.pausing = undefined;
     }
     const run = this.#admit(ctx, script);
-    requireRoom(this.#runner.machine.allowance, ctx.args);
+    requireHeapSpace(this.#runner.machine.allowance, ctx.args);
     const [keys, values] = argumentsOf(ctx, keyCount);
     this.#runner.start(run, () => this.#evaluate(script, keys, values));
   }
@@ -138,7 +138,7 @@ export class Scripts {
       runner.reply(first(plain.machine.results));
       return true;
     } catch (error) {
-      if (!(error instanceof Stop) || error.why === 'memory') {
+      if (!(error instanceof Stop) || error.reason === 'memory') {
         runner.replyFailure(plain, error);
         return true;
       }

@@ -88,22 +88,22 @@ function writeVerbatim(reply: ReplyWriter, parts: LuaValue): boolean {
 
 function sizeOf(table: LuaTable): number {
   let count = 0;
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) count++;
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) count++;
   return count;
 }
 
 function writePairs(target: ReplyTarget, map: LuaTable, depth: number): void {
   target.reply.map(sizeOf(map));
-  for (let place = map.seek(0); place >= 0; place = map.seek(place + 1)) {
-    write(target, map.keyAt(place), depth + 1);
-    write(target, map.valueAt(place), depth + 1);
+  for (let position = map.seek(0); position >= 0; position = map.seek(position + 1)) {
+    write(target, map.keyAt(position), depth + 1);
+    write(target, map.valueAt(position), depth + 1);
   }
 }
 
 function writeKeys(target: ReplyTarget, set: LuaTable, depth: number): void {
   target.reply.set(sizeOf(set));
-  for (let place = set.seek(0); place >= 0; place = set.seek(place + 1)) {
-    write(target, set.keyAt(place), depth + 1);
+  for (let position = set.seek(0); position >= 0; position = set.seek(position + 1)) {
+    write(target, set.keyAt(position), depth + 1);
   }
 }
 

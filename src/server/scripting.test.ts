@@ -8,7 +8,7 @@ function evaluate(client: TestClient, script: string, ...args: string[]): string
   return client.heard();
 }
 
-test('a script calls commands and gives a reply', () => {
+test('a script calls commands and returns a reply', () => {
   const client = new TestServer().connect();
   const script =
     "redis.call('SET', KEYS[1], ARGV[1]) return {redis.call('GET', KEYS[1]), 1.9, false}";
@@ -19,7 +19,7 @@ test('command and Lua errors are reported with their location', () => {
   const client = new TestServer().connect();
   client.say('SET', 'k', 'v');
   client.heard();
-  const place = /script: [\da-f]{40}, on @user_script:2\.\r\n$/;
+  const position = /script: [\da-f]{40}, on @user_script:2\.\r\n$/;
   const failures: readonly (readonly [script: string, text: string])[] = [
     [
       "\nreturn redis.call('LPUSH', KEYS[1], 1)",
@@ -33,8 +33,8 @@ test('command and Lua errors are reported with their location', () => {
   ];
   for (const [script, text] of failures) {
     const received = evaluate(client, script, '1', 'k');
-    assert.match(received, place);
-    assert.equal(received.replace(place, ''), text);
+    assert.match(received, position);
+    assert.equal(received.replace(position, ''), text);
   }
 });
 
@@ -48,7 +48,7 @@ test('only the keys that a script reads are tracked', () => {
   assert.equal(client.heard(), '>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nb\r\n');
 });
 
-test('a restarted script does nothing twice', () => {
+test('a restarted script does not repeat its side effects', () => {
   const client = new TestServer().connect();
   const script = `
     local first = redis.call('INCR', KEYS[1])
@@ -277,7 +277,7 @@ test('blocking commands do not block in a script', () => {
   assert.deepEqual(received, ['$-1\r\n', '$-1\r\n', ':0\r\n']);
 });
 
-test('scripts can measure how long a part of them takes', () => {
+test('scripts can measure elapsed time', () => {
   const client = new TestServer().connect();
   const script = 'local t = os.clock() return {type(t), os.clock() >= t and 1 or 0, type(os.exit)}';
   assert.equal(evaluate(client, script), '*3\r\n$6\r\nnumber\r\n:1\r\n$3\r\nnil\r\n');
@@ -318,7 +318,7 @@ test('a transaction takes the flags of its scripts into account', () => {
     return client.heard();
   };
   const writing = '#!lua\nreturn 1';
-  const tame = '#!lua flags=no-writes\nreturn 1';
+  const noWrites = '#!lua flags=no-writes\nreturn 1';
   const aborted = `-EXECABORT Transaction discarded because of: ${refusal}\r\n`;
   assert.equal(
     run(writing, () => allow('1')),
@@ -330,7 +330,7 @@ test('a transaction takes the flags of its scripts into account', () => {
     previous,
   );
   assert.equal(
-    run(tame, () => {}),
+    run(noWrites, () => {}),
     '*1\r\n:1\r\n',
   );
 });
@@ -400,7 +400,7 @@ test('lua-enable-deprecated-api no removes getfenv, setfenv and newproxy', () =>
   }
 });
 
-test('errors without a text or with line breaks are counted as ERR', () => {
+test('errors without a message or with line breaks are counted as ERR', () => {
   const client = new TestServer().connect();
   assert.match(evaluate(client, 'error({})'), /^-ERR unknown error script: /);
   evaluate(client, "error({err = 'ERR\\r\\n-FAKE error'})");

@@ -33,7 +33,7 @@ export class Scripting {
     this.runner = new ScriptRunner(engine, {
       monotonicUs: engine.monotonicUs,
       allowance: (wanted) => allowanceFrom(platform.host, wanted),
-      goOn: (slice) => {
+      scheduleSlice: (slice) => {
         platform.clock.after(0, () => server.event(slice));
       },
     });
@@ -50,12 +50,12 @@ function allowanceFrom(host: Host, wanted: number): number {
   if (allowance >= wanted) return allowance;
   host.releaseMemory();
   const memory = host.memory();
-  const isWorthwhile = roomIn(memory) >= memory.heapLimitBytes * freedShareMin;
+  const isWorthwhile = availableHeapBytes(memory) >= memory.heapLimitBytes * freedShareMin;
   return isWorthwhile ? allowanceOf(memory, wanted) : 0;
 }
 
 function allowanceOf(memory: HostMemory, wanted: number): number {
-  const room = roomIn(memory);
+  const room = availableHeapBytes(memory);
   // Use small steps near the limit, because object sizes are sometimes underestimated.
   const step = Math.min(stepBytesMax, room / 4);
   if (wanted <= step) return step;
@@ -64,6 +64,6 @@ function allowanceOf(memory: HostMemory, wanted: number): number {
 }
 
 /** Returns the number of bytes that scripts may still allocate. */
-function roomIn({ heapLimitBytes, heapUsedBytes }: HostMemory): number {
+function availableHeapBytes({ heapLimitBytes, heapUsedBytes }: HostMemory): number {
   return Math.max(0, heapLimitBytes * heapShareMax - heapUsedBytes);
 }

@@ -3,10 +3,17 @@
  * messages count from 1, as in Lua.
  */
 import { LuaError } from '../error.ts';
-import { numberText, textNumber } from '../number-text.ts';
+import { numberText, parseNumber } from '../number-text.ts';
 import { LuaTable } from '../table.ts';
 import { typeName } from '../type-name.ts';
-import { first, LuaFunction, type LuaValue, nothing, type Results, type Steps } from '../value.ts';
+import {
+  emptyResults,
+  first,
+  LuaFunction,
+  type LuaValue,
+  type Results,
+  type Steps,
+} from '../value.ts';
 
 export type Args = readonly LuaValue[];
 
@@ -26,7 +33,7 @@ export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
  */
 export function large(run: (args: Args) => Results): LuaFunction {
   // Call two other targets first. Repeat this, because V8 does not record the first few calls.
-  for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [nothing] : [first], []);
+  for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [emptyResults] : [first], []);
   const holder = [run];
   return plain((...args) => callFirst(holder, args));
 }
@@ -36,7 +43,7 @@ function callFirst(holder: readonly ((args: Args) => Results)[], args: Args): Re
 }
 
 /** Wraps a native function that calls other functions and may suspend. */
-export function calling(run: (...args: LuaValue[]) => Steps): LuaFunction {
+export function suspendingFunction(run: (...args: LuaValue[]) => Steps): LuaFunction {
   return new LuaFunction(run, true, undefined, true);
 }
 
@@ -69,7 +76,7 @@ export function stringArg(args: Args, index: number): string {
 export function numberArg(args: Args, index: number): number {
   const value = args[index];
   if (typeof value === 'number') return value;
-  const number = typeof value === 'string' ? textNumber(value) : undefined;
+  const number = typeof value === 'string' ? parseNumber(value) : undefined;
   return number ?? wrongType(args, index, 'number');
 }
 

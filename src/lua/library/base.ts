@@ -5,19 +5,19 @@ import { type Compiler, compile, functionOf } from '../compiler.ts';
 import { LuaError } from '../error.ts';
 import { type Heap, objectBytes } from '../heap.ts';
 import { errorValue } from '../machine.ts';
-import { numberText, textNumber } from '../number-text.ts';
+import { numberText, parseNumber } from '../number-text.ts';
 import type { Operators } from '../operators.ts';
 import { pending, type State } from '../state.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
 import {
+  emptyResults,
   first,
   isTrue,
   LuaFunction,
   type LuaObject,
   type LuaValue,
-  nothing,
   nullPointer,
   type Results,
   type Steps,
@@ -26,13 +26,13 @@ import {
 import {
   type Args,
   anyArg,
-  calling,
   functionArg,
   intArg,
   isAbsent,
   type Library,
   plain,
   stringArg,
+  suspendingFunction,
   tableArg,
 } from './arguments.ts';
 import { resultsMax } from './string.ts';
@@ -63,7 +63,7 @@ export function baseLibrary(parts: BaseParts): Library {
       return meta?.get('__metatable') ?? meta;
     }),
     ipairs: plain((...args) => [inext, tableArg(args, 0), 0]),
-    load: calling((...args) => load(args, parts)),
+    load: suspendingFunction((...args) => load(args, parts)),
     loadstring: plain((...args) => {
       const text = stringArg(args, 0);
       return loadText(text, isAbsent(args, 1) ? text : stringArg(args, 1), parts);
@@ -72,7 +72,7 @@ export function baseLibrary(parts: BaseParts): Library {
     next,
     pairs: plain((...args) => [next, tableArg(args, 0), undefined]),
     pcall: canPause
-      ? calling((...args) => protectedCall(args, parts))
+      ? suspendingFunction((...args) => protectedCall(args, parts))
       : plain((...args) => protectedPlainCall(args, parts)),
     rawequal: plain((...args) => anyArg(args, 0) === anyArg(args, 1)),
     rawget: plain((...args) => {
@@ -85,33 +85,33 @@ export function baseLibrary(parts: BaseParts): Library {
     setmetatable: plain((...args) => setMetatable(args)),
     tonumber: plain((...args) => toNumber(args)),
     tostring: canPause
-      ? calling((...args) => textInSteps(args, operators, state))
+      ? suspendingFunction((...args) => pausableToString(args, operators, state))
       : plain((...args) => text(args, operators, state.heap)),
     type: plain((...args) => typeName(anyArg(args, 0))),
     unpack: plain((...args) => unpack(args, state.heap)),
-    xpcall: calling((...args) => handledCall(args, parts)),
+    xpcall: suspendingFunction((...args) => callWithHandler(args, parts)),
   };
 }
 
 export const next: LuaFunction = plain((...args) => {
   const table = tableArg(args, 0);
-  const from = table.after(args[1]);
+  const from = table.positionAfter(args[1]);
   if (from < 0) throw new LuaError("invalid key to 'next'", 0);
-  const place = table.seek(from);
-  return place < 0 ? undefined : [table.keyAt(place), table.valueAt(place)];
+  const position = table.seek(from);
+  return position < 0 ? undefined : [table.keyAt(position), table.valueAt(position)];
 });
 
 /** The iterator that `ipairs` returns. */
 export const inext: LuaFunction = plain((...args) => {
   const index = (intArg(args, 1) + 1) | 0;
   const value = tableArg(args, 0).getNumber(index);
-  return value === undefined ? nothing() : [index, value];
+  return value === undefined ? emptyResults() : [index, value];
 });
 
 function assertTrue(args: Args): Results {
   if (isTrue(anyArg(args, 0))) return args;
   const message = isAbsent(args, 1) ? 'assertion failed!' : stringArg(args, 1);
-  throw LuaError.inRun(message.split('\0', 1)[0]);
+  throw LuaError.runtime(message.split('\0', 1)[0]);
 }
 
 function raise(args: Args): never {
@@ -158,7 +158,7 @@ function setEnvironment(args: Args, state: State): Results {
   const env = tableArg(args, 1);
   const target = functionAt(args, state);
   if (target === undefined || target.isNative) {
-    throw LuaError.inRun("'setfenv' cannot change environment of given object");
+    throw LuaError.runtime("'setfenv' cannot change environment of given object");
   }
   target.env = env;
   return target;
@@ -182,7 +182,7 @@ function* load(args: Args, parts: BaseParts): Steps {
     const piece = Array.isArray(values) ? values[0] : values;
     if (piece === undefined || piece === '') break;
     if (typeof piece !== 'string' && typeof piece !== 'number') {
-      throw LuaError.inRun('reader function must return a string');
+      throw LuaError.runtime('reader function must return a string');
     }
     text.add(typeof piece === 'string' ? piece : numberText(piece));
   }
@@ -221,7 +221,7 @@ function protectedPlainCall(args: Args, { operators, caught, state }: BaseParts)
   }
 }
 
-function* handledCall(args: Args, { operators, state }: BaseParts): Steps {
+function* callWithHandler(args: Args, { operators, state }: BaseParts): Steps {
   anyArg(args, 1);
   const called = operators.callable(args[0]);
   try {
@@ -275,7 +275,7 @@ function setMetatable(args: Args): Results {
     throw LuaError.argument(2, 'nil or table expected');
   }
   if (table.meta?.get('__metatable') !== undefined) {
-    throw LuaError.inRun('cannot change a protected metatable');
+    throw LuaError.runtime('cannot change a protected metatable');
   }
   if (table.isReadOnly) throw new LuaError('Attempt to modify a readonly table', 0);
   table.meta = meta;
@@ -287,7 +287,7 @@ function toNumber(args: Args): LuaValue {
   if (base === 10) {
     const value = anyArg(args, 0);
     if (typeof value === 'number') return value;
-    return typeof value === 'string' ? textNumber(value) : undefined;
+    return typeof value === 'string' ? parseNumber(value) : undefined;
   }
   const text = stringArg(args, 0);
   if (base < 2 || base > 36) throw LuaError.argument(2, 'base out of range');
@@ -319,7 +319,7 @@ function text(args: Args, operators: Operators, heap: Heap): Results {
   return handler === undefined ? describe(value, heap) : operators.invoke(handler, value);
 }
 
-function* textInSteps(args: Args, operators: Operators, state: State): Steps {
+function* pausableToString(args: Args, operators: Operators, state: State): Steps {
   const found = text(args, operators, state.heap);
   return found === pending ? first((yield state.steps) as Results) : found;
 }
@@ -339,9 +339,9 @@ function unpack(args: Args, heap: Heap): Results {
   const table = tableArg(args, 0);
   const from = isAbsent(args, 1) ? 1 : intArg(args, 1);
   const to = isAbsent(args, 2) ? table.length : intArg(args, 2);
-  if (from > to) return nothing();
+  if (from > to) return emptyResults();
   const count = to - from + 1;
-  if (count + args.length > resultsMax) throw LuaError.inRun('too many results to unpack');
+  if (count + args.length > resultsMax) throw LuaError.runtime('too many results to unpack');
   heap.reserve(count * objectBytes.slot);
   const values: LuaValue[] = [];
   for (let i = from; i <= to; i++) values.push(table.getNumber(i));

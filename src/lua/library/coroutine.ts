@@ -8,7 +8,7 @@ import type { Machine } from '../machine.ts';
 import { Stop } from '../stop.ts';
 import { Switch, Thread } from '../thread.ts';
 import { isTrue, LuaFunction, type LuaValue, type Steps } from '../value.ts';
-import { type Args, calling, type Library, plain } from './arguments.ts';
+import { type Args, type Library, plain, suspendingFunction } from './arguments.ts';
 
 /**
  * Only a pausable script (`writer.ts`) can switch stacks. If `canPause` is false, creating a
@@ -22,14 +22,14 @@ export function coroutineLibrary(machine: () => Machine, canPause: boolean, heap
   };
   return {
     create: plain((...args) => create(args)),
-    resume: calling((...args) => resume(threadArg(args), args.slice(1))),
+    resume: suspendingFunction((...args) => resume(threadArg(args), args.slice(1))),
     running: plain(() => {
       const { thread } = machine();
       return thread.resumer === undefined ? undefined : thread;
     }),
     status: plain((...args) => threadArg(args).status),
     wrap: plain((...args) => wrap(create(args))),
-    yield: calling((...args) => leave(machine(), args)),
+    yield: suspendingFunction((...args) => leave(machine(), args)),
   };
 }
 
@@ -53,16 +53,16 @@ function* resume(thread: Thread, values: readonly LuaValue[]): Steps {
 }
 
 function wrap(thread: Thread): LuaFunction {
-  return calling(function* (...args): Steps {
-    const [isFine, ...values] = (yield* resume(thread, args)) as LuaValue[];
-    if (isTrue(isFine)) return values;
+  return suspendingFunction(function* (...args): Steps {
+    const [isOk, ...values] = (yield* resume(thread, args)) as LuaValue[];
+    if (isTrue(isOk)) return values;
     throw new LuaError(values[0], 1);
   });
 }
 
 function* leave({ thread }: Machine, values: readonly LuaValue[]): Steps {
   if (thread.resumer === undefined) {
-    throw LuaError.inRun('attempt to yield across metamethod/C-call boundary');
+    throw LuaError.runtime('attempt to yield across metamethod/C-call boundary');
   }
   return (yield new Switch(undefined, values)) as LuaValue[];
 }

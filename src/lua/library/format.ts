@@ -39,10 +39,10 @@ export function format(args: Args, heap: Heap): string {
     if (++used >= args.length) throw LuaError.argument(used + 1, 'no value');
     specification.lastIndex = at;
     const [text, flags, width, point, precision] = specification.exec(template) as RegExpExecArray;
-    if (flags.length > flagsMax) throw LuaError.inRun('invalid format (repeated flags)');
+    if (flags.length > flagsMax) throw LuaError.runtime('invalid format (repeated flags)');
     at += text.length;
     if (/\d/.test(template[at] ?? '')) {
-      throw LuaError.inRun('invalid format (width or precision too long)');
+      throw LuaError.runtime('invalid format (width or precision too long)');
     }
     const item: Item = {
       flags,
@@ -87,7 +87,7 @@ function formatItem(item: Item, conversion: string, args: Args, index: number): 
       return pad(cut(text).slice(0, item.precision), item);
     }
     default:
-      throw LuaError.inRun(`invalid option '%${cut(conversion)}' to 'format'`);
+      throw LuaError.runtime(`invalid option '%${cut(conversion)}' to 'format'`);
   }
 }
 
@@ -101,10 +101,12 @@ function pad(text: string, { flags, width }: Item): string {
 }
 
 /** Pads a signed number. With the flag 0, zeros go between the sign and the digits. */
-function padNumber(sign: string, digits: string, item: Item, takesZeros: boolean): string {
+function padNumber(sign: string, digits: string, item: Item, allowsZeroPadding: boolean): string {
   const { flags, width } = item;
-  const fills = takesZeros && flags.includes('0') && !flags.includes('-');
-  return fills ? sign + digits.padStart(width - sign.length, '0') : pad(sign + digits, item);
+  const padsWithZeros = allowsZeroPadding && flags.includes('0') && !flags.includes('-');
+  return padsWithZeros
+    ? sign + digits.padStart(width - sign.length, '0')
+    : pad(sign + digits, item);
 }
 
 function signOf(isNegative: boolean, flags: string): string {

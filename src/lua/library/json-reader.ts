@@ -5,7 +5,7 @@
 import { utf8Of } from '../../base/byte-text.ts';
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
-import { shortDecimal, textNumber } from '../number-text.ts';
+import { parseNumber, shortDecimal } from '../number-text.ts';
 import { RecordBuilder } from '../record.ts';
 import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
@@ -87,7 +87,7 @@ export class JsonReader {
   read(): LuaValue {
     const text = this.#text;
     if (text.length >= 2 && (text[0] === '\0' || text[1] === '\0')) {
-      throw LuaError.inRun('JSON parser does not support UTF-16 or UTF-32');
+      throw LuaError.runtime('JSON parser does not support UTF-16 or UTF-32');
     }
     this.#next();
     const value = this.#read();
@@ -152,7 +152,7 @@ export class JsonReader {
     if (found === '') this.#error('invalid number');
     else {
       this.#token = 'T_NUMBER';
-      this.#value = textNumber(found);
+      this.#value = parseNumber(found);
     }
   }
 
@@ -252,7 +252,7 @@ export class JsonReader {
     this.#depth++;
     if (this.#depth > this.#settings.decodeDepthMax) {
       const where = `(${this.#depth}) at character ${this.#at}`;
-      throw LuaError.inRun(`Found too many nested data structures ${where}`);
+      throw LuaError.runtime(`Found too many nested data structures ${where}`);
     }
     const table = this.#token === 'T_OBJ_BEGIN' ? this.#object() : this.#array();
     this.#depth--;
@@ -266,10 +266,10 @@ export class JsonReader {
     for (;;) {
       if (token !== 'T_STRING') this.#fail('object key string');
       const key = this.#value;
-      if (!this.#skips(colon) && this.#next() !== 'T_COLON') this.#fail('colon');
+      if (!this.#accept(colon) && this.#next() !== 'T_COLON') this.#fail('colon');
       this.#next();
       record.add(key, this.#read());
-      token = this.#skips(comma) ? 'T_COMMA' : this.#next();
+      token = this.#accept(comma) ? 'T_COMMA' : this.#next();
       if (token === 'T_OBJ_END') return record.finish();
       if (token !== 'T_COMMA') this.#fail('comma or object end');
       token = this.#next();
@@ -277,7 +277,7 @@ export class JsonReader {
   }
 
   /** Consumes the next character if it has this code, which is faster than reading a token. */
-  #skips(code: number): boolean {
+  #accept(code: number): boolean {
     if (this.#at >= this.#text.length || this.#text.charCodeAt(this.#at) !== code) return false;
     this.#at++;
     return true;
@@ -288,7 +288,7 @@ export class JsonReader {
     if (this.#next() === 'T_ARR_END') return table;
     for (let i = 1; ; i++) {
       table.setNumber(i, this.#read());
-      const token = this.#skips(comma) ? 'T_COMMA' : this.#next();
+      const token = this.#accept(comma) ? 'T_COMMA' : this.#next();
       if (token === 'T_ARR_END') return table;
       if (token !== 'T_COMMA') this.#fail('comma or array end');
       this.#next();
@@ -298,7 +298,7 @@ export class JsonReader {
   #fail(expected: string): never {
     const found = this.#token === 'T_ERROR' ? this.#value : this.#token;
     const at = this.#tokenAt + 1;
-    throw LuaError.inRun(`Expected ${expected} but found ${found} at character ${at}`);
+    throw LuaError.runtime(`Expected ${expected} but found ${found} at character ${at}`);
   }
 }
 

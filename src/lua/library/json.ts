@@ -29,8 +29,8 @@ type Names<T> = {
 
 const intMax = 0x7fffffff;
 
-/** See `Heap.specimens`. */
-export function jsonSpecimens(settings: JsonSettings, heap: Heap): object[] {
+/** See `Heap.pinnedInstances`. */
+export function jsonPinnedInstances(settings: JsonSettings, heap: Heap): object[] {
   return [new JsonReader('', settings, heap), new JsonWriter(settings, heap)];
 }
 
@@ -47,7 +47,9 @@ export function jsonTable(settings: JsonSettings, heap: Heap): LuaTable {
 
 function jsonLibrary(settings: JsonSettings, heap: Heap): Library {
   const number = (name: Names<number>, min: number, max: number): LuaFunction =>
-    plain((...args) => setNumber(settings, name, { args: limited(args, 1), index: 0, min, max }));
+    plain((...args) =>
+      setNumber(settings, name, { args: checkArgumentCount(args, 1), index: 0, min, max }),
+    );
   return {
     encode: large((args) => {
       const writer = new JsonWriter(settings, heap);
@@ -59,7 +61,7 @@ function jsonLibrary(settings: JsonSettings, heap: Heap): Library {
       return new JsonReader(stringArg(args, 0), settings, heap).read();
     }),
     encode_sparse_array: plain((...args) => {
-      limited(args, 3);
+      checkArgumentCount(args, 3);
       return [
         setFlag(settings, 'sparseConvert', args),
         setNumber(settings, 'sparseRatio', { args, index: 1, min: 0, max: intMax }),
@@ -69,10 +71,12 @@ function jsonLibrary(settings: JsonSettings, heap: Heap): Library {
     encode_max_depth: number('encodeDepthMax', 1, intMax),
     decode_max_depth: number('decodeDepthMax', 1, intMax),
     encode_number_precision: number('precision', 1, 14),
-    encode_keep_buffer: plain((...args) => setFlag(settings, 'keepsBuffer', limited(args, 1))),
-    encode_invalid_numbers: plain((...args) => setInvalid(settings, limited(args, 1))),
+    encode_keep_buffer: plain((...args) =>
+      setFlag(settings, 'keepsBuffer', checkArgumentCount(args, 1)),
+    ),
+    encode_invalid_numbers: plain((...args) => setInvalid(settings, checkArgumentCount(args, 1))),
     decode_invalid_numbers: plain((...args) =>
-      setFlag(settings, 'decodesInvalid', limited(args, 1)),
+      setFlag(settings, 'decodesInvalid', checkArgumentCount(args, 1)),
     ),
     new: plain(() => jsonTable(new JsonSettings(), heap)),
   };
@@ -83,7 +87,7 @@ function onlyArgument(args: Args): LuaValue {
   return args[0];
 }
 
-function limited(args: Args, max: number): Args {
+function checkArgumentCount(args: Args, max: number): Args {
   if (args.length > max) throw LuaError.argument(max + 1, 'found too many arguments');
   return args;
 }
@@ -209,10 +213,10 @@ class JsonWriter {
 
   #number(value: number): void {
     if (Number.isFinite(value) && this.#settings.precision === 14) this.output.number(value);
-    else this.output.add(this.#unusualNumber(value));
+    else this.output.add(this.#numberSlowPath(value));
   }
 
-  #unusualNumber(value: number): string {
+  #numberSlowPath(value: number): string {
     const { encodesInvalid, precision } = this.#settings;
     if (!Number.isFinite(value)) {
       if (encodesInvalid === 'null') return 'null';
@@ -226,7 +230,7 @@ class JsonWriter {
   #table(table: LuaTable): void {
     this.#depth++;
     if (this.#depth > this.#settings.encodeDepthMax) {
-      throw LuaError.inRun(`Cannot serialise, excessive nesting (${this.#depth})`);
+      throw LuaError.runtime(`Cannot serialise, excessive nesting (${this.#depth})`);
     }
     const length = this.#arrayLength(table);
     if (length > 0) this.#array(table, length);
@@ -246,9 +250,9 @@ class JsonWriter {
     const { output } = this;
     const first = table.seek(0);
     output.byte(openBrace);
-    for (let place = first; place >= 0; place = table.seek(place + 1)) {
-      const key = table.keyAt(place);
-      if (place !== first) output.byte(comma);
+    for (let position = first; position >= 0; position = table.seek(position + 1)) {
+      const key = table.keyAt(position);
+      if (position !== first) output.byte(comma);
       if (typeof key === 'string') this.#string(key);
       else if (typeof key === 'number') {
         output.byte(quote);
@@ -256,7 +260,7 @@ class JsonWriter {
         output.byte(quote);
       } else fail(key, 'table key must be a number or string');
       output.byte(colon);
-      this.write(table.valueAt(place));
+      this.write(table.valueAt(position));
     }
     output.byte(closeBrace);
   }
@@ -266,8 +270,8 @@ class JsonWriter {
     const { sparseConvert, sparseRatio, sparseSafe } = this.#settings;
     let largest = 0;
     let items = 0;
-    for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-      const key = table.keyAt(place);
+    for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+      const key = table.keyAt(position);
       if (typeof key !== 'number' || !(key >= 1) || Math.floor(key) !== key) return -1;
       if (key > largest) largest = key;
       items++;
@@ -280,5 +284,5 @@ class JsonWriter {
 }
 
 function fail(value: LuaValue, reason: string): never {
-  throw LuaError.inRun(`Cannot serialise ${typeName(value)}: ${reason}`);
+  throw LuaError.runtime(`Cannot serialise ${typeName(value)}: ${reason}`);
 }

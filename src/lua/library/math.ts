@@ -146,15 +146,15 @@ function ldexp(value: number, exponent: number): number {
   if (steps > 1023) return ldexp(value * 2 ** 1023, steps - 1023);
   if (steps >= -1021) return value * 2 ** steps;
   // Scale to just above the subnormal range first, so that only the last step rounds.
-  const [fraction, own] = frexp(value) as [number, number];
-  const target = own + steps;
+  const [fraction, valueExponent] = frexp(value) as [number, number];
+  const target = valueExponent + steps;
   return target < -1080 ? fraction * 0 : fraction * 2 ** (target + 1021) * 2 ** -1021;
 }
 
 function randomNumber(random: Random, args: Args): number {
   const part = (random.next() % randomMax) / randomMax;
   if (args.length === 0) return part;
-  if (args.length > 2) throw LuaError.inRun('wrong number of arguments');
+  if (args.length > 2) throw LuaError.runtime('wrong number of arguments');
   const low = args.length === 1 ? 1 : intArg(args, 0);
   const high = intArg(args, args.length - 1);
   if (low > high) throw LuaError.argument(args.length, 'interval is empty');

@@ -33,7 +33,7 @@ const tooManyResults =
   'stack overflow (too many return values at once; use unpack_one or unpack_limit instead.)';
 
 export function messagePackLibrary(heap: Heap): Library {
-  heap.specimens.push(new Unpacker('', 0, heap));
+  heap.pinnedInstances.push(new Unpacker('', 0, heap));
   return {
     pack: large((args) => {
       if (args.length === 0) throw LuaError.argument(0, 'MessagePack pack needs input.');
@@ -100,8 +100,8 @@ function packLength(length: number, short: number, long: number): string {
 function isArray(table: LuaTable): boolean {
   let count = 0;
   let largest = 0;
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-    const key = table.keyAt(place);
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+    const key = table.keyAt(position);
     if (typeof key !== 'number' || key <= 0 || (key | 0) !== key) return false;
     largest = Math.max(largest, key);
     count++;
@@ -117,11 +117,11 @@ function packArray(output: ByteBuilder, table: LuaTable, level: number): void {
 
 function packMap(output: ByteBuilder, table: LuaTable, level: number): void {
   let count = 0;
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) count++;
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) count++;
   output.add(packLength(count, 0x80, 0xde));
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-    pack(output, table.keyAt(place), level + 1);
-    pack(output, table.valueAt(place), level + 1);
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+    pack(output, table.keyAt(position), level + 1);
+    pack(output, table.valueAt(position), level + 1);
   }
 }
 
@@ -133,16 +133,16 @@ function unpack(args: Args, limit: number, offset: number, heap: Heap): Results 
   const text = stringArg(args, 0);
   if (offset < 0 || limit < 0) {
     const what = `offset of ${offset} and limit of ${text.length}`;
-    throw LuaError.inRun(`Invalid request to unpack with ${what}.`);
+    throw LuaError.runtime(`Invalid request to unpack with ${what}.`);
   }
   if (offset > text.length) {
-    throw LuaError.inRun(`Start offset ${offset} greater than input length ${text.length}.`);
+    throw LuaError.runtime(`Start offset ${offset} greater than input length ${text.length}.`);
   }
   const isAll = limit === 0 && offset === 0;
   const reader = new Unpacker(text, offset, heap);
   const values: LuaValue[] = [];
   while (!reader.isAtEnd && (isAll || values.length < limit)) {
-    if (values.length >= resultsMax) throw LuaError.inRun(tooManyResults);
+    if (values.length >= resultsMax) throw LuaError.runtime(tooManyResults);
     values.push(reader.read());
   }
   return isAll ? values : [reader.isAtEnd ? -1 : reader.at, ...values];
@@ -170,7 +170,7 @@ class Unpacker {
   /** Consumes `count` bytes and returns their offset. */
   #take(count: number): number {
     const { at } = this;
-    if (at + count > this.#text.length) throw LuaError.inRun('Missing bytes in input.');
+    if (at + count > this.#text.length) throw LuaError.runtime('Missing bytes in input.');
     this.at = (at + count) | 0;
     return at;
   }
@@ -232,13 +232,13 @@ class Unpacker {
       case 0xdf:
         return this.#map(this.#number(code === 0xde ? 2 : 4));
       default:
-        throw LuaError.inRun('Bad data format in input.');
+        throw LuaError.runtime('Bad data format in input.');
     }
   }
 
   #descend(): void {
     if (++this.#depth > unpackDepthMax) {
-      throw LuaError.inRun('stack overflow (in function mp_decode_to_lua_array)');
+      throw LuaError.runtime('stack overflow (in function mp_decode_to_lua_array)');
     }
   }
 

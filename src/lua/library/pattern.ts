@@ -92,8 +92,8 @@ export class Matcher {
   }
 
   /** Returns all captures, or the whole match if the pattern has none. */
-  captures(wholeFrom: number, wholeTo: number): LuaValue[] {
-    if (this.#level === 0) return [this.#text.slice(wholeFrom, wholeTo)];
+  captures(matchStart: number, matchEnd: number): LuaValue[] {
+    if (this.#level === 0) return [this.#text.slice(matchStart, matchEnd)];
     return this.onlyCaptures();
   }
 
@@ -102,16 +102,16 @@ export class Matcher {
   }
 
   /** Returns one capture. If the pattern has none, capture 0 is the whole match. */
-  capture(index: number, wholeFrom: number, wholeTo: number): LuaValue {
+  capture(index: number, matchStart: number, matchEnd: number): LuaValue {
     if (index < this.#level) return this.#captured(index);
-    if (index === 0) return this.#text.slice(wholeFrom, wholeTo);
-    throw LuaError.inRun('invalid capture index');
+    if (index === 0) return this.#text.slice(matchStart, matchEnd);
+    throw LuaError.runtime('invalid capture index');
   }
 
   #captured(index: number): LuaValue {
     const start = this.#starts[index];
     const length = this.#lengths[index];
-    if (length === unfinished) throw LuaError.inRun('unfinished capture');
+    if (length === unfinished) throw LuaError.runtime('unfinished capture');
     return length === position ? start + 1 : this.#text.substr(start, length);
   }
 
@@ -126,7 +126,7 @@ export class Matcher {
     let at = start;
     let p = from;
     for (;;) {
-      if (++this.#steps > stepsMax) throw LuaError.inRun('pattern too complex');
+      if (++this.#steps > stepsMax) throw LuaError.runtime('pattern too complex');
       if (p >= pattern.length) return at;
       const code = pattern.charCodeAt(p);
       if (code === open) {
@@ -148,10 +148,10 @@ export class Matcher {
       }
       const end = this.#classEnd(p);
       const suffix = this.#code(end);
-      if (suffix === star) return this.#longest(at, p, end);
-      if (suffix === minus) return this.#shortest(at, p, end);
-      const isMatch = at < text.length && this.#isOne(text.charCodeAt(at), p, end);
-      if (suffix === plus) return isMatch ? this.#longest(at + 1, p, end) : -1;
+      if (suffix === star) return this.#maxExpand(at, p, end);
+      if (suffix === minus) return this.#minExpand(at, p, end);
+      const isMatch = at < text.length && this.#singleMatch(text.charCodeAt(at), p, end);
+      if (suffix === plus) return isMatch ? this.#maxExpand(at + 1, p, end) : -1;
       if (suffix === question) {
         if (isMatch) {
           const found = this.#match(at + 1, end + 1);
@@ -169,8 +169,8 @@ export class Matcher {
   /** Matches `%b`, `%f` or a back reference such as `%1`. Returns the next position, or -1. */
   #special(at: number, p: number, kind: number): number {
     if (kind === 0x62) return this.#balance(at, p + 2);
-    if (kind !== 0x66) return this.#again(at, kind);
-    if (this.#code(p + 2) !== bracket) throw LuaError.inRun("missing '[' after '%f' in pattern");
+    if (kind !== 0x66) return this.#backReference(at, kind);
+    if (this.#code(p + 2) !== bracket) throw LuaError.runtime("missing '[' after '%f' in pattern");
     const end = this.#classEnd(p + 2);
     const text = this.#text;
     const before = at === 0 ? 0 : text.charCodeAt(at - 1);
@@ -185,7 +185,7 @@ export class Matcher {
     const code = this.#code(p);
     if (code === percent) {
       if (p + 1 >= this.#pattern.length) {
-        throw LuaError.inRun("malformed pattern (ends with '%')");
+        throw LuaError.runtime("malformed pattern (ends with '%')");
       }
       return p + 2;
     }
@@ -193,13 +193,13 @@ export class Matcher {
     let at = p + 1;
     if (this.#code(at) === caret) at++;
     do {
-      if (at >= this.#pattern.length) throw LuaError.inRun("malformed pattern (missing ']')");
+      if (at >= this.#pattern.length) throw LuaError.runtime("malformed pattern (missing ']')");
       if (this.#code(at++) === percent && at < this.#pattern.length) at++;
     } while (this.#code(at) !== closingBracket);
     return at + 1;
   }
 
-  #isOne(code: number, p: number, end: number): boolean {
+  #singleMatch(code: number, p: number, end: number): boolean {
     const item = this.#pattern.charCodeAt(p);
     if (item === dot) return true;
     if (item === percent) return isInClass(code, this.#pattern.charCodeAt(p + 1));
@@ -227,7 +227,7 @@ export class Matcher {
     const text = this.#text;
     const opening = this.#code(p);
     const closing = this.#code(p + 1);
-    if (p + 1 >= this.#pattern.length) throw LuaError.inRun('unbalanced pattern');
+    if (p + 1 >= this.#pattern.length) throw LuaError.runtime('unbalanced pattern');
     if (at >= text.length || text.charCodeAt(at) !== opening) return -1;
     let depth = 1;
     for (let i = at + 1; i < text.length; i++) {
@@ -239,10 +239,10 @@ export class Matcher {
     return -1;
   }
 
-  #longest(start: number, p: number, end: number): number {
+  #maxExpand(start: number, p: number, end: number): number {
     const text = this.#text;
     let at = start;
-    while (at < text.length && this.#isOne(text.charCodeAt(at), p, end)) at++;
+    while (at < text.length && this.#singleMatch(text.charCodeAt(at), p, end)) at++;
     this.#steps += at - start;
     for (; at >= start; at--) {
       const found = this.#match(at, end + 1);
@@ -251,18 +251,18 @@ export class Matcher {
     return -1;
   }
 
-  #shortest(start: number, p: number, end: number): number {
+  #minExpand(start: number, p: number, end: number): number {
     const text = this.#text;
     for (let at = start; ; at++) {
       const found = this.#match(at, end + 1);
       if (found >= 0) return found;
-      if (at >= text.length || !this.#isOne(text.charCodeAt(at), p, end)) return -1;
+      if (at >= text.length || !this.#singleMatch(text.charCodeAt(at), p, end)) return -1;
     }
   }
 
   #open(at: number, p: number, length: number): number {
     const level = this.#level;
-    if (level >= capturesMax) throw LuaError.inRun('too many captures');
+    if (level >= capturesMax) throw LuaError.runtime('too many captures');
     this.#starts[level] = at;
     this.#lengths[level] = length;
     this.#level = level + 1;
@@ -274,7 +274,7 @@ export class Matcher {
   #close(at: number, p: number): number {
     let level = this.#level - 1;
     while (level >= 0 && this.#lengths[level] !== unfinished) level--;
-    if (level < 0) throw LuaError.inRun('invalid pattern capture');
+    if (level < 0) throw LuaError.runtime('invalid pattern capture');
     this.#lengths[level] = at - this.#starts[level];
     const found = this.#match(at, p);
     if (found < 0) this.#lengths[level] = unfinished;
@@ -282,10 +282,10 @@ export class Matcher {
   }
 
   /** Matches a back reference to an earlier capture. */
-  #again(at: number, digit: number): number {
+  #backReference(at: number, digit: number): number {
     const index = digit - 0x31;
     if (index < 0 || index >= this.#level || this.#lengths[index] === unfinished) {
-      throw LuaError.inRun('invalid capture index');
+      throw LuaError.runtime('invalid capture index');
     }
     const length = this.#lengths[index];
     // A position capture never matches; in PUC Lua its length is larger than any string.

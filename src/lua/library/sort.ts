@@ -2,16 +2,16 @@
  * `table.sort`: quicksort with a median-of-three pivot. It follows PUC Lua step by step, because
  * scripts can observe the comparisons and the order of equal elements.
  */
-import { LuaError, settled } from '../error.ts';
+import { finalized, LuaError } from '../error.ts';
 import type { Operators } from '../operators.ts';
 import { pending, type State } from '../state.ts';
 import type { LuaTable } from '../table.ts';
 import {
+  emptyResults,
   first,
   isTrue,
   type LuaFunction,
   type LuaValue,
-  nothing,
   type Results,
   type Steps,
 } from '../value.ts';
@@ -27,7 +27,7 @@ export function* sort(args: Args, state: State, operators: Operators): Steps {
   if (table.isReadOnly && length > 1) throw new LuaError('Attempt to modify a readonly table', 0);
   const sorting = new Sorting(table, order, state, operators);
   yield* sorting.range(1, length);
-  return nothing();
+  return emptyResults();
 }
 
 class Sorting {
@@ -54,14 +54,15 @@ class Sorting {
         yield undefined;
       }
       const ends = this.#less(table.getNumber(high), table.getNumber(low));
-      if (ends === true || (ends !== false && isYes(yield ends))) this.#swap(low, high);
+      if (ends === true || (ends !== false && isFirstTrue(yield ends))) this.#swap(low, high);
       if (high - low === 1) return;
       const middle = Math.floor((low + high) / 2);
       const left = this.#less(table.getNumber(middle), table.getNumber(low));
-      if (left === true || (left !== false && isYes(yield left))) this.#swap(middle, low);
+      if (left === true || (left !== false && isFirstTrue(yield left))) this.#swap(middle, low);
       else {
         const right = this.#less(table.getNumber(high), table.getNumber(middle));
-        if (right === true || (right !== false && isYes(yield right))) this.#swap(middle, high);
+        if (right === true || (right !== false && isFirstTrue(yield right)))
+          this.#swap(middle, high);
       }
       if (high - low === 2) return;
       const pivot = table.getNumber(middle);
@@ -86,12 +87,12 @@ class Sorting {
     for (;;) {
       for (;;) {
         const less = this.#less(table.getNumber(++i), pivot);
-        if (less === false || (less !== true && !isYes(yield less))) break;
+        if (less === false || (less !== true && !isFirstTrue(yield less))) break;
         if (i > high) throw invalidOrder();
       }
       for (;;) {
         const less = this.#less(pivot, table.getNumber(--j));
-        if (less === false || (less !== true && !isYes(yield less))) break;
+        if (less === false || (less !== true && !isFirstTrue(yield less))) break;
         if (j < low) throw invalidOrder();
       }
       if (j < i) return i;
@@ -113,21 +114,21 @@ class Sorting {
     try {
       if (order !== undefined) {
         const results = order.run(a, b);
-        return order.suspends ? (results as Steps) : isYes(results as Results);
+        return order.suspends ? (results as Steps) : isFirstTrue(results as Results);
       }
       const result = this.#operators.less(a, b);
       return result === pending ? (this.#state.steps as Steps) : isTrue(result);
     } catch (error) {
       // The caller is native code, so no line number is added to an error from a comparison.
-      throw settled(error);
+      throw finalized(error);
     }
   }
 }
 
-function isYes(results: Results): boolean {
+function isFirstTrue(results: Results): boolean {
   return isTrue(first(results));
 }
 
 function invalidOrder(): LuaError {
-  return LuaError.inRun('invalid order function for sorting');
+  return LuaError.runtime('invalid order function for sorting');
 }

@@ -2,7 +2,7 @@
  * Lua's `string`. `pattern.ts` matches, `format.ts` formats.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
-import { LuaError, settled } from '../error.ts';
+import { finalized, LuaError } from '../error.ts';
 import { flat, type Heap, objectBytes } from '../heap.ts';
 import { numberText } from '../number-text.ts';
 import type { Operators } from '../operators.ts';
@@ -11,17 +11,16 @@ import { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
 import {
+  emptyResults,
   first,
   isTrue,
   LuaFunction,
   type LuaValue,
-  nothing,
   type Results,
   type Steps,
 } from '../value.ts';
 import {
   type Args,
-  calling,
   functionArg,
   intArg,
   integerArg,
@@ -29,6 +28,7 @@ import {
   type Library,
   plain,
   stringArg,
+  suspendingFunction,
 } from './arguments.ts';
 import { format } from './format.ts';
 import { Matcher } from './pattern.ts';
@@ -43,7 +43,7 @@ export const resultsMax = 8000;
 
 export function stringLibrary(state: State, operators: Operators): Library {
   const { heap } = state;
-  heap.specimens.push(new Matcher('', ''), new TextBuilder(heap));
+  heap.pinnedInstances.push(new Matcher('', ''), new TextBuilder(heap));
   const gmatch = plain((...args) => matches(args, heap));
   return {
     byte: plain((...args) => byte(args, heap)),
@@ -57,7 +57,7 @@ export function stringLibrary(state: State, operators: Operators): Library {
     format: plain((...args) => format(args, heap)),
     gfind: gmatch,
     gmatch,
-    gsub: calling((...args) => substitute(args, state, operators)),
+    gsub: suspendingFunction((...args) => substitute(args, state, operators)),
     len: plain((...args) => stringArg(args, 0).length),
     lower: plain((...args) => converted(stringArg(args, 0), asciiLower, heap)),
     match: plain((...args) => find(args, false)),
@@ -88,27 +88,27 @@ function repeat(args: Args, heap: Heap): string {
 }
 
 /** Converts a negative position to one counted from the start, clamped at 0. */
-function placeOf(position: number, length: number): number {
+function absolutePosition(position: number, length: number): number {
   return Math.max(0, position < 0 ? position + length + 1 : position);
 }
 
 function part(args: Args): string {
   const text = stringArg(args, 0);
-  const from = placeOf(integerArg(args, 1), text.length);
-  const to = placeOf(isAbsent(args, 2) ? -1 : integerArg(args, 2), text.length);
+  const from = absolutePosition(integerArg(args, 1), text.length);
+  const to = absolutePosition(isAbsent(args, 2) ? -1 : integerArg(args, 2), text.length);
   return text.slice(Math.max(from, 1) - 1, to);
 }
 
 function byte(args: Args, heap: Heap): Results {
   const text = stringArg(args, 0);
-  const start = placeOf(isAbsent(args, 1) ? 1 : integerArg(args, 1), text.length);
-  const end = placeOf(isAbsent(args, 2) ? start : integerArg(args, 2), text.length);
+  const start = absolutePosition(isAbsent(args, 1) ? 1 : integerArg(args, 1), text.length);
+  const end = absolutePosition(isAbsent(args, 2) ? start : integerArg(args, 2), text.length);
   const from = Math.max(start, 1);
   const to = Math.min(end, text.length);
-  if (from > to) return nothing();
+  if (from > to) return emptyResults();
   if (from === to) return text.charCodeAt(from - 1);
   if (to - from + 1 + args.length > resultsMax) {
-    throw LuaError.inRun('stack overflow (string slice too long)');
+    throw LuaError.runtime('stack overflow (string slice too long)');
   }
   heap.reserve((to - from + 1) * objectBytes.slot);
   return Array.from({ length: to - from + 1 }, (_, i) => text.charCodeAt(from - 1 + i));
@@ -125,12 +125,12 @@ function character(args: Args, heap: Heap): string {
 }
 
 /** Implements `find`, which returns the position and captures, and `match` (captures only). */
-function find(args: Args, givesPlace: boolean): Results {
+function find(args: Args, returnsPosition: boolean): Results {
   const text = stringArg(args, 0);
   const pattern = stringArg(args, 1);
-  const start = placeOf(isAbsent(args, 2) ? 1 : integerArg(args, 2), text.length) - 1;
+  const start = absolutePosition(isAbsent(args, 2) ? 1 : integerArg(args, 2), text.length) - 1;
   const from = Math.min(Math.max(start, 0), text.length);
-  if (givesPlace && (isTrue(args[3]) || !specials.test(pattern.split('\0', 1)[0]))) {
+  if (returnsPosition && (isTrue(args[3]) || !specials.test(pattern.split('\0', 1)[0]))) {
     const at = text.indexOf(pattern, from);
     return at < 0 ? undefined : [at + 1, at + pattern.length];
   }
@@ -139,7 +139,7 @@ function find(args: Args, givesPlace: boolean): Results {
   for (let at = from; at <= text.length; at++) {
     const end = matcher.match(at, isAnchored ? 1 : 0);
     if (end >= 0) {
-      return givesPlace ? [at + 1, end, ...matcher.onlyCaptures()] : matcher.captures(at, end);
+      return returnsPosition ? [at + 1, end, ...matcher.onlyCaptures()] : matcher.captures(at, end);
     }
     if (isAnchored) break;
   }
@@ -159,7 +159,7 @@ function matches(args: Args, heap: Heap): LuaFunction {
       return matcher.captures(at, end);
     }
     next = text.length + 1;
-    return nothing();
+    return emptyResults();
   });
 }
 
@@ -240,7 +240,7 @@ function lookUp(
     try {
       return operators.invoke(replacement, ...captures);
     } catch (error) {
-      throw settled(error);
+      throw finalized(error);
     }
   }
   return operators.index(replacement, matcher.capture(0, from, to));
@@ -250,5 +250,5 @@ function textOf(value: LuaValue, original: string): string {
   if (!isTrue(value)) return original;
   if (typeof value === 'string') return value;
   if (typeof value === 'number') return numberText(value);
-  throw LuaError.inRun(`invalid replacement value (a ${typeName(value)})`);
+  throw LuaError.runtime(`invalid replacement value (a ${typeName(value)})`);
 }

@@ -69,14 +69,14 @@ class Format {
     if (this.option !== 'i' && this.option !== 'I') return fixedSizes[this.option] ?? 0;
     const size = this.#number(4);
     if (size <= integerSizeMax) return size;
-    throw LuaError.inRun(`integral size ${size} is larger than limit of ${integerSizeMax}`);
+    throw LuaError.runtime(`integral size ${size} is larger than limit of ${integerSizeMax}`);
   }
 
-  #number(usual: number): number {
+  #number(defaultValue: number): number {
     const digits = /^\d*/.exec(this.#text.slice(this.#at))?.[0] ?? '';
     this.#at += digits.length;
-    if (Number(digits) > intMax) throw LuaError.inRun('integral size overflow');
-    return digits === '' ? usual : Number(digits);
+    if (Number(digits) > intMax) throw LuaError.runtime('integral size overflow');
+    return digits === '' ? defaultValue : Number(digits);
   }
 
   /** Returns the number of padding bytes before a value at `position`. */
@@ -94,7 +94,7 @@ class Format {
     else if (option === '!') {
       const alignment = this.#number(8);
       if (alignment <= 0 || (alignment & (alignment - 1)) !== 0) {
-        throw LuaError.inRun(`alignment ${alignment} is not a power of 2`);
+        throw LuaError.runtime(`alignment ${alignment} is not a power of 2`);
       }
       this.#alignment = alignment;
     } else if (option !== ' ') {
@@ -144,8 +144,8 @@ function integerText(value: number, size: number, isLittle: boolean): string {
 function integerAt(text: string, at: number, { size, isLittle, option }: Format): number {
   let bits = 0n;
   for (let i = 0; i < size; i++) {
-    const place = isLittle ? at + size - 1 - i : at + i;
-    bits = ((bits << 8n) | BigInt(text.charCodeAt(place))) & 0xffffffffffffffffn;
+    const position = isLittle ? at + size - 1 - i : at + i;
+    bits = ((bits << 8n) | BigInt(text.charCodeAt(position))) & 0xffffffffffffffffn;
   }
   const isSigned = option >= 'a';
   if (!isSigned) return Number(bits);
@@ -165,7 +165,7 @@ function unpack(args: Args, heap: Heap): Results {
     let { size } = format;
     at += format.padding(at);
     needBytes(data, at, size);
-    if (values.length >= resultsMax) throw LuaError.inRun('stack overflow (too many results)');
+    if (values.length >= resultsMax) throw LuaError.runtime('stack overflow (too many results)');
     heap.reserve(valueBytes);
     if (integers.includes(option)) values.push(integerAt(data, at, format));
     else if (option === 'f') values.push(floatAt(data, at, isLittle));
@@ -173,14 +173,14 @@ function unpack(args: Args, heap: Heap): Results {
     else if (option === 'c') {
       if (size === 0) {
         const length = values.pop();
-        if (typeof length !== 'number') throw LuaError.inRun("format 'c0' needs a previous size");
+        if (typeof length !== 'number') throw LuaError.runtime("format 'c0' needs a previous size");
         size = length < 0 ? Number.MAX_SAFE_INTEGER : Math.trunc(length);
         needBytes(data, at, size);
       }
       values.push(data.slice(at, at + size));
     } else if (option === 's') {
       const end = data.indexOf('\0', at);
-      if (end < 0) throw LuaError.inRun('unfinished string in data');
+      if (end < 0) throw LuaError.runtime('unfinished string in data');
       values.push(data.slice(at, end));
       size = end - at + 1;
     } else if (option !== 'x') format.control();

@@ -9,16 +9,16 @@ import type { State } from '../state.ts';
 import type { LuaTable } from '../table.ts';
 import { TextBuilder } from '../text-builder.ts';
 import { typeName } from '../type-name.ts';
-import { first, type LuaValue, nothing, type Results, type Steps } from '../value.ts';
+import { emptyResults, first, type LuaValue, type Results, type Steps } from '../value.ts';
 import {
   type Args,
-  calling,
   functionArg,
   intArg,
   isAbsent,
   type Library,
   plain,
   stringArg,
+  suspendingFunction,
   tableArg,
 } from './arguments.ts';
 import { sort } from './sort.ts';
@@ -26,17 +26,17 @@ import { sort } from './sort.ts';
 export function tableLibrary(state: State, operators: Operators): Library {
   return {
     concat: plain((...args) => concat(args, state.heap)),
-    foreach: calling((...args) => forEach(args)),
-    foreachi: calling((...args) => forEachIndex(args)),
+    foreach: suspendingFunction((...args) => forEach(args)),
+    foreachi: suspendingFunction((...args) => forEachIndex(args)),
     getn: plain((...args) => tableArg(args, 0).length),
     insert: plain((...args) => insert(args)),
     maxn: plain((...args) => largestKey(tableArg(args, 0))),
     remove: plain((...args) => remove(args)),
     setn: plain((...args) => {
       tableArg(args, 0);
-      throw LuaError.inRun("'setn' is obsolete");
+      throw LuaError.runtime("'setn' is obsolete");
     }),
-    sort: calling((...args) => sort(args, state, operators)),
+    sort: suspendingFunction((...args) => sort(args, state, operators)),
   };
 }
 
@@ -50,7 +50,7 @@ function concat(args: Args, heap: Heap): string {
     const value = table.getNumber(i);
     if (typeof value !== 'string' && typeof value !== 'number') {
       const what = `invalid value (${typeName(value)}) at index ${i} in table for 'concat'`;
-      throw LuaError.inRun(what);
+      throw LuaError.runtime(what);
     }
     if (i > from) result.add(separator);
     result.add(typeof value === 'string' ? value : numberText(value));
@@ -61,17 +61,17 @@ function concat(args: Args, heap: Heap): string {
 function* forEach(args: Args): Steps {
   const table = tableArg(args, 0);
   const run = functionArg(args, 1);
-  let place = table.seek(0);
-  while (place >= 0) {
-    const key = table.keyAt(place);
-    const results = run.run(key, table.valueAt(place));
+  let position = table.seek(0);
+  while (position >= 0) {
+    const key = table.keyAt(position);
+    const results = run.run(key, table.valueAt(position));
     const value = first(run.suspends ? ((yield results) as Results) : (results as Results));
     if (value !== undefined) return value;
-    const next = table.after(key);
+    const next = table.positionAfter(key);
     if (next < 0) throw new LuaError("invalid key to 'next'", 0);
-    place = table.seek(next);
+    position = table.seek(next);
   }
-  return nothing();
+  return emptyResults();
 }
 
 function* forEachIndex(args: Args): Steps {
@@ -83,13 +83,13 @@ function* forEachIndex(args: Args): Steps {
     const value = first(run.suspends ? ((yield results) as Results) : (results as Results));
     if (value !== undefined) return value;
   }
-  return nothing();
+  return emptyResults();
 }
 
 function largestKey(table: LuaTable): number {
   let largest = 0;
-  for (let place = table.seek(0); place >= 0; place = table.seek(place + 1)) {
-    const key = table.keyAt(place);
+  for (let position = table.seek(0); position >= 0; position = table.seek(position + 1)) {
+    const key = table.keyAt(position);
     if (typeof key === 'number' && key > largest) largest = key;
   }
   return largest;
@@ -105,21 +105,21 @@ function insert(args: Args): Results {
   const end = table.length + 1;
   if (args.length === 2) {
     writable(table).setNumber(end, args[1]);
-    return nothing();
+    return emptyResults();
   }
-  if (args.length !== 3) throw LuaError.inRun("wrong number of arguments to 'insert'");
+  if (args.length !== 3) throw LuaError.runtime("wrong number of arguments to 'insert'");
   const at = intArg(args, 1);
   writable(table);
   for (let i = Math.max(end, at); i > at; i--) table.setNumber(i, table.getNumber(i - 1));
   table.setNumber(at, args[2]);
-  return nothing();
+  return emptyResults();
 }
 
 function remove(args: Args): Results {
   const table = tableArg(args, 0);
   const end = table.length;
   const at = isAbsent(args, 1) ? end : intArg(args, 1);
-  if (at < 1 || at > end) return nothing();
+  if (at < 1 || at > end) return emptyResults();
   const value: LuaValue = table.getNumber(at);
   writable(table);
   for (let i = at; i < end; i++) table.setNumber(i, table.getNumber(i + 1));

@@ -50,9 +50,9 @@ export class CommandReader {
     return isWhole && at < this.#text.length ? { value: Number.NaN, end: at } : undefined;
   }
 
-  #fail(why: string): string {
+  #fail(reason: string): string {
     this.#text = '';
-    return why;
+    return reason;
   }
 }
 

@@ -12,10 +12,10 @@ import { ScriptRequest } from '../request.ts';
 import type { ScriptRun } from '../run.ts';
 import type { Debugger } from './debugger.ts';
 import type { Overlay } from './overlay.ts';
-import { cut, shownReply } from './shown-value.ts';
+import { cut, formatReply } from './shown-value.ts';
 
 const shownArguments = 10;
-const changes = commandFlags.write | commandFlags.mayReplicate;
+const writeFlags = commandFlags.write | commandFlags.mayReplicate;
 /** These commands can change a key in another database. */
 const crossDatabaseCommands = new Set(['copy', 'move']);
 const minus = 45;
@@ -38,19 +38,19 @@ export class DebugCalls extends ScriptCalls {
   override call(run: ScriptRun, args: readonly LuaValue[]): Uint8Array | string {
     const { listing } = this.#debugger;
     const isRequest = args.length > 0 && this.#request.set(args);
-    if (this.#debugger.steps && isRequest) listing.log(`<redis>${shownWords(args)}`);
+    if (this.#debugger.steps && isRequest) listing.log(`<redis>${formatArguments(args)}`);
     const refusal = isRequest ? this.#prepare() : undefined;
-    const answer = refusal ?? super.call(run, args);
-    if (!this.#debugger.steps) return answer;
-    if (typeof answer === 'string') {
-      listing.log(`<error> ${answer}`);
-      return answer;
+    const reply = refusal ?? super.call(run, args);
+    if (!this.#debugger.steps) return reply;
+    if (typeof reply === 'string') {
+      listing.log(`<error> ${reply}`);
+      return reply;
     }
-    const shown = shownReply(answer);
+    const shown = formatReply(reply);
     // An error is logged twice: as the script's error and as the reply.
-    if (answer[0] === minus) listing.log(`<error> ${shown.slice(1, -1)}`);
+    if (reply[0] === minus) listing.log(`<error> ${shown.slice(1, -1)}`);
     listing.logLong(`<reply> ${shown}`);
-    return answer;
+    return reply;
   }
 
   /** Gives the script private copies of the keys that it is about to change. */
@@ -67,11 +67,11 @@ export class DebugCalls extends ScriptCalls {
     const { switches } = this.#engine;
     const isDenied = (command.flags & commandFlags.noScript) !== 0;
     const isAllowed = !isDenied || switches.allowsDeniedInScripts;
-    const mayStay = (command.flags & (changes | commandFlags.admin)) !== 0;
-    if (!isAllowed || !mayStay) return undefined;
+    const hasSideEffects = (command.flags & (writeFlags | commandFlags.admin)) !== 0;
+    if (!isAllowed || !hasSideEffects) return undefined;
     findKeys(command, this.#request, this.#positions);
     const isMessage = (command.flags & commandFlags.pubsub) !== 0;
-    if (this.#positions.count === 0) return isMessage ? undefined : whatStays;
+    if (this.#positions.count === 0) return isMessage ? undefined : irreversibleError;
     const databases = this.#databasesOf(command);
     return databases.every((index) => this.#touchKeys(overlay, index)) ? undefined : tooManyChanges;
   }
@@ -93,12 +93,12 @@ export class DebugCalls extends ScriptCalls {
   }
 }
 
-const whatStays =
+const irreversibleError =
   'This command cannot be rolled back after debugging. Use SCRIPT DEBUG SYNC to run it';
 
 const tooManyChanges = 'The script has made too many changes to roll back';
 
-function shownWords(args: readonly LuaValue[]): string {
+function formatArguments(args: readonly LuaValue[]): string {
   const words = args
     .slice(0, shownArguments)
     .map((word) => ` ${typeof word === 'number' ? numberText(word) : cut(String(word))}`);

@@ -22,7 +22,7 @@ import { Random } from '../../lua/library/math.ts';
 import type { Lua } from '../../lua/lua.ts';
 import { Stop } from '../../lua/stop.ts';
 import { first } from '../../lua/value.ts';
-import { answer, answerFailure } from '../answer.ts';
+import { replyResult, replyScriptFailure } from '../answer.ts';
 import { Journal } from '../journal.ts';
 import { errorTable } from '../reply-value.ts';
 import type { ScriptRun } from '../run.ts';
@@ -65,12 +65,12 @@ export class DebugSession implements Inflow {
   readonly #ended: () => void;
   readonly #wallUs: number;
   /** Sends the script's result. */
-  #answer: () => void = () => undefined;
+  #sendResult: () => void = () => undefined;
   #isEnded = false;
   /** When the script last resumed. */
   #resumedUs = 0;
   #sliceEndUs = 0;
-  #isSliceComing = false;
+  #isSliceScheduled = false;
   /** True if data has arrived since the input was last drained. */
   #hasNewInput = false;
 
@@ -101,7 +101,7 @@ export class DebugSession implements Inflow {
     const options = {
       canPause: true,
       allowance: machine.allowance,
-      isOver: () => false,
+      shouldStop: () => false,
       json: new JsonSettings(),
       random: new Random(),
       listener: this.#debugger,
@@ -158,14 +158,14 @@ export class DebugSession implements Inflow {
   }
 
   #scheduleSlice(): void {
-    if (this.#isSliceComing) return;
-    this.#isSliceComing = true;
-    this.#machine.goOn(this.#slice);
+    if (this.#isSliceScheduled) return;
+    this.#isSliceScheduled = true;
+    this.#machine.scheduleSlice(this.#slice);
   }
 
   readonly #slice = (): void => {
     const engine = this.#engine;
-    this.#isSliceComing = false;
+    this.#isSliceScheduled = false;
     if (this.#isEnded) return;
     // Wait while another script is busy or a data set is being loaded.
     if (this.#mode === 'apart' && (engine.gates.busy !== undefined || engine.isLoading)) {
@@ -178,7 +178,7 @@ export class DebugSession implements Inflow {
       this.#end();
       return;
     }
-    if (this.#debugger.isStopped) this.#tell();
+    if (this.#debugger.isStopped) this.#flushLogs();
     if (!this.#debugger.isStopped || this.#hasNewInput) this.#scheduleSlice();
   };
 
@@ -225,24 +225,24 @@ export class DebugSession implements Inflow {
   }
 
   #advance(): boolean {
-    if (this.#debugger.isStopped) this.#obey();
+    if (this.#debugger.isStopped) this.#executeCommands();
     if (this.#debugger.isStopped) return false;
     const { machine } = this.#lua;
     try {
-      if (!machine.run(() => this.#isOver())) return false;
-      this.#answer = () => {
+      if (!machine.run(() => this.#shouldStop())) return false;
+      this.#sendResult = () => {
         const { resp } = this.#calls.session.reply;
-        answer(this.#engine, this.run, first(machine.results), resp);
+        replyResult(this.#engine, this.run, first(machine.results), resp);
       };
     } catch (error) {
       if (!(error instanceof LuaError || error instanceof Stop)) throw error;
-      this.#answer = () => answerFailure(this.#engine, this.run, this.#lua, error);
+      this.#sendResult = () => replyScriptFailure(this.#engine, this.run, this.#lua, error);
     }
     return true;
   }
 
   /** Executes debugger commands, each with its own reply, until the script resumes. */
-  #obey(): void {
+  #executeCommands(): void {
     while (this.#debugger.isStopped) {
       const words = this.#input.next();
       if (words === undefined) {
@@ -254,9 +254,9 @@ export class DebugSession implements Inflow {
         return;
       }
       this.#resumedUs = this.#machine.monotonicUs();
-      const obeyed = this.#debugger.obey(words);
-      if (obeyed === 'abort') this.#raise('script aborted for user request');
-      else if (obeyed === 'stays') this.#tell();
+      const outcome = this.#debugger.execute(words);
+      if (outcome === 'abort') this.#raise('script aborted for user request');
+      else if (outcome === 'paused') this.#flushLogs();
     }
   }
 
@@ -271,7 +271,7 @@ export class DebugSession implements Inflow {
     this.#scheduleSlice();
   }
 
-  #isOver(): boolean {
+  #shouldStop(): boolean {
     if (this.#debugger.isStopped) return true;
     const nowUs = this.#machine.monotonicUs();
     if (nowUs < this.#sliceEndUs) return false;
@@ -283,7 +283,7 @@ export class DebugSession implements Inflow {
   }
 
   /** Sends the log lines as an array of simple strings. */
-  #tell(): void {
+  #flushLogs(): void {
     const { caller } = this.run;
     const logs = this.#debugger.listing.takeLogs();
     if (caller.isClosed || logs.length === 0) return;
@@ -313,8 +313,8 @@ export class DebugSession implements Inflow {
 
   /** Sends the remaining log lines, then the reply of EVAL. */
   #reply(): void {
-    this.#debugger.listing.tell('<endsession>');
-    this.#tell();
-    this.#answer();
+    this.#debugger.listing.logAlways('<endsession>');
+    this.#flushLogs();
+    this.#sendResult();
   }
 }

@@ -2,7 +2,7 @@
  * The debugger of one script. It decides where the script stops, and executes the user's commands
  * while it is stopped.
  *
- * (1) Nothing here blocks. `lineBegins` returns whether the script pauses, and `obey` returns
+ * (1) Nothing here blocks. `lineBegins` returns whether the script pauses, and `execute` returns
  *     whether it resumes.
  * (2) Code that the user evaluates runs separately from the script and ignores breakpoints.
  */
@@ -14,14 +14,14 @@ import type { Lua } from '../../lua/lua.ts';
 import { Stop } from '../../lua/stop.ts';
 import type { LuaTable } from '../../lua/table.ts';
 import type { Frame, LineListener } from '../../lua/trace.ts';
-import { first, type LuaFunction, type LuaValue, nothing } from '../../lua/value.ts';
+import { emptyResults, first, type LuaFunction, type LuaValue } from '../../lua/value.ts';
 import { textOfError } from '../script-lua.ts';
 import { helpLines } from './help.ts';
 import { Listing } from './listing.ts';
-import { shownValue } from './shown-value.ts';
+import { formatValue } from './shown-value.ts';
 
 /** `abort` means that the script must be terminated with an error. */
-export type CommandOutcome = 'stays' | 'goesOn' | 'abort';
+export type CommandOutcome = 'paused' | 'resumed' | 'abort';
 
 const contextLines = 5;
 /** The chunk name of the script itself. */
@@ -36,23 +36,23 @@ export class Debugger implements LineListener {
   /** Set when the script is about to begin. */
   lua!: Lua;
   /** Returns true if the code that the user is evaluating has timed out. */
-  readonly #isOver: () => boolean;
-  #stopsSoon = false;
-  #isAside = false;
-  #isLeft = false;
+  readonly #shouldStop: () => boolean;
+  #isBreakRequested = false;
+  #isEvaluating = false;
+  #isDetached = false;
 
-  constructor(text: string, isOver: () => boolean) {
+  constructor(text: string, shouldStop: () => boolean) {
     this.listing = new Listing(text);
-    this.#isOver = isOver;
+    this.#shouldStop = shouldStop;
   }
 
   lineBegins({ chunk, line }: Frame): boolean {
-    if (this.#isAside || this.#isLeft) return false;
+    if (this.#isEvaluating || this.#isDetached) return false;
     const { listing } = this;
     listing.line = line;
-    const isStop = this.#stopsSoon || listing.hasBreakpoint(line);
+    const isStop = this.#isBreakRequested || listing.hasBreakpoint(line);
     if (!chunk.source.includes(scriptName) || !(this.steps || isStop)) return false;
-    const byScript = this.#stopsSoon ? 'redis.breakpoint() called' : 'break point';
+    const byScript = this.#isBreakRequested ? 'redis.breakpoint() called' : 'break point';
     this.stop(isStop ? byScript : 'step over');
     return true;
   }
@@ -60,9 +60,9 @@ export class Debugger implements LineListener {
   stop(reason: string): void {
     const { listing } = this;
     this.steps = false;
-    this.#stopsSoon = false;
+    this.#isBreakRequested = false;
     this.isStopped = true;
-    listing.tell(`* Stopped at ${listing.line}, stop reason = ${reason}`);
+    listing.logAlways(`* Stopped at ${listing.line}, stop reason = ${reason}`);
     listing.logLine(listing.line);
   }
 
@@ -70,7 +70,7 @@ export class Debugger implements LineListener {
   leave(): void {
     this.steps = false;
     this.isStopped = false;
-    this.#isLeft = true;
+    this.#isDetached = true;
   }
 
   /** Logs an error from a function of the `redis` table. */
@@ -83,19 +83,19 @@ export class Debugger implements LineListener {
     const { listing } = this;
     return {
       breakpoint: plain(() => {
-        this.#stopsSoon = true;
+        this.#isBreakRequested = true;
         return true;
       }),
       debug: plain((...args) => {
-        const values = args.map((value) => shownValue(value, this.lua.heap)).join(', ');
+        const values = args.map((value) => formatValue(value, this.lua.heap)).join(', ');
         listing.log(`<debug> line ${listing.line}: ${values}`);
-        return nothing();
+        return emptyResults();
       }),
     };
   }
 
   /** Executes a debugger command. */
-  obey(words: readonly string[]): CommandOutcome {
+  execute(words: readonly string[]): CommandOutcome {
     const { listing } = this;
     switch (asciiLower(words[0])) {
       case 's':
@@ -103,62 +103,62 @@ export class Debugger implements LineListener {
       case 'n':
       case 'next':
         this.steps = true;
-        return this.#goOn();
+        return this.#resume();
       case 'c':
       case 'continue':
-        return this.#goOn();
+        return this.#resume();
       case 'a':
       case 'abort':
         return 'abort';
       case 'h':
       case 'help':
         for (const line of helpLines) listing.log(line);
-        return 'stays';
+        return 'paused';
       case 't':
       case 'trace':
         this.#trace();
-        return 'stays';
+        return 'paused';
       case 'm':
       case 'maxlen':
         listing.maxlen(words);
-        return 'stays';
+        return 'paused';
       case 'b':
       case 'break':
         listing.break(words);
-        return 'stays';
+        return 'paused';
       case 'e':
       case 'eval':
         this.#eval(words.slice(1).join(' '));
-        return 'stays';
+        return 'paused';
       case 'p':
       case 'print':
         if (words.length === 2) this.#print(words[1]);
         else this.#printAll();
-        return 'stays';
+        return 'paused';
       case 'l':
       case 'list':
         listing.list(wholeNumber(words[1]) || listing.line, wholeNumber(words[2], contextLines));
-        return 'stays';
+        return 'paused';
       case 'w':
       case 'whole':
         listing.list(0, 0);
-        return 'stays';
+        return 'paused';
       case 'r':
       case 'redis':
       case 'server':
       case 'valkey':
         if (words.length > 1) {
           this.#redis(words.slice(1));
-          return 'stays';
+          return 'paused';
         }
     }
     listing.log('<error> Unknown Redis Lua debugger command or wrong number of arguments.');
-    return 'stays';
+    return 'paused';
   }
 
-  #goOn(): CommandOutcome {
+  #resume(): CommandOutcome {
     this.isStopped = false;
-    return 'goesOn';
+    return 'resumed';
   }
 
   get #frames(): readonly Frame[] {
@@ -199,14 +199,14 @@ export class Debugger implements LineListener {
   }
 
   #logValue(label: string, value: LuaValue): void {
-    this.listing.logLong(label + shownValue(value, this.lua.heap));
+    this.listing.logLong(label + formatValue(value, this.lua.heap));
   }
 
   /** Runs code as an expression, or else as a statement. */
   #eval(code: string): void {
     const { lua } = this;
     try {
-      const results = this.#aside(lua.functionOf(this.#compile(code)), []);
+      const results = this.#callIsolated(lua.functionOf(this.#compile(code)), []);
       this.#logValue('<retval> ', results);
     } catch (error) {
       this.listing.log(`<error> ${this.#messageOf(error)}`);
@@ -227,7 +227,7 @@ export class Debugger implements LineListener {
     const library = this.lua.globals.get('redis') as LuaTable;
     this.steps = true;
     try {
-      this.#aside(library.get('call') as LuaFunction, words);
+      this.#callIsolated(library.get('call') as LuaFunction, words);
     } catch (error) {
       // The error is already logged. This call only rethrows unexpected exceptions.
       this.#messageOf(error);
@@ -236,25 +236,25 @@ export class Debugger implements LineListener {
   }
 
   /** Runs a function separately from the script and returns its first result. */
-  #aside(called: LuaFunction, args: readonly LuaValue[]): LuaValue {
+  #callIsolated(called: LuaFunction, args: readonly LuaValue[]): LuaValue {
     const { machine } = this.lua;
     let result: LuaValue;
-    this.#isAside = true;
+    this.#isEvaluating = true;
     try {
-      machine.aside(() => {
-        if (!machine.begin(called, args) && !machine.run(this.#isOver)) throw new Stop('time');
+      machine.runIsolated(() => {
+        if (!machine.begin(called, args) && !machine.run(this.#shouldStop)) throw new Stop('time');
         result = first(machine.results);
       });
     } finally {
-      this.#isAside = false;
+      this.#isEvaluating = false;
     }
     return result;
   }
 
   #messageOf(error: unknown): string {
-    if (error instanceof Stop) return error.why === 'time' ? 'timeout' : 'not enough memory';
+    if (error instanceof Stop) return error.reason === 'time' ? 'timeout' : 'not enough memory';
     if (!(error instanceof LuaError)) throw error;
-    return describe(textOfError(error.settle().value), this.lua.heap);
+    return describe(textOfError(error.finalize().value), this.lua.heap);
   }
 }
 

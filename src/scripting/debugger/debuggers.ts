@@ -19,7 +19,7 @@ export class Debuggers {
   readonly #scripts: Scripts;
   readonly #modes = new WeakMap<Session, DebugMode>();
   /** Number of times debugging was enabled. While it is 0, `modeOf` skips its lookup. */
-  #asked = 0;
+  #enabledCount = 0;
   #running = 0;
 
   constructor(engine: Engine, runner: ScriptRunner, scripts: Scripts) {
@@ -30,14 +30,14 @@ export class Debuggers {
 
   /** Returns the debug mode for the client's next EVAL, or undefined if debugging is off. */
   modeOf(session: Session): DebugMode | undefined {
-    return this.#asked === 0 ? undefined : this.#modes.get(session);
+    return this.#enabledCount === 0 ? undefined : this.#modes.get(session);
   }
 
   setMode(session: Session, mode: DebugMode | undefined): void {
     if (mode === undefined) this.#modes.delete(session);
     else {
       this.#modes.set(session, mode);
-      this.#asked++;
+      this.#enabledCount++;
     }
   }
 
@@ -65,15 +65,15 @@ export class Debuggers {
     const [keys, values] = argumentsOf(ctx, keyCount);
     const { body, run } = this.#scripts.prepare(ctx, text);
     const script = { body, keys, mode, run, text, values };
-    const session = this.#make(ctx, script);
+    const session = this.#createSession(ctx, script);
     this.#running++;
-    if (mode === 'sync') this.#runner.lend(run, () => session.kill());
+    if (mode === 'sync') this.#runner.attachDebugged(run, () => session.kill());
     const how = mode === 'sync' ? 'synchronous debugging' : 'debugging';
     engine.log('notice', `Redis ${how} eval session started`);
     session.begin();
   }
 
-  #make(ctx: Context, script: DebuggedScript): DebugSession {
+  #createSession(ctx: Context, script: DebuggedScript): DebugSession {
     try {
       return new DebugSession(ctx, this.#runner.machine, script, () => this.#ended(script.mode));
     } catch (error) {
@@ -84,7 +84,7 @@ export class Debuggers {
 
   #ended(mode: DebugMode): void {
     this.#running--;
-    if (mode === 'sync') this.#runner.takeBack();
+    if (mode === 'sync') this.#runner.detachDebugged();
     const how = mode === 'sync' ? 'synchronous debugging' : 'debugging';
     this.#engine.log('notice', `Redis ${how} eval session ended`);
   }

@@ -24,11 +24,11 @@ export class Listing {
 
   /** Logs a line, unless the output limit has been reached. */
   log(text: string): void {
-    if (this.#logsLength < logsLengthMax) this.tell(text);
+    if (this.#logsLength < logsLengthMax) this.logAlways(text);
   }
 
   /** Logs a line regardless of the limit, because the client is waiting for it. */
-  tell(text: string): void {
+  logAlways(text: string): void {
     this.#logsLength += text.length + 1;
     this.#logs.push(text);
   }
@@ -96,9 +96,9 @@ export class Listing {
       this.clearBreakpoints();
       this.log('All breakpoints removed.');
     } else if (line < 0) {
-      const isThere = this.hasBreakpoint(-line);
+      const exists = this.hasBreakpoint(-line);
       this.#breakpoints = this.#breakpoints.filter((other) => other !== -line);
-      this.log(isThere ? 'Breakpoint removed.' : 'No breakpoint in the specified line.');
+      this.log(exists ? 'Breakpoint removed.' : 'No breakpoint in the specified line.');
     } else this.#addBreakpoint(line);
   }
 

@@ -17,7 +17,7 @@ export function cut(text: string): string {
 }
 
 /** A list is shown as {1; 2}, another table as {["key"]=value}. */
-export function shownValue(value: LuaValue, heap: Heap): string {
+export function formatValue(value: LuaValue, heap: Heap): string {
   return valueText(value, heap, 0);
 }
 
@@ -37,11 +37,15 @@ function tableText(table: LuaTable, heap: Heap, depth: number): string {
   const values: string[] = [];
   let isList = true;
   let length = 0;
-  for (let place = table.seek(0); place >= 0 && length < lengthMax; place = table.seek(place + 1)) {
-    const key = table.keyAt(place);
+  for (
+    let position = table.seek(0);
+    position >= 0 && length < lengthMax;
+    position = table.seek(position + 1)
+  ) {
+    const key = table.keyAt(position);
     if (key !== values.length + 1) isList = false;
     keys.push(valueText(key, heap, depth + 1));
-    values.push(valueText(table.valueAt(place), heap, depth + 1));
+    values.push(valueText(table.valueAt(position), heap, depth + 1));
     length += keys[keys.length - 1].length + values[values.length - 1].length;
   }
   const items = isList ? values : values.map((value, i) => `[${keys[i]}]=${value}`);
@@ -49,11 +53,11 @@ function tableText(table: LuaTable, heap: Heap, depth: number): string {
 }
 
 /** Formats a complete command reply. */
-export function shownReply(bytes: Uint8Array): string {
-  return new ShownReply(bytes).next();
+export function formatReply(bytes: Uint8Array): string {
+  return new ReplyFormatter(bytes).next();
 }
 
-class ShownReply {
+class ReplyFormatter {
   readonly #bytes: Uint8Array;
   #at = 0;
 

@@ -24,12 +24,12 @@ class SearchCluster extends TestCluster {
   /** A client of one node. A new `requestClient` is a new connection. */
   on({ machine }: ClusterMember, requestClient = this.#requestClient): Ask {
     return (...words) => {
-      let answer: Answer | undefined;
+      let response: Answer | undefined;
       requestClient.ask(machine.address, words, (reply) => {
-        answer = reply === undefined ? '-lost' : answerOf(reply);
+        response = reply === undefined ? '-lost' : answerOf(reply);
       });
-      this.until(() => answer !== undefined);
-      return answer as Answer;
+      this.until(() => response !== undefined);
+      return response as Answer;
     };
   }
 
@@ -43,11 +43,11 @@ class SearchCluster extends TestCluster {
 
   /** Sends a command without waiting. The list receives its reply. */
   start({ machine }: ClusterMember, line: string): Answer[] {
-    const answers: Answer[] = [];
+    const responses: Answer[] = [];
     new RequestClient(this.#platform).ask(machine.address, line.split(' '), (reply) => {
-      answers.push(reply === undefined ? '-lost' : answerOf(reply));
+      responses.push(reply === undefined ? '-lost' : answerOf(reply));
     });
-    return answers;
+    return responses;
   }
 
   boot(member: ClusterMember): void {
@@ -63,13 +63,13 @@ class SearchCluster extends TestCluster {
 
   /** Follows redirections. */
   readonly routed: Ask = (...words) => {
-    let answer = this.on(this.members.find(({ server }) => server)!)(...words);
+    let response = this.on(this.members.find(({ server }) => server)!)(...words);
     for (;;) {
-      const [, kind, host] = /^-(MOVED|ASK) \d+ (\S+):/.exec(String(answer)) ?? [];
-      if (kind === undefined) return answer;
+      const [, kind, host] = /^-(MOVED|ASK) \d+ (\S+):/.exec(String(response)) ?? [];
+      if (kind === undefined) return response;
       const ask = this.on(this.members.find(({ machine }) => machine.address === host)!);
       if (kind === 'ASK') ask('ASKING');
-      answer = ask(...words);
+      response = ask(...words);
     }
   };
 
@@ -308,12 +308,12 @@ test('a shard deletes the documents of a large index in the background', () => {
   cluster.run(third, 'EVAL', "for i=1,2500 do redis.call('HSET','{a}x'..i,'n',i) end", 1, '{a}');
   const { switches } = third.server!.engine;
   switches.pausesCron = true;
-  const answers = cluster.start(first, 'FT.DROPINDEX late DD');
+  const responses = cluster.start(first, 'FT.DROPINDEX late DD');
   cluster.advance(300);
-  assert.deepEqual([answers, cluster.run(third, 'DBSIZE')], [[], 2504]);
+  assert.deepEqual([responses, cluster.run(third, 'DBSIZE')], [[], 2504]);
   switches.pausesCron = false;
-  cluster.until(() => answers.length > 0);
-  assert.deepEqual([answers, cluster.run(first, countAll)], [['OK'], [12]]);
+  cluster.until(() => responses.length > 0);
+  assert.deepEqual([responses, cluster.run(first, countAll)], [['OK'], [12]]);
   cluster.advance(50);
   for (const member of cluster.members) {
     assert.deepEqual(

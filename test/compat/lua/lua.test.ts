@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
-import { chunkName, nameRoom } from '../../../src/lua/chunk-name.ts';
+import { chunkName, nameLengthMax } from '../../../src/lua/chunk-name.ts';
 import { plain } from '../../../src/lua/library/arguments.ts';
 import { newLua, print } from '../../../src/lua/testing.ts';
 import type { Frame } from '../../../src/lua/trace.ts';
@@ -83,7 +83,7 @@ pcall(run)
 debug.sethook()
 io.stdout:write(table.concat(lines, ' '))`;
 
-test('lines begin where they do in PUC Lua 5.1', { skip: isMissing }, () => {
+test('line events match those of PUC Lua 5.1', { skip: isMissing }, () => {
   const directory = mkdtempSync(join(tmpdir(), 'starling-lua-'));
   const [hook, file] = ['hook.lua', 'program.lua'].map((name) => join(directory, name));
   writeFileSync(hook, hooking);
@@ -105,7 +105,7 @@ function linesOf(text: string, file: string): string {
     lineBegins: ({ chunk, line }: Frame): boolean => {
       // Lua's hook applies to one thread only.
       const isMain = lua.machine.thread.resumer === undefined;
-      if (isMain && chunk.source === chunkName(`@${file}`, nameRoom.run)) lines.push(line);
+      if (isMain && chunk.source === chunkName(`@${file}`, nameLengthMax.run)) lines.push(line);
       return false;
     },
   };

@@ -56,7 +56,7 @@ local inherits = {__index = {x = 'inherited', f = function(self, a) return self.
 `;
 
 /** A Lua condition that is true when the enclosing loop must stop. */
-const isOver = 'over(a, b, c, d, e, p, q, G1, G2)';
+const shouldStop = 'over(a, b, c, d, e, p, q, G1, G2)';
 
 const numbers = [
   '0',
@@ -282,15 +282,15 @@ export class ProgramWriter {
       case 0:
         return `if ${this.#value()} then\n${this.#block()}else\n${this.#block()}end\n`;
       case 1:
-        return `for i = ${this.#number()}, 8, ${this.#pick(['1', '2', '0.5', '-1'])} do\n${name} = i; if i > 20 or i < -20 or ${isOver} then break end\n${this.#block()}end\n`;
+        return `for i = ${this.#number()}, 8, ${this.#pick(['1', '2', '0.5', '-1'])} do\n${name} = i; if i > 20 or i < -20 or ${shouldStop} then break end\n${this.#block()}end\n`;
       case 2:
         return `for k, v in pairs(${this.#table()}) do\n${name} = k; ${this.#name()} = v\nend\n`;
       case 3:
         return `for i, v in ipairs(${this.#table()}) do\n${name} = v .. i\nend\n`;
       case 4:
-        return `do local n = 0; while n < 3 and not ${isOver} do n = n + 1\n${this.#block()}end end\n`;
+        return `do local n = 0; while n < 3 and not ${shouldStop} do n = n + 1\n${this.#block()}end end\n`;
       case 5:
-        return `do local n = 0; repeat n = n + 1; local z = n\n${this.#block()}until z >= 2 or ${isOver} end\n`;
+        return `do local n = 0; repeat n = n + 1; local z = n\n${this.#block()}until z >= 2 or ${shouldStop} end\n`;
       case 6:
         return `${name}, ${this.#name()} = ${this.#values()}\n`;
       case 7:

@@ -230,7 +230,7 @@ test("an index reveals and deletes no key outside a user's patterns", () => {
   assert.equal(ask('DBSIZE'), ':3\r\n');
 });
 
-test('clients can recognize a missing or existing index by the texts that they know', () => {
+test('errors for a missing or existing index contain the messages that clients match', () => {
   const { ask } = start();
   assert.equal(ask('FT.DROPINDEX idx'), '-Unknown index name\r\n');
   assert.equal(ask('FT.SEARCH idx *'), '-idx: no such index\r\n');

@@ -38,7 +38,7 @@ test('steps run in order, and a sortable field needs no LOAD', () => {
   });
 });
 
-test('every reducer computes its value, and a list belongs to a group per element', () => {
+test('every reducer computes its value, and a list is grouped by each element', () => {
   const { rows } = shop();
   const expected = {
     'COUNT 0': '4',
@@ -69,7 +69,7 @@ test('RANDOM_SAMPLE can choose every row', () => {
   assert.equal(new Set(Array.from({ length: 60 }, sample)).size, 4);
 });
 
-test('a JSON path computes with its first match, and returns all matches in dialect 3', () => {
+test('a JSON path uses its first match in expressions, and returns all matches in dialect 3', () => {
   const { ask, client } = openSearch();
   ask('FT.CREATE idx ON JSON SCHEMA $.sizes[*] AS size NUMERIC');
   ask('JSON.SET doc $ {"sizes":[3,4]}');

@@ -24,8 +24,8 @@ export class ColumnLoader {
     { columns }: Plan,
     budget: Budget,
   ): { early: ColumnLoader; late: ColumnLoader } {
-    const early = columns.filter(({ isComputedOn }) => isComputedOn);
-    const late = columns.filter(({ isComputedOn }) => !isComputedOn);
+    const early = columns.filter(({ isUsedByPipeline }) => isUsedByPipeline);
+    const late = columns.filter(({ isUsedByPipeline }) => !isUsedByPipeline);
     return {
       early: new ColumnLoader(index, early, budget),
       late: new ColumnLoader(index, late, budget),

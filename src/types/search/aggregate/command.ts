@@ -14,10 +14,10 @@ import { searchSettings } from '../settings.ts';
 import { Budget } from './budget.ts';
 import { ColumnLoader } from './columns.ts';
 import { type Cursor, cursorsOf, permissionsOf } from './cursors.ts';
-import { KeptPages, StreamedPages } from './pages.ts';
+import { BufferedPages, StreamedPages } from './pages.ts';
 import type { StageCounts } from './pipeline.ts';
 import type { Plan } from './plan.ts';
-import { type Presentation, replyResult } from './reply.ts';
+import { type ReplyOptions, replyResult } from './reply.ts';
 import { type AggregateRequest, enableProfile, parseAggregate } from './request.ts';
 import { collect, type Result } from './result.ts';
 import { emitMatches, planAggregate } from './source.ts';
@@ -29,7 +29,7 @@ export interface Prepared {
   readonly request: AggregateRequest;
   readonly query: Query;
   readonly plan: Plan;
-  readonly presentation: Presentation;
+  readonly replyOptions: ReplyOptions;
 }
 
 /** FT.AGGREGATE index query [option ...] [step ...] */
@@ -37,17 +37,17 @@ export function aggregate(ctx: Context, profiling?: ProfileRequest): void {
   const index = openIndex(ctx, ctx.args.text(1));
   if (index === undefined) return;
   const prepared = prepare(ctx, index, requestOf(ctx, profiling));
-  const { plan, presentation, query, request } = prepared;
+  const { plan, replyOptions, query, request } = prepared;
   if (request.cursor === undefined) {
     const result = execute(ctx, prepared);
     const profile = profiling && { ...profiling, shards: [profileOf(ctx, query, result.stages)] };
-    replyProfiled(ctx.reply, profile, () => replyResult(ctx.reply, result, presentation));
+    replyProfiled(ctx.reply, profile, () => replyResult(ctx.reply, result, replyOptions));
     return;
   }
   const pages = StreamedPages.canRun(request, plan, query)
     ? new StreamedPages(ctx, prepared)
-    : new KeptPages(execute(ctx, prepared), index, plan.keySlot);
-  const content = { ...request.cursor, index, pages, presentation };
+    : new BufferedPages(execute(ctx, prepared), index, plan.keySlot);
+  const content = { ...request.cursor, index, pages, replyOptions };
   replyPage(ctx, cursorsOf(ctx.keyspace).open(ctx, content));
 }
 
@@ -70,8 +70,8 @@ export function prepare(
   }
   const query = new Query(ctx, index, text, options);
   const plan = planAggregate(index.definition, request, query.yields);
-  const presentation = { plan, format: options.format, hasContent, withScores };
-  return { index, request, query, plan, presentation };
+  const replyOptions = { plan, format: options.format, hasContent, withScores };
+  return { index, request, query, plan, replyOptions };
 }
 
 function execute(ctx: Context, prepared: Prepared): Result & { stages: StageCounts[] } {
@@ -135,14 +135,14 @@ function read(ctx: Context, cursor: Cursor, count: number): void {
 }
 
 export function replyPage(ctx: Context, cursor: Cursor): void {
-  const { id, pageRows, pages, presentation } = cursor;
+  const { id, pageRows, pages, replyOptions } = cursor;
   let hasMore = false;
   try {
     const page = pages.read(ctx, pageRows);
     hasMore = page.rows.length === pageRows;
     cursorsOf(ctx.keyspace).touch(cursor);
     ctx.reply.array(2);
-    replyResult(ctx.reply, page, presentation);
+    replyResult(ctx.reply, page, replyOptions);
     ctx.reply.integer(hasMore ? id : 0);
   } finally {
     // An error also closes the cursor, because it could not continue without skipping rows.

@@ -20,7 +20,7 @@ const idOf = (reply: Plain): number => (reply as Page)[1];
 const keysOf = (reply: Plain): string[] =>
   ((reply as Page)[0].slice(1) as string[][]).map((row) => row[1]);
 
-test('pages follow each other, COUNT persists, and expired or deleted keys are left out', () => {
+test('pages are consecutive, COUNT persists, and expired or deleted keys are left out', () => {
   for (const command of [streamed, sorted]) {
     const { ask, tested } = numbers(8);
     const first = ask(command);

@@ -10,13 +10,13 @@ import type { IndexReader } from '../index/reader.ts';
 import { searchSettings } from '../settings.ts';
 import { cursorBytesMax, pipelineBytesMax } from './limits.ts';
 import type { Pages } from './pages.ts';
-import type { Presentation } from './reply.ts';
+import type { ReplyOptions } from './reply.ts';
 import type { CursorRequest } from './request.ts';
 
 export interface CursorContent extends CursorRequest {
   readonly index: IndexReader;
   readonly pages: Pages;
-  readonly presentation: Presentation;
+  readonly replyOptions: ReplyOptions;
 }
 
 export interface Cursor extends CursorContent {

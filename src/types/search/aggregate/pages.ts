@@ -1,7 +1,7 @@
 /**
  * The two sources of a cursor's pages.
  *
- * A pipeline that sorts, groups or uses scores runs to completion immediately, and `KeptPages`
+ * A pipeline that sorts, groups or uses scores runs to completion immediately, and `BufferedPages`
  * keeps its rows. For any other pipeline, `StreamedPages` keeps only the matches and loads each
  * page when it is read, so the whole result can be larger than the memory limit.
  *
@@ -17,7 +17,7 @@ import { ColumnLoader } from './columns.ts';
 import { Pipeline } from './pipeline.ts';
 import type { Plan } from './plan.ts';
 import type { AggregateRequest } from './request.ts';
-import { deadlineFor, type Result, tolerating } from './result.ts';
+import { deadlineFor, type Result, runAllowingTimeout } from './result.ts';
 
 export interface Pages {
   readonly bytes: number;
@@ -28,7 +28,7 @@ export interface Pages {
   read(ctx: Context, count: number): Result;
 }
 
-export class KeptPages implements Pages {
+export class BufferedPages implements Pages {
   bytes = 0;
   /** In reverse order. */
   readonly #rows: Row[];
@@ -116,7 +116,7 @@ export class StreamedPages implements Pages {
     const deadline = deadlineFor(ctx, this.#request.options);
     this.#budget.deadline = deadline;
     this.#budget.heldBytes = 0;
-    tolerating(deadline, () => this.#fill(ctx, count));
+    runAllowingTimeout(deadline, () => this.#fill(ctx, count));
     const rows = this.#rows;
     this.#rows = [];
     return {

@@ -23,7 +23,7 @@ import {
 
 /** `document` is the document's slot in the local index. */
 export const fixedSlots = { document: 0, score: 1, terms: 2 } as const;
-export const firstGivenSlot = 3;
+export const firstSourceSlot = 3;
 export const keyProperty = '__key';
 
 /** A slot that is filled from a document. */
@@ -41,7 +41,7 @@ export interface Column {
    * False if only the reply needs the column. It is then loaded only for the rows that reach the
    * end of the pipeline.
    */
-  isComputedOn: boolean;
+  isUsedByPipeline: boolean;
 }
 
 export type Stage =
@@ -98,7 +98,7 @@ export interface PlanInput {
   readonly definition: IndexDefinition;
   readonly steps: readonly Step[];
   /** Properties that the source provides. A hidden one is returned only if it is loaded. */
-  readonly given: readonly { readonly name: string; readonly isHidden?: boolean }[];
+  readonly sourceProperties: readonly { readonly name: string; readonly isHidden?: boolean }[];
   readonly dialect: number;
   readonly keepsKeys?: boolean;
 }
@@ -107,7 +107,7 @@ interface Property {
   readonly slot: number;
   column?: Column;
   /** The column of JSON text that the reply shows instead of this property's value. */
-  json?: Pick<Column, 'isComputedOn' | 'slot'>;
+  json?: Pick<Column, 'isUsedByPipeline' | 'slot'>;
   isHidden?: boolean;
 }
 
@@ -122,7 +122,7 @@ class Planner {
   readonly #columns: Column[] = [];
   readonly #stages: Stage[] = [];
   #properties = new Map<string, Property>();
-  #slotsEnd = firstGivenSlot;
+  #slotsEnd = firstSourceSlot;
   #slotCount = 0;
   #all: Column | undefined;
   #isGrouped = false;
@@ -135,8 +135,9 @@ class Planner {
   }
 
   plan(): Plan {
-    const { given, keepsKeys, steps } = this.#input;
-    for (const { isHidden = false, name } of given) this.#define(name).isHidden = isHidden;
+    const { sourceProperties, keepsKeys, steps } = this.#input;
+    for (const { isHidden = false, name } of sourceProperties)
+      this.#define(name).isHidden = isHidden;
     const keySlot = keepsKeys ? this.#column('key', '').slot : undefined;
     for (const step of steps) {
       if (step.kind === 'load') this.#load(step);
@@ -148,14 +149,14 @@ class Planner {
     const outputs = [...this.#properties]
       .filter(([, { isHidden }]) => !isHidden)
       .map(([name, { json, slot }]) => ({ name, slot, jsonSlot: json?.slot }));
-    const shownSlots = new Set([
+    const outputSlots = new Set([
       keySlot,
       this.#all?.slot,
       ...outputs.flatMap((o) => [o.slot, o.jsonSlot]),
     ]);
     return {
       columns: this.#columns.filter(
-        (c) => c.isComputedOn || (!isGrouped && shownSlots.has(c.slot)),
+        (c) => c.isUsedByPipeline || (!isGrouped && outputSlots.has(c.slot)),
       ),
       stages: this.#stages,
       outputs,
@@ -224,7 +225,7 @@ class Planner {
       const { json } = this.#properties.get(name)!;
       return json === undefined ? [] : [{ name, json }];
     });
-    for (const { json } of texts) json.isComputedOn = true;
+    for (const { json } of texts) json.isUsedByPipeline = true;
     this.#stages.push({
       kind: 'group',
       keys,
@@ -241,7 +242,7 @@ class Planner {
       this.#define(name);
     }
     for (const { name } of texts) {
-      this.#properties.get(name)!.json = { slot: this.#newSlot(), isComputedOn: true };
+      this.#properties.get(name)!.json = { slot: this.#newSlot(), isUsedByPipeline: true };
     }
   }
 
@@ -271,7 +272,7 @@ class Planner {
         property = this.#loadField(name, name);
       }
     }
-    if (property?.column !== undefined) property.column.isComputedOn = true;
+    if (property?.column !== undefined) property.column.isUsedByPipeline = true;
     return property?.slot;
   }
 
@@ -283,7 +284,7 @@ class Planner {
   }
 
   #column(kind: Column['kind'], path: string, field?: Field): Column {
-    const column = { slot: this.#newSlot(), kind, path, field, isComputedOn: false };
+    const column = { slot: this.#newSlot(), kind, path, field, isUsedByPipeline: false };
     this.#columns.push(column);
     return column;
   }

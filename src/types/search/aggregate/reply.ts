@@ -5,15 +5,15 @@ import { isList, numberText, type Row, type Value } from '../expression/value.ts
 import { fixedSlots, type Plan } from './plan.ts';
 import type { Result } from './result.ts';
 
-export interface Presentation {
+export interface ReplyOptions {
   readonly plan: Pick<Plan, 'allSlot' | 'isGrouped' | 'outputs'>;
   readonly format: 'STRING' | 'EXPAND';
   readonly withScores: boolean;
   readonly hasContent: boolean;
 }
 
-export function replyResult(reply: ReplyWriter, result: Result, presentation: Presentation): void {
-  const { format, hasContent, plan, withScores } = presentation;
+export function replyResult(reply: ReplyWriter, result: Result, replyOptions: ReplyOptions): void {
+  const { format, hasContent, plan, withScores } = replyOptions;
   const { rows, total, warnings } = result;
   const parts = Number(withScores) + Number(hasContent);
   const isMap = reply.resp === 3;
@@ -34,7 +34,7 @@ export function replyResult(reply: ReplyWriter, result: Result, presentation: Pr
     if (isMap && withScores) reply.simple('score');
     if (withScores) reply.double(plan.isGrouped ? 0 : (row[fixedSlots.score] as number));
     if (isMap && hasContent) reply.simple('extra_attributes');
-    if (hasContent) replyRow(reply, row, presentation);
+    if (hasContent) replyRow(reply, row, replyOptions);
     if (!isMap) continue;
     reply.simple('values');
     reply.array(0);
@@ -51,7 +51,7 @@ export function replyResult(reply: ReplyWriter, result: Result, presentation: Pr
 export function replyRow(
   reply: ReplyWriter,
   row: Row,
-  { format, plan }: Pick<Presentation, 'format' | 'plan'>,
+  { format, plan }: Pick<ReplyOptions, 'format' | 'plan'>,
 ): void {
   const { allSlot, outputs } = plan;
   const isExpanded = format === 'EXPAND';

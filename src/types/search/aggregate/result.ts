@@ -41,10 +41,10 @@ export function collect(
     rows.push(row);
   });
   const { deadline } = budget;
-  tolerating(deadline, () => feed(pipeline.push));
+  runAllowingTimeout(deadline, () => feed(pipeline.push));
   // A partial result still has to be sorted and grouped, so that work gets a new full timeout.
   if (deadline.allowsPartial) budget.deadline = deadlineFor(ctx, options);
-  tolerating(budget.deadline, () => pipeline.finish());
+  runAllowingTimeout(budget.deadline, () => pipeline.finish());
   const warnings = [...new Set([...deadline.warnings, ...budget.deadline.warnings])];
   return { rows, total: pipeline.total, warnings, stages: pipeline.stages };
 }
@@ -54,7 +54,7 @@ export function deadlineFor({ engine }: QueryContext, options: QueryOptions): De
 }
 
 /** Returns false if `work` timed out and the caller accepts partial results. */
-export function tolerating(deadline: Deadline, work: () => void): boolean {
+export function runAllowingTimeout(deadline: Deadline, work: () => void): boolean {
   try {
     work();
     return true;

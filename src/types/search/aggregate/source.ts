@@ -16,9 +16,11 @@ export function planAggregate(
   yields: readonly string[],
 ): Plan {
   const { addsScores, cursor, options, steps } = request;
-  const given = [...yields, ...(addsScores ? [scoreProperty] : [])].map((name) => ({ name }));
+  const sourceProperties = [...yields, ...(addsScores ? [scoreProperty] : [])].map((name) => ({
+    name,
+  }));
   const keepsKeys = cursor !== undefined;
-  return planPipeline({ definition, steps, given, dialect: options.dialect, keepsKeys });
+  return planPipeline({ definition, steps, sourceProperties, dialect: options.dialect, keepsKeys });
 }
 
 export interface Source {

@@ -35,9 +35,11 @@ function set({ args, engine, reply, session }: Context, directive: DirectiveName
   if (row.flags?.includes('immutable') || row.kind === 'bool') fail('Not modifiable at runtime');
   if (args.count < 4) fail(wordErrors.missing);
   if (row.kind === 'integer') args.integer(3, wordErrors.malformed);
-  const isLifted = directive.endsWith('-results') && args.is(3, '-1');
+  const isUnlimited = directive.endsWith('-results') && args.is(3, '-1');
   const caller = { isLocal: session.carrier.isLocal, isLoading: engine.isLoading };
-  if (engine.config.set([[directive, isLifted ? unlimited : args.text(3)]], caller) !== undefined) {
+  if (
+    engine.config.set([[directive, isUnlimited ? unlimited : args.text(3)]], caller) !== undefined
+  ) {
     if (row.kind === 'enum') fail('Invalid ON_TIMEOUT value');
     const isDialect = directive === 'search-default-dialect' && args.integer(3) > 0;
     fail(isDialect ? 'Default dialect version cannot be higher than 4' : wordErrors.outOfRange);

@@ -67,7 +67,7 @@ function succeed(ctx: Context, name: string): void {
 }
 
 /** Fails unless the request's text, and `extraBytes` more, can be added to the definitions. */
-function checkRoom({ args, engine, session }: Context, extraBytes = 0): void {
+function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
   if (indexerOf(engine).catalog.textBytes + addedBytes > textMegabytesMax * 2 ** 20) {
@@ -122,9 +122,9 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   const indexer = indexerOf(ctx.engine);
   const { catalog } = indexer;
   if (catalog.entries.length >= indexesMax) fail(`A server is limited to ${indexesMax} indexes`);
-  checkRoom(ctx, stored.synonyms.bytes);
+  checkDefinitionSize(ctx, stored.synonyms.bytes);
   if (definition.idleSecondsMax !== undefined) checkMayWriteAll(ctx);
-  indexer.settle();
+  indexer.flushQueue();
   const entry = catalog.add(ctx.db.index, stored);
   entry.usedMs = ctx.engine.isLoading ? undefined : ctx.nowMs;
   if (definition.skipsInitialScan) indexer.start(entry, false);
@@ -146,8 +146,8 @@ function alter(ctx: Context, form: Form): void {
     return;
   }
   const definition = withFields(entry.definition, words);
-  checkRoom(ctx);
-  indexerOf(ctx.engine).settle();
+  checkDefinitionSize(ctx);
+  indexerOf(ctx.engine).flushQueue();
   entry.definition = definition;
   entry.content?.addFields();
   if (!skipsScan) reindex(ctx, entry);
@@ -234,7 +234,7 @@ function addAlias(ctx: Context, form: Form): void {
   const entry = aliasTarget(ctx);
   const owner = indexerOf(ctx.engine).catalog.aliased(ctx.db.index, alias);
   if (owner !== undefined && (form === 'strict' || owner !== entry)) fail('Alias already exists');
-  checkRoom(ctx);
+  checkDefinitionSize(ctx);
   entry.aliases.add(alias);
   succeed(ctx, 'FT._ALIASADDIFNX');
 }
@@ -243,7 +243,7 @@ function addAlias(ctx: Context, form: Form): void {
 function updateAlias(ctx: Context): void {
   const alias = ctx.args.text(1);
   const entry = aliasTarget(ctx);
-  checkRoom(ctx);
+  checkDefinitionSize(ctx);
   indexerOf(ctx.engine).catalog.aliased(ctx.db.index, alias)?.aliases.delete(alias);
   entry.aliases.add(alias);
   succeed(ctx, 'FT.ALIASUPDATE');
@@ -297,8 +297,8 @@ function updateSynonyms(ctx: Context): void {
   const skipsScan = args.is(3, 'skipinitialscan');
   const words = args.texts(skipsScan ? 4 : 3);
   // The group's ID is stored with each word.
-  checkRoom(ctx, words.length * group.length);
-  indexerOf(ctx.engine).settle();
+  checkDefinitionSize(ctx, words.length * group.length);
+  indexerOf(ctx.engine).flushQueue();
   for (const word of words) entry.synonyms.add(word, group);
   if (!skipsScan) reindex(ctx, entry);
   succeed(ctx, 'FT.SYNUPDATE');

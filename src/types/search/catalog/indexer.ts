@@ -70,7 +70,7 @@ class Indexer implements KeyObserver {
     if (!this.#isCovered(database, key, start, end)) return;
     const name = latin1(key, start, end);
     if (database === this.#database) this.#queued.delete(name);
-    if (database !== this.#database || this.#queued.size >= queuedKeysMax) this.settle();
+    if (database !== this.#database || this.#queued.size >= queuedKeysMax) this.flushQueue();
     this.#database = database;
     this.#queued.add(name);
   }
@@ -89,7 +89,7 @@ class Indexer implements KeyObserver {
   }
 
   /** Indexes the queued keys. */
-  settle(): void {
+  flushQueue(): void {
     if (this.#queued.size === 0) return;
     const settings = searchSettings({ engine: this.#engine });
     for (const key of this.#queued) {
@@ -97,7 +97,7 @@ class Indexer implements KeyObserver {
       for (const entry of this.catalog.entries) {
         if (entry.database !== this.#database || !covers(entry, bytes, 0, bytes.length)) continue;
         entry.content?.update(key, settings);
-        if (hasUsedItsIds(entry)) discardContent(entry);
+        if (isLowOnIds(entry)) discardContent(entry);
       }
     }
     this.#queued.clear();
@@ -130,7 +130,7 @@ class Indexer implements KeyObserver {
    */
   complete(entry: IndexEntry, keysMax: number): SearchIndex | undefined {
     const { keyspace } = this.#engine;
-    this.settle();
+    this.flushQueue();
     const content = this.start(entry);
     if (isCurrent(entry)) return content;
     if (entry.purge !== undefined) return undefined;
@@ -179,14 +179,14 @@ class Indexer implements KeyObserver {
   work(): boolean {
     const { keyspace } = this.#engine;
     const { entries } = this.catalog;
-    this.settle();
+    this.flushQueue();
     if (entries.length === 0) keyspace.observers.remove(this);
     else this.#observe();
-    const isOver = this.#slice();
+    const shouldYield = this.#slice();
     let hasMore = false;
     for (let i = 0; i < entries.length && !hasMore; i++) {
       this.#turn = (this.#turn + 1) % entries.length;
-      hasMore = this.#maintain(entries[this.#turn], isOver);
+      hasMore = this.#maintain(entries[this.#turn], shouldYield);
     }
     for (const [purge, entry] of this.#purges) {
       if (entry.purge !== purge) this.#endPurge(purge, interrupted);
@@ -226,21 +226,21 @@ class Indexer implements KeyObserver {
   }
 
   /** Returns true if the slice ended before the work did. */
-  #maintain(entry: IndexEntry, isOver: () => boolean): boolean {
+  #maintain(entry: IndexEntry, shouldYield: () => boolean): boolean {
     const engine = this.#engine;
     const { nowMs } = engine.keyspace;
     // A replica does not see its primary's queries, so it treats the index as in use. Idle time
     // starts to count only when the replica is promoted.
     const isReplica = engine.keyspace.settings.expiry !== 'delete';
     if (isReplica || this.#awaited.has(entry)) entry.usedMs = nowMs;
-    if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, isOver);
+    if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, shouldYield);
     const settings = searchSettings({ engine });
     const content = this.start(entry);
-    this.#catchUp(entry, isOver);
+    this.#catchUp(entry, shouldYield);
     if (!isCurrent(entry)) return true;
-    while (content.sweeper.step(nowMs, settings)) if (isOver()) return true;
+    while (content.sweeper.step(nowMs, settings)) if (shouldYield()) return true;
     for (const { index } of content.stores) {
-      while (index?.maintain?.() === true) if (isOver()) return true;
+      while (index?.maintain?.() === true) if (shouldYield()) return true;
     }
     entry.usedMs ??= nowMs;
     const { idleSecondsMax = Number.POSITIVE_INFINITY } = entry.definition;
@@ -265,7 +265,7 @@ class Indexer implements KeyObserver {
   }
 
   /** Returns true if there is more to do in the next turn. */
-  #continuePurge(entry: IndexEntry, purge: Purge, isOver: () => boolean): boolean {
+  #continuePurge(entry: IndexEntry, purge: Purge, shouldYield: () => boolean): boolean {
     const { deletesExpired, settings } = this.#engine.keyspace;
     // If the server has become a replica, abort the purge: it must keep the keys that its primary
     // has.
@@ -276,10 +276,10 @@ class Indexer implements KeyObserver {
       this.deleteKeys(entry.database, [key]);
       // Other indexes may contain the key too. Update them now, so that the time counts towards
       // this slice.
-      this.settle();
+      this.flushQueue();
     };
     let state = purge.step(remove);
-    while (state === 'working' && !isOver()) state = purge.step(remove);
+    while (state === 'working' && !shouldYield()) state = purge.step(remove);
     if (state === 'working') return true;
     entry.purge = undefined;
     if (state === 'done' && purge.options.keepsIndex !== true) this.#drop(entry, []);
@@ -293,14 +293,14 @@ class Indexer implements KeyObserver {
   }
 
   /** Continues the scan, and then removes expired documents. */
-  #catchUp(entry: IndexEntry, isOver: () => boolean): void {
+  #catchUp(entry: IndexEntry, shouldYield: () => boolean): void {
     const engine = this.#engine;
     const settings = searchSettings({ engine });
     const content = this.start(entry);
     const { scan } = entry;
     if (scan !== undefined) {
       for (const { index } of content.stores) {
-        while (index?.prepare?.() === true) if (isOver()) return;
+        while (index?.prepare?.() === true) if (shouldYield()) return;
       }
       const startUs = engine.monotonicUs();
       do {
@@ -309,12 +309,12 @@ class Indexer implements KeyObserver {
         const slot = content.documents.find(key);
         if (slot < 0 || content.documents.idOf(slot) <= scan.lastOldId)
           content.update(key, settings);
-      } while (!scan.isDone && !isOver());
+      } while (!scan.isDone && !shouldYield());
       entry.indexingUs += engine.monotonicUs() - startUs;
       if (!scan.isDone) return;
       this.#finish(entry);
     }
-    while (content.updateExpired(settings) && !isOver());
+    while (content.updateExpired(settings) && !shouldYield());
   }
 
   #finish(entry: IndexEntry): void {
@@ -363,6 +363,6 @@ function isCurrent({ content, purge, scan }: IndexEntry): boolean {
  * True if the index has used 3/4 of its document IDs. The remaining IDs leave room for a scan to
  * give every document a new one.
  */
-function hasUsedItsIds({ content }: IndexEntry): boolean {
+function isLowOnIds({ content }: IndexEntry): boolean {
   return content !== undefined && content.documents.lastId > endId - endId / 4;
 }

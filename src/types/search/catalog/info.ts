@@ -107,7 +107,7 @@ export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchInde
     percent_indexed: double(progress),
     number_of_uses: entry.uses,
     cleaning: 0,
-    gc_stats: definition.idleSecondsMax === undefined ? reclaimingOf(index) : undefined,
+    gc_stats: definition.idleSecondsMax === undefined ? gcStatsOf(index) : undefined,
     cursor_stats: {
       global_idle: cursorsOf(ctx.keyspace).count(),
       global_total: cursorsOf(ctx.keyspace).count(),
@@ -221,7 +221,7 @@ function sizesOf({ bytes, documents, pool, stores, terms }: SearchIndex): Pairs 
   };
 }
 
-function reclaimingOf({ sweeper }: SearchIndex): Pairs {
+function gcStatsOf({ sweeper }: SearchIndex): Pairs {
   return {
     bytes_collected: double(0),
     total_ms_run: double(0),

@@ -10,8 +10,8 @@ import { Budget } from '../aggregate/budget.ts';
 import { ColumnLoader } from '../aggregate/columns.ts';
 import { prepare, replyPage, requestOf } from '../aggregate/command.ts';
 import { cursorsOf } from '../aggregate/cursors.ts';
-import { KeptPages } from '../aggregate/pages.ts';
-import { firstGivenSlot, type Plan, type Stage } from '../aggregate/plan.ts';
+import { BufferedPages } from '../aggregate/pages.ts';
+import { firstSourceSlot, type Plan, type Stage } from '../aggregate/plan.ts';
 import { replyResult } from '../aggregate/reply.ts';
 import type { AggregateRequest } from '../aggregate/request.ts';
 import { collect, deadlineFor, type Result } from '../aggregate/result.ts';
@@ -59,18 +59,18 @@ export function aggregate(running: Context, profiling?: ProfileRequest): void {
       const [{ definition, yields }] = parts;
       const plan = planAggregate(definition, request, yields);
       const result = mergeRows(ctx, parts, { plan, request });
-      const presentation = { plan, format: options.format, hasContent, withScores };
+      const replyOptions = { plan, format: options.format, hasContent, withScores };
       if (cursor === undefined) {
         const profile = profiling && {
           ...profiling,
           shards: parts.flatMap((part) => part.profile ?? []),
           coordinator: { totalUs: ctx.engine.monotonicUs() - startUs, stages: result.stages },
         };
-        return replyProfiled(reply, profile, () => replyResult(reply, result, presentation));
+        return replyProfiled(reply, profile, () => replyResult(reply, result, replyOptions));
       }
       const index = cursorIndex(ctx, definition);
-      const pages = new KeptPages(result, index, undefined);
-      replyPage(ctx, cursorsOf(ctx.keyspace).open(ctx, { ...cursor, index, pages, presentation }));
+      const pages = new BufferedPages(result, index, undefined);
+      replyPage(ctx, cursorsOf(ctx.keyspace).open(ctx, { ...cursor, index, pages, replyOptions }));
     },
   });
 }
@@ -117,7 +117,7 @@ function mergeRows(
   const { knn } = parts[0];
   const { merge, shard } = split(plan, knn);
   let rows = parts.flatMap((part) => part.rows);
-  if (knn) rows = nearest(rows, knn, (row) => row[firstGivenSlot + knn.number] as number);
+  if (knn) rows = nearest(rows, knn, (row) => row[firstSourceSlot + knn.number] as number);
   const result = collect(ctx, {
     plan: { ...plan, stages: merge },
     budget: new Budget(deadlineFor(ctx, options)),

@@ -44,7 +44,7 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     // propagating the version. They must therefore be propagated explicitly.
     if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
     advanceVersion(ctx);
-    if (role === 'alone') synchronizerOf(engine).suspect();
+    if (role === 'alone') synchronizerOf(engine).markForCheck();
     return;
   }
   if (session.deniesBlocking) {
@@ -119,7 +119,7 @@ class Change {
       return;
     }
     const request = { database: this.#database, words: ['FT._SYNC', pass, index, ...this.#user] };
-    this.#synchronizer.askAll(this.#shards.primaries(), request, (replies) => {
+    this.#synchronizer.requestAll(this.#shards.primaries(), request, (replies) => {
       if (typeof replies === 'string') this.#fail(replies, () => this.start());
       else this.#purge(rest, index, next);
     });
@@ -127,17 +127,17 @@ class Change {
 
   #runOn(leader: Primary, words: readonly string[]): void {
     leader.send({ database: this.#database, words, isIdempotent: false }, (reply) => {
-      if (reply.is !== 'error') return this.#spread(reply);
+      if (reply.is !== 'error') return this.#broadcast(reply);
       // If the connection was lost, the leader may have made the change.
-      if (reply.text.startsWith('CLUSTERDOWN')) this.#synchronizer.suspect();
+      if (reply.text.startsWith('CLUSTERDOWN')) this.#synchronizer.markForCheck();
       this.#fail(reply.text, () => this.start());
     });
   }
 
-  #spread(reply: Reply): void {
+  #broadcast(reply: Reply): void {
     const skipsScan = this.#words.slice(2).some((word) => asciiUpper(word) === 'SKIPINITIALSCAN');
     this.#synchronizer.run(skipsScan, (outcome) => {
-      if (typeof outcome === 'string') this.#fail(outcome, () => this.#spread(reply));
+      if (typeof outcome === 'string') this.#fail(outcome, () => this.#broadcast(reply));
       else this.#end(reply);
     });
   }

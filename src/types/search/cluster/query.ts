@@ -48,7 +48,7 @@ interface Part<Result> {
 export function queryShards<Result>(ctx: Context, query: IndexQuery<Result>): void {
   const { engine, keyspace } = ctx;
   const name = ctx.args.text(1);
-  const answer = (scope: KeyScope): Omit<Part<Result>, 'stamp'> => {
+  const queryLocally = (scope: KeyScope): Omit<Part<Result>, 'stamp'> => {
     const { database: db, includes, user } = scope;
     const indexer = indexerOf(engine);
     const entry = indexer.catalog.find(db.index, name) ?? fail(`${name}: no such index`);
@@ -63,7 +63,7 @@ export function queryShards<Result>(ctx: Context, query: IndexQuery<Result>): vo
     collect(scope) {
       const stamp = stampOf(keyspace);
       try {
-        return { stamp, ...answer(scope) };
+        return { stamp, ...queryLocally(scope) };
       } catch (error) {
         if (error instanceof ReplyError) return { stamp, error: error.text };
         throw error;
@@ -72,10 +72,10 @@ export function queryShards<Result>(ctx: Context, query: IndexQuery<Result>): vo
     isReady(parts) {
       if (parts.some(({ stamp }) => compareStamps(stamp, parts[0].stamp) !== 0)) {
         const synchronizer = synchronizerOf(engine);
-        const { problem } = synchronizer;
+        const { lastError } = synchronizer;
         synchronizer.repair();
         fail(
-          `TRYAGAIN The shards have different index definitions${problem ? `: ${problem}` : ''}`,
+          `TRYAGAIN The shards have different index definitions${lastError ? `: ${lastError}` : ''}`,
         );
       }
       for (const { error } of parts) if (error !== undefined) fail(error);

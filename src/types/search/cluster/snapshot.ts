@@ -97,7 +97,7 @@ export function adopt(ctx: Context, snapshot: Snapshot, skipsScan: boolean): voi
   for (const entry of catalogOf(ctx.keyspace).entries) {
     const { aliases, database, definition } = entry;
     const index = wanted.get(`${database} ${definition.name}`);
-    if (index === undefined || !canBecome(describe(entry), index)) {
+    if (index === undefined || !canAlterTo(describe(entry), index)) {
       run(ctx, database, ['FT._DROPINDEXIFX', definition.name, '_FORCEKEEPDOCS']);
       continue;
     }
@@ -114,7 +114,7 @@ export function adopt(ctx: Context, snapshot: Snapshot, skipsScan: boolean): voi
  * True if `local` can be changed into `wanted` by adding fields and synonyms. If they differ in any
  * other way, the index must be dropped and created again.
  */
-function canBecome(local: IndexSnapshot, wanted: IndexSnapshot): boolean {
+function canAlterTo(local: IndexSnapshot, wanted: IndexSnapshot): boolean {
   const shared = wanted.fields.slice(0, local.fields.length);
   return (
     JSON.stringify([local.options, local.fields]) === JSON.stringify([wanted.options, shared]) &&

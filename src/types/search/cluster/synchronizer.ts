@@ -35,7 +35,7 @@ export function synchronizerOf(engine: Engine): Synchronizer {
 
 export class Synchronizer {
   /** Why the last repair failed, if it did. */
-  problem: string | undefined;
+  lastError: string | undefined;
   readonly #engine: Engine;
   readonly #shards: Shards;
   /** The set of primaries at the last time that this node knew them to be in sync. */
@@ -49,7 +49,7 @@ export class Synchronizer {
   }
 
   /** Records that some primary may lack the current definitions, so that `watch` checks them. */
-  suspect(): void {
+  markForCheck(): void {
     this.#members = undefined;
   }
 
@@ -67,7 +67,7 @@ export class Synchronizer {
     this.#isRepairing = true;
     this.run(false, (outcome) => {
       this.#isRepairing = false;
-      this.problem = typeof outcome === 'string' ? outcome : undefined;
+      this.lastError = typeof outcome === 'string' ? outcome : undefined;
       if (this.#members === undefined) this.#nextCheckMs = this.#engine.keyspace.nowMs + retryMs;
     });
   }
@@ -76,10 +76,10 @@ export class Synchronizer {
     const primaries = this.#shards.primaries();
     this.#members = membersOf(primaries);
     const finish: Done = (outcome) => {
-      if (typeof outcome === 'string') this.suspect();
+      if (typeof outcome === 'string') this.markForCheck();
       done(outcome);
     };
-    this.askAll(primaries, { database: 0, words: ['FT._SYNC', 'STATE'] }, (replies) => {
+    this.requestAll(primaries, { database: 0, words: ['FT._SYNC', 'STATE'] }, (replies) => {
       if (typeof replies === 'string') return finish(replies);
       const states: State[] = [];
       for (const [primary, reply] of replies) {
@@ -111,7 +111,7 @@ export class Synchronizer {
           ...(skipsScan ? ['SKIPINITIALSCAN'] : []),
         ];
         const targets = stale.map(({ primary }) => primary);
-        this.askAll(targets, { database: 0, words }, (replies) => {
+        this.requestAll(targets, { database: 0, words }, (replies) => {
           done(typeof replies === 'string' ? replies : leaders);
         });
       },
@@ -122,7 +122,7 @@ export class Synchronizer {
    * Sends a request to the primaries, and calls `done` with the replies that are not errors. If a
    * primary that owns slots fails, `done` receives that error instead.
    */
-  askAll(
+  requestAll(
     primaries: readonly Primary[],
     { database, words }: { readonly database: number; readonly words: readonly string[] },
     done: (replies: string | ReadonlyMap<Primary, Reply>) => void,
@@ -135,7 +135,7 @@ export class Synchronizer {
       primary.send({ database, words, isIdempotent: true }, (reply) => {
         if (reply.is !== 'error') replies.set(primary, reply);
         else if (primary.ownsSlots) error ??= named(primary, reply.text);
-        else this.suspect();
+        else this.markForCheck();
         if (--left === 0) done(error ?? replies);
       });
     }

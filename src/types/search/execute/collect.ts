@@ -37,7 +37,7 @@ interface Match {
   readonly id: number;
   score: number;
   explanation?: Explanation;
-  /** The rarity (inverse document frequency) of each term that matched. */
+  /** The inverse document frequency (IDF) of each term that matched. */
   terms?: ReadonlyMap<string, number>;
 }
 
@@ -185,7 +185,7 @@ class Collector {
       match.score = query.score();
       if (explainsScores) match.explanation = query.explainScore();
       this.#count(terms.length * overheadBytes + explanationBytes(match.explanation ?? ''));
-      if (needsTerms) match.terms = new Map(terms.map(({ text, rarity }) => [text, rarity]));
+      if (needsTerms) match.terms = new Map(terms.map(({ text, idf }) => [text, idf]));
     });
   }
 

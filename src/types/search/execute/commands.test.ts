@@ -81,7 +81,7 @@ test('documents without the sort field come last in both directions', () => {
   assert.deepEqual(keys('*', 'SORTBY', 'title', 'LIMIT', 0, 1), ['a:1']);
 });
 
-test('RESP3 names the parts of a row', () => {
+test('RESP3 returns each row as a map', () => {
   const client = newServer().server.session(3);
   const options = 'WITHSORTKEYS SORTBY n RETURN 3 tag AS t'.split(' ');
   const row = '%4 +id $3 a:2 +sortkey $5 #-1.5 +extra_attributes %1 $1 t $5 Green +values *0';
@@ -91,7 +91,7 @@ test('RESP3 names the parts of a row', () => {
   );
 });
 
-test('HIGHLIGHT marks the forms of a word, and SUMMARIZE cuts around them', () => {
+test('HIGHLIGHT marks stemmed matches, and SUMMARIZE returns fragments around them', () => {
   const { search } = newServer();
   const body = (...options: Part[]) =>
     (search('paints -sails', 'RETURN', 1, 'body', ...options) as Plain[][])[2][1];

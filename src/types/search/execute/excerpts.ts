@@ -14,7 +14,7 @@ export interface Hit {
   /** The number of words before it, without stop words. */
   readonly position: number;
   readonly term: string;
-  readonly rarity: number;
+  readonly idf: number;
 }
 
 interface Fragment {
@@ -28,7 +28,7 @@ const hitDistanceMax = 8;
 const bytesPerWord = 6;
 const separator = /[\t !-/:-@[\]^`{-~]/;
 
-/** `terms` has the rarity of each term that matched. */
+/** `terms` has the IDF of each term that matched. */
 export function findHits(
   text: string,
   terms: ReadonlyMap<string, number>,
@@ -43,7 +43,7 @@ export function findHits(
   ];
   return analyzer.tokens(text, language).flatMap(({ term: word, start, end }, position) => {
     const term = forms(word).find((form) => terms.has(form));
-    return term === undefined ? [] : { start, end, position, term, rarity: terms.get(term) ?? 0 };
+    return term === undefined ? [] : { start, end, position, term, idf: terms.get(term) ?? 0 };
   });
 }
 
@@ -103,7 +103,7 @@ function fragmentsOf(hits: readonly Hit[]): Fragment[] {
     }
     const fragment = fragments[fragments.length - 1];
     fragment.hits.push(hit);
-    if (!seen.has(hit.term)) fragment.score += hit.rarity;
+    if (!seen.has(hit.term)) fragment.score += hit.idf;
     seen.add(hit.term);
   }
   return fragments;

@@ -25,7 +25,7 @@ abstract class Group extends Matcher {
 
   override explain(scoring: Scoring): Explanation {
     this.score(scoring);
-    const sum = this.weight === 0 ? 0 : scoring.points / this.weight;
+    const sum = this.weight === 0 ? 0 : scoring.lastScore / this.weight;
     const parts = this.hits.slice(0, this.gather()).map((child) => child.explain(scoring));
     return [scoring.explainGroup(this.weight, sum), parts];
   }
@@ -90,26 +90,26 @@ abstract class Group extends Matcher {
 export class Intersection extends Group {
   readonly #proximity: Proximity | undefined;
   /** The rarest child proposes candidates, and the others skip to them. */
-  readonly #byRarity: readonly Matcher[];
+  readonly #byFrequency: readonly Matcher[];
 
   constructor(children: readonly Matcher[], deadline: Deadline, proximity?: Proximity) {
-    const byRarity = children.toSorted((a, b) => a.estimate - b.estimate);
-    super(proximity?.isOrdered ? children : byRarity, deadline);
-    this.#byRarity = byRarity;
+    const byFrequency = children.toSorted((a, b) => a.estimate - b.estimate);
+    super(proximity?.isOrdered ? children : byFrequency, deadline);
+    this.#byFrequency = byFrequency;
     this.#proximity = proximity;
-    this.estimate = byRarity[0].estimate;
+    this.estimate = byFrequency[0].estimate;
   }
 
   override next(): number {
-    return this.id === endId ? endId : this.#align(this.#byRarity[0].next());
+    return this.id === endId ? endId : this.#align(this.#byFrequency[0].next());
   }
 
   skipTo(target: number): number {
-    return target <= this.id ? this.id : this.#align(this.#byRarity[0].skipTo(target));
+    return target <= this.id ? this.id : this.#align(this.#byFrequency[0].skipTo(target));
   }
 
   #align(first: number): number {
-    const children = this.#byRarity;
+    const children = this.#byFrequency;
     const lead = children[0];
     let id = first;
     while (id !== endId) {
@@ -133,13 +133,13 @@ export class Intersection extends Group {
   }
 
   override score(scoring: Scoring): void {
-    const children = this.#byRarity;
+    const children = this.#byFrequency;
     let sum = 0;
     for (let i = 0; i < children.length; i++) {
       children[i].score(scoring);
-      sum += scoring.points;
+      sum += scoring.lastScore;
     }
-    scoring.points = this.weight * sum;
+    scoring.lastScore = this.weight * sum;
   }
 }
 
@@ -195,13 +195,13 @@ class Union extends Group {
     const { hits } = this;
     const count = this.gather();
     hits[0].score(scoring);
-    let total = scoring.points;
+    let total = scoring.lastScore;
     for (let i = 1; i < count && !this.#scoresFirst; i++) {
       hits[i].score(scoring);
-      const score = scoring.points;
+      const score = scoring.lastScore;
       total = scoring.formula === formulas.dismax ? Math.max(total, score) : total + score;
     }
-    scoring.points = this.weight * total;
+    scoring.lastScore = this.weight * total;
   }
 
   override spread(): number {

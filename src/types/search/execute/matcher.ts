@@ -25,9 +25,9 @@ export abstract class Matcher implements IdCursor {
 
   abstract skipTo(target: number): number;
 
-  /** Sets `scoring.points`. */
+  /** Sets `scoring.lastScore`. */
   score(scoring: Scoring): void {
-    scoring.points = 0;
+    scoring.lastScore = 0;
   }
 
   explain(_scoring: Scoring): Explanation {
@@ -58,15 +58,15 @@ export class NoMatcher extends Matcher {
 /** A term of a TEXT field or a value of a TAG field. */
 export class TermMatcher extends Matcher {
   readonly text: string;
-  readonly rarity: number;
+  readonly idf: number;
   readonly #cursor: PostingCursor;
   readonly #isText: boolean;
 
-  constructor(cursor: PostingCursor, term: { text: string; rarity: number; isText: boolean }) {
+  constructor(cursor: PostingCursor, term: { text: string; idf: number; isText: boolean }) {
     super();
     this.estimate = cursor.estimate;
     this.text = term.text;
-    this.rarity = term.rarity;
+    this.idf = term.idf;
     this.#cursor = cursor;
     this.#isText = term.isText;
   }
@@ -82,12 +82,12 @@ export class TermMatcher extends Matcher {
   }
 
   override score(scoring: Scoring): void {
-    scoring.points = this.weight * this.rarity * scoring.term(this.#cursor.frequency);
+    scoring.lastScore = this.weight * this.idf * scoring.term(this.#cursor.frequency);
   }
 
   override explain(scoring: Scoring): Explanation {
-    const { text, weight, rarity } = this;
-    return scoring.explainTerm({ text, weight, rarity, frequency: this.#cursor.frequency });
+    const { text, weight, idf } = this;
+    return scoring.explainTerm({ text, weight, idf, frequency: this.#cursor.frequency });
   }
 
   override readPositions(): number {
@@ -136,12 +136,12 @@ export class CursorMatcher extends Matcher {
   }
 
   override score(scoring: Scoring): void {
-    scoring.points = this.#counts(scoring) ? this.weight * scoring.term(1) : 0;
+    scoring.lastScore = this.#counts(scoring) ? this.weight * scoring.term(1) : 0;
   }
 
   override explain(scoring: Scoring): Explanation {
     if (!this.#counts(scoring)) return super.explain(scoring);
-    return scoring.explainTerm({ text: '*', weight: this.weight, rarity: 1, frequency: 1 });
+    return scoring.explainTerm({ text: '*', weight: this.weight, idf: 1, frequency: 1 });
   }
 }
 
@@ -193,9 +193,9 @@ export class OptionalMatcher extends Matcher {
   }
 
   override score(scoring: Scoring): void {
-    scoring.points = 0;
+    scoring.lastScore = 0;
     if (this.#isHit()) this.#child.score(scoring);
-    scoring.points *= this.weight;
+    scoring.lastScore *= this.weight;
   }
 
   override explain(scoring: Scoring): Explanation {

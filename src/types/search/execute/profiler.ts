@@ -77,7 +77,7 @@ class MeasuredMatcher extends Matcher {
 
   override score(scoring: Scoring): void {
     this.#inner.score(scoring);
-    scoring.points *= this.weight;
+    scoring.lastScore *= this.weight;
   }
 
   override explain(scoring: Scoring): Explanation {

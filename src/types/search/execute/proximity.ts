@@ -14,7 +14,7 @@ export class Proximity {
   /** For each part with positions: its list, the list's length, and the index into the list. */
   readonly #lists: Int32Array[];
   readonly #counts: Int32Array;
-  readonly #ats: Int32Array;
+  readonly #offsets: Int32Array;
 
   constructor(
     children: readonly Matcher[],
@@ -27,7 +27,7 @@ export class Proximity {
     this.#deadline = deadline;
     this.#lists = children.map(({ positions }) => positions);
     this.#counts = new Int32Array(children.length);
-    this.#ats = new Int32Array(children.length);
+    this.#offsets = new Int32Array(children.length);
   }
 
   /** True if the parts are close enough. All children must be positioned at the same document. */
@@ -39,7 +39,7 @@ export class Proximity {
       if (count === 0) continue;
       this.#lists[parts] = children[i].positions;
       this.#counts[parts] = count;
-      this.#ats[parts++] = 0;
+      this.#offsets[parts++] = 0;
     }
     if (parts < 2) return true;
     return this.isOrdered ? this.#holdsInOrder(parts) : this.#holdsInAnyOrder(parts);
@@ -48,17 +48,17 @@ export class Proximity {
   #holdsInOrder(parts: number): boolean {
     const lists = this.#lists;
     const counts = this.#counts;
-    const ats = this.#ats;
+    const offsets = this.#offsets;
     for (let start = 0; start < counts[0]; start++) {
       const first = lists[0][start];
       let last = first;
       let part = 1;
       for (; part < parts; part++) {
         const list = lists[part];
-        let at = ats[part];
+        let at = offsets[part];
         while (at < counts[part] && list[at] < last) at++;
         if (at === counts[part]) return false;
-        ats[part] = at;
+        offsets[part] = at;
         last = list[at];
         if (last - first - part > this.#slop) break;
       }
@@ -71,21 +71,21 @@ export class Proximity {
   /** Moves a window over the document by advancing the part that is furthest behind. */
   #holdsInAnyOrder(parts: number): boolean {
     const lists = this.#lists;
-    const ats = this.#ats;
+    const offsets = this.#offsets;
     for (;;) {
-      let behind = 0;
-      let low = lists[0][ats[0]];
+      let earliest = 0;
+      let low = lists[0][offsets[0]];
       let high = low;
       for (let part = 1; part < parts; part++) {
-        const position = lists[part][ats[part]];
+        const position = lists[part][offsets[part]];
         if (position > high) high = position;
         if (position < low) {
           low = position;
-          behind = part;
+          earliest = part;
         }
       }
       if (high > low && high - low - (parts - 1) <= this.#slop) return true;
-      if (++ats[behind] === this.#counts[behind]) return false;
+      if (++offsets[earliest] === this.#counts[earliest]) return false;
       this.#deadline.spend(parts);
     }
   }

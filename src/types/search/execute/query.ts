@@ -43,7 +43,7 @@ export class Query {
   readonly #documents: Documents;
   readonly #planner: Planner;
   readonly #scoring: Scoring;
-  readonly #yielding: readonly VectorNode[];
+  readonly #yieldingNodes: readonly VectorNode[];
   readonly #isReadable: ((slot: number) => boolean) | undefined;
   #root: Matcher = new NoMatcher();
 
@@ -62,8 +62,8 @@ export class Query {
     this.#documents = index.documents;
     this.#scoring = scoring;
     this.#isReadable = isReadable;
-    this.#yielding = yieldingNodes(index, this.tree);
-    this.yields = this.#yielding.map(({ alias }) => alias as string);
+    this.#yieldingNodes = yieldingNodes(index, this.tree);
+    this.yields = this.#yieldingNodes.map(({ alias }) => alias as string);
     this.#planner = new Planner({ index, options, deadline, scoring, isReadable });
     try {
       if (options.scorer === 'BM25STD.NORM') this.divisor = this.#highestScore() || 1;
@@ -100,12 +100,12 @@ export class Query {
 
   score(): number {
     this.#scoring.finish(this.#root, this.slot);
-    return this.#scoring.points / this.divisor;
+    return this.#scoring.lastScore / this.divisor;
   }
 
   /** The distance that `yields[number]` names, if that clause matched the document. */
   distance(number: number, id = this.id): number | undefined {
-    return this.#planner.distances.get(this.#yielding[number])?.get(id);
+    return this.#planner.distances.get(this.#yieldingNodes[number])?.get(id);
   }
 
   /** The text terms that the current document matches, including stems and other expansions. */

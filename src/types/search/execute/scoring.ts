@@ -46,14 +46,14 @@ const b = 0.75;
 const baseSaturation = k1 * (1 - b);
 const legacyB = 0.5;
 
-const two = (value: number) => fixedText(value, 2);
+const twoDecimals = (value: number) => fixedText(value, 2);
 
 export class Scoring {
   /**
    * The last score that was computed. Methods store it here instead of returning it, because V8
    * would allocate a heap number for a return value.
    */
-  points = 0.5;
+  lastScore = 0.5;
   readonly formula: Formula;
   readonly #index: IndexReader;
   readonly #documents: Documents;
@@ -78,7 +78,7 @@ export class Scoring {
   }
 
   /** The inverse document frequency of a term that occurs in `frequency` documents. */
-  rarity(frequency: number): number {
+  idf(frequency: number): number {
     const { count } = this.#documents;
     // `frequency` can exceed `count`, because it includes deleted documents until their postings
     // are reclaimed.
@@ -89,7 +89,7 @@ export class Scoring {
     return Math.log(1 + (count - found + 0.5) / (found + 0.5));
   }
 
-  /** The contribution of a term with a weight and a rarity of 1. */
+  /** The contribution of a term with a weight and an IDF of 1. */
   term(frequency: number): number {
     const { formula } = this;
     if (formula === formulas.bm25std)
@@ -97,29 +97,30 @@ export class Scoring {
     return formula === formulas.bm25 ? frequency / (frequency + this.#saturation) : frequency;
   }
 
-  /** Sets `points` to the score of the current document of `root`. */
+  /** Sets `lastScore` to the score of the current document of `root`. */
   finish(root: Scored, slot: number): void {
     if (this.formula !== formulas.bm25std) {
-      this.points = this.#olderScore(root, slot);
+      this.lastScore = this.#legacyScore(root, slot);
       return;
     }
     const documents = this.#documents;
     this.#length = documents.length(slot);
     this.#saturation = baseSaturation + this.#saturationPerWord * this.#length;
     root.score(this);
-    this.points *= documents.score(slot);
-    if (!this.#isPlain) this.points = Math.tanh(this.points / this.#options.settings.tanhFactor);
+    this.lastScore *= documents.score(slot);
+    if (!this.#isPlain)
+      this.lastScore = Math.tanh(this.lastScore / this.#options.settings.tanhFactor);
   }
 
-  #olderScore(root: Scored, slot: number): number {
+  #legacyScore(root: Scored, slot: number): number {
     const { scorer } = this.#options;
     const own = this.#documents.score(slot);
     if (scorer === 'DOCSCORE') return own;
     if (scorer === 'HAMMING') return 1 / (1 + this.#hammingDistance(slot));
     root.score(this);
-    if (scorer === 'DISMAX') return this.points;
+    if (scorer === 'DISMAX') return this.lastScore;
     const norm = this.#norm(slot);
-    return norm === 0 ? 0 : (this.points * own) / norm / root.spread();
+    return norm === 0 ? 0 : (this.lastScore * own) / norm / root.spread();
   }
 
   #norm(slot: number): number {
@@ -142,12 +143,12 @@ export class Scoring {
     return distance;
   }
 
-  explainTerm(term: { text: string; weight: number; rarity: number; frequency: number }): string {
+  explainTerm(term: { text: string; weight: number; idf: number; frequency: number }): string {
     const { text, frequency } = term;
-    const value = two(term.weight * term.rarity * this.term(frequency));
-    const weight = `Weight ${two(term.weight)}`;
-    const idf = `IDF ${two(term.rarity)}`;
-    const average = two(this.#averageLength);
+    const value = twoDecimals(term.weight * term.idf * this.term(frequency));
+    const weight = `Weight ${twoDecimals(term.weight)}`;
+    const idf = `IDF ${twoDecimals(term.idf)}`;
+    const average = twoDecimals(this.#averageLength);
     if (this.formula === formulas.dismax) {
       return `DISMAX ${value} = ${weight} * Frequency ${frequency}`;
     }
@@ -158,7 +159,7 @@ export class Scoring {
       const divisor = `F ${frequency} + k1 1.2 * (1 - b 0.5 + b 0.5 * Average Len ${average})`;
       return `(${value} = ${weight} * ${idf} * F ${frequency} / (${divisor}))`;
     }
-    const f = `F ${two(frequency)}`;
+    const f = `F ${twoDecimals(frequency)}`;
     const lengths = `Doc Len ${this.#length} / Average Doc Len ${average}`;
     const divisor = `${f} + k1 1.2 * (1 - b 0.75 + b 0.75 * ${lengths})`;
     return `${text}: (${value} = ${weight} * ${idf} * (${f} * (k1 1.2 + 1)) / (${divisor}))`;
@@ -166,20 +167,20 @@ export class Scoring {
 
   /** The line of an intersection or union whose children score `sum`. */
   explainGroup(weight: number, sum: number): string {
-    const factor = `Weight ${two(weight)}`;
+    const factor = `Weight ${twoDecimals(weight)}`;
     if (this.formula === formulas.dismax) {
-      return `${two(weight * sum)} = ${factor} * children DISMAX ${two(sum)}`;
+      return `${twoDecimals(weight * sum)} = ${factor} * children DISMAX ${twoDecimals(sum)}`;
     }
     const name = this.formula === formulas.tfidf ? 'total children TFIDF' : 'children BM25';
-    return `(${factor} * ${name} ${two(sum)})`;
+    return `(${factor} * ${name} ${twoDecimals(sum)})`;
   }
 
   explain(root: Scored & { explain(scoring: Scoring): Explanation }, slot: number): Explanation {
     const { scorer, settings } = this.#options;
     this.finish(root, slot);
-    const score = this.points;
+    const score = this.lastScore;
     const own = this.#documents.score(slot);
-    if (scorer === 'DOCSCORE') return `Document's score is ${two(score)}`;
+    if (scorer === 'DOCSCORE') return `Document's score is ${twoDecimals(score)}`;
     if (scorer === 'HAMMING') {
       if (score === 0) return 'Payloads provided to scorer vary in length';
       return `Hamming distance is ${this.#hammingDistance(slot)}`;
@@ -187,8 +188,8 @@ export class Scoring {
     const parts = root.explain(this);
     if (scorer === 'DISMAX') return parts;
     root.score(this);
-    const words = this.points;
-    const product = `${two(words)} * document score ${two(own)}`;
+    const words = this.lastScore;
+    const product = `${twoDecimals(words)} * document score ${twoDecimals(own)}`;
     if (this.formula === formulas.tfidf) {
       const divisors = `norm ${this.#norm(slot)} / slop ${root.spread()}`;
       return [`Final TFIDF : words TFIDF ${product} / ${divisors}`, [parts]];
@@ -196,7 +197,8 @@ export class Scoring {
     const line = `Final BM25 : words BM25 ${product}`;
     if (scorer === 'BM25') return [`${line} / slop ${root.spread()}`, [parts]];
     if (this.#isPlain) return [line, [parts]];
-    const stretched = `stretch factor 1/${settings.tanhFactor} * Final BM25 ${two(words * own)}`;
+    const bm25 = twoDecimals(words * own);
+    const stretched = `stretch factor 1/${settings.tanhFactor} * Final BM25 ${bm25}`;
     return [`Final Normalized BM25 : tanh(${stretched})`, [[line, [parts]]]];
   }
 }

@@ -8,7 +8,7 @@ import { daysOf } from '../../../base/calendar.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { distance, GeoPoint, readScore } from '../../../values/geohash.ts';
 import { parseCoordinates } from './coordinates.ts';
-import { daySeconds, formatTime, type Moment, momentAt, parseTime } from './time.ts';
+import { type DateTime, dateTimeAt, daySeconds, formatTime, parseTime } from './time.ts';
 import { isList, isTruthy, numberOf, textOf, type Value } from './value.ts';
 
 /** The longest string that `format` builds. */
@@ -51,15 +51,15 @@ const definitions: Readonly<Record<string, ExpressionFunction>> = {
   to_number: { arity: [1], run: toNumber },
   to_str: { arity: [1], run: ([value]) => textOf(value) },
 
-  minute: dated(({ seconds }) => seconds - (seconds % 60)),
-  hour: dated(({ seconds }) => seconds - (seconds % 3600)),
-  day: dated(({ seconds }) => seconds - (seconds % daySeconds)),
-  month: dated(({ month, year }) => daysOf({ year, month, day: 1 }) * daySeconds),
-  dayofweek: dated(({ weekday }) => weekday),
-  dayofmonth: dated(({ day }) => day),
-  dayofyear: dated(({ yearDay }) => yearDay),
-  monthofyear: dated(({ month }) => month),
-  year: dated(({ year }) => year),
+  minute: dateFunction(({ seconds }) => seconds - (seconds % 60)),
+  hour: dateFunction(({ seconds }) => seconds - (seconds % 3600)),
+  day: dateFunction(({ seconds }) => seconds - (seconds % daySeconds)),
+  month: dateFunction(({ month, year }) => daysOf({ year, month, day: 1 }) * daySeconds),
+  dayofweek: dateFunction(({ weekday }) => weekday),
+  dayofmonth: dateFunction(({ day }) => day),
+  dayofyear: dateFunction(({ yearDay }) => yearDay),
+  monthofyear: dateFunction(({ month }) => month),
+  year: dateFunction(({ year }) => year),
   timefmt: { arity: [1, 2], run: timeText },
   parsetime: {
     arity: [2],
@@ -83,11 +83,11 @@ function numeric(compute: (operand: number) => number): ExpressionFunction {
   return { arity: [1], run: ([value]) => compute(numberOf(value) ?? Number.NaN) };
 }
 
-function dated(compute: (moment: Moment) => number): ExpressionFunction {
+function dateFunction(compute: (dateTime: DateTime) => number): ExpressionFunction {
   const run = ([value]: readonly Value[]): Value => {
     const seconds = numberOf(value) ?? -1;
-    const moment = seconds < 0 ? undefined : momentAt(seconds);
-    return moment === undefined ? null : compute(moment);
+    const dateTime = seconds < 0 ? undefined : dateTimeAt(seconds);
+    return dateTime === undefined ? null : compute(dateTime);
   };
   return { arity: [1], run };
 }
@@ -203,8 +203,8 @@ function timeFormatAt(values: readonly Value[], name: string): string {
 
 function timeText(values: readonly Value[], name: string): Value {
   const pattern = values.length > 1 ? timeFormatAt(values, name) : '%FT%TZ';
-  const moment = momentAt(numberOf(values[0]) ?? Number.NaN);
-  return moment === undefined || pattern === '' ? null : formatTime(moment, pattern);
+  const dateTime = dateTimeAt(numberOf(values[0]) ?? Number.NaN);
+  return dateTime === undefined || pattern === '' ? null : formatTime(dateTime, pattern);
 }
 
 /** Each point is one operand ("longitude,latitude" or a geohash score) or two numbers. */

@@ -7,7 +7,7 @@ import { type CivilDate, dateOf, daysOf, weekdayOf } from '../../../base/calenda
 
 export const daySeconds = 86_400;
 
-export interface Moment extends CivilDate {
+export interface DateTime extends CivilDate {
   /** Since 1970-01-01. */
   readonly seconds: number;
   readonly hour: number;
@@ -41,7 +41,7 @@ const abbreviations: Readonly<Record<string, string>> = {
 const conversion = /%([-_0^]?)[EO]?([\0-\xff])/g;
 
 /** Returns undefined if the time is not finite or too large to be exact. */
-export function momentAt(time: number): Moment | undefined {
+export function dateTimeAt(time: number): DateTime | undefined {
   const seconds = Math.trunc(time);
   if (!Number.isSafeInteger(seconds)) return undefined;
   const days = Math.floor(seconds / daySeconds);
@@ -65,12 +65,14 @@ function expanded(pattern: string): string {
 }
 
 /** The Thursday of a moment's ISO 8601 week, which determines the week's year and number. */
-function thursdayOf({ seconds, weekday }: Moment): Moment {
-  return momentAt(seconds + (3 - ((weekday + 6) % 7)) * daySeconds) ?? momentAt(seconds)!;
+function thursdayOf({ seconds, weekday }: DateTime): DateTime {
+  return dateTimeAt(seconds + (3 - ((weekday + 6) % 7)) * daySeconds) ?? dateTimeAt(seconds)!;
 }
 
 /** Each conversion returns text, or a number with its width and padding character. */
-const writers: Readonly<Record<string, (moment: Moment) => string | [number, number, string?]>> = {
+const writers: Readonly<
+  Record<string, (dateTime: DateTime) => string | [number, number, string?]>
+> = {
   a: ({ weekday }) => weekdays[weekday].slice(0, 3),
   A: ({ weekday }) => weekdays[weekday],
   b: ({ month }) => months[month].slice(0, 3),
@@ -78,8 +80,8 @@ const writers: Readonly<Record<string, (moment: Moment) => string | [number, num
   C: ({ year }) => [Math.floor(year / 100), 2],
   d: ({ day }) => [day, 2],
   e: ({ day }) => [day, 2, ' '],
-  g: (moment) => [((thursdayOf(moment).year % 100) + 100) % 100, 2],
-  G: (moment) => [thursdayOf(moment).year, 1],
+  g: (dateTime) => [((thursdayOf(dateTime).year % 100) + 100) % 100, 2],
+  G: (dateTime) => [thursdayOf(dateTime).year, 1],
   H: ({ hour }) => [hour, 2],
   I: ({ hour }) => [hour % 12 || 12, 2],
   j: ({ yearDay }) => [yearDay + 1, 3],
@@ -95,7 +97,7 @@ const writers: Readonly<Record<string, (moment: Moment) => string | [number, num
   t: () => '\t',
   u: ({ weekday }) => [weekday || 7, 1],
   U: ({ weekday, yearDay }) => [Math.floor((yearDay + 7 - weekday) / 7), 2],
-  V: (moment) => [Math.floor(thursdayOf(moment).yearDay / 7) + 1, 2],
+  V: (dateTime) => [Math.floor(thursdayOf(dateTime).yearDay / 7) + 1, 2],
   w: ({ weekday }) => [weekday, 1],
   W: ({ weekday, yearDay }) => [Math.floor((yearDay + 7 - ((weekday + 6) % 7)) / 7), 2],
   y: ({ year }) => [((year % 100) + 100) % 100, 2],
@@ -105,9 +107,9 @@ const writers: Readonly<Record<string, (moment: Moment) => string | [number, num
   '%': () => '%',
 };
 
-export function formatTime(moment: Moment, pattern: string): string {
+export function formatTime(dateTime: DateTime, pattern: string): string {
   return expanded(pattern).replace(conversion, (whole, flag: string, letter: string) => {
-    const written = writers[letter]?.(moment) ?? whole;
+    const written = writers[letter]?.(dateTime) ?? whole;
     if (typeof written === 'string') return flag === '^' ? asciiUpper(written) : written;
     const [number, width, padding = '0'] = written;
     return String(number).padStart(width, { '-': '', _: ' ', 0: '0' }[flag] ?? padding);
@@ -149,15 +151,15 @@ export function parseTime(text: string, pattern: string): number | undefined {
   const fields: Fields = {};
   let at = 0;
   for (const [whole, letter] of expanded(pattern).matchAll(/%[-_0^]?[EO]?([\0-\xff])|[\0-\xff]/g)) {
-    if (isWhitespace(whole[0]) || letter === 'n' || letter === 't') at = afterBlanks(text, at);
+    if (isWhitespace(whole[0]) || letter === 'n' || letter === 't') at = skipWhitespace(text, at);
     else if (letter === undefined || letter === '%') at = text[at] === whole[0] ? at + 1 : -1;
-    else at = readField(text, afterBlanks(text, at), synonyms[letter] ?? letter, fields);
+    else at = readField(text, skipWhitespace(text, at), synonyms[letter] ?? letter, fields);
     if (at < 0) return undefined;
   }
   return secondsOf(fields);
 }
 
-function afterBlanks(text: string, from: number): number {
+function skipWhitespace(text: string, from: number): number {
   let at = from;
   while (at < text.length && isWhitespace(text[at])) at++;
   return at;

@@ -31,7 +31,7 @@ test('radius queries equal a scan while locations change, also at the antimeridi
   const random = new Prng(1);
   const index = new GeoIndex(documents);
   const model = new Map<number, readonly GeoPoint[]>();
-  const place = (): [number, number] => {
+  const randomLocation = (): [number, number] => {
     if (random.chance(0.2)) return [12, 34];
     if (random.chance(0.3)) return [(179 + random.float()) * (random.chance(0.5) ? 1 : -1), 84];
     return [360 * random.float() - 180, 170 * random.float() - 85];
@@ -44,14 +44,14 @@ test('radius queries equal a scan while locations change, also at the antimeridi
     } else {
       const value = index.parse({
         kind: 'json',
-        matches: [[place().join(), null, place().join()]],
+        matches: [[randomLocation().join(), null, randomLocation().join()]],
       });
       assert.ok(value !== undefined && !(value instanceof IndexingFailure));
       index.add(slot, value);
       model.set(slot, value.points);
     }
     if (step % 40 !== 0) continue;
-    const [longitude, latitude] = place();
+    const [longitude, latitude] = randomLocation();
     const circle = { longitude, latitude, radiusMetres: 10 ** (7.5 * random.float()) };
     const expected = [...model]
       .filter(([, points]) => points.some((p) => distance(circle, p) <= circle.radiusMetres))

@@ -6,7 +6,7 @@ import { fail } from '../../../engine/reply-error.ts';
 import { type Budget, rowBytes } from '../aggregate/budget.ts';
 import { ColumnLoader } from '../aggregate/columns.ts';
 import { fixedSlots, type Plan } from '../aggregate/plan.ts';
-import { deadlineFor, tolerating } from '../aggregate/result.ts';
+import { deadlineFor, runAllowingTimeout } from '../aggregate/result.ts';
 import { profileOf } from '../execute/profile.ts';
 import type { HybridProfile } from '../execute/profile-reply.ts';
 import { Query } from '../execute/query.ts';
@@ -79,7 +79,7 @@ export function findCandidates(ctx: QueryContext, search: Search): Candidates {
   const loader = new ColumnLoader(index, plan.columns, budget);
   const load = (matches: readonly Match[]): Candidate[] => {
     const candidates: Candidate[] = [];
-    tolerating(budget.deadline, () => {
+    runAllowingTimeout(budget.deadline, () => {
       for (const { id, score, slot, terms } of matches) {
         const row: Row = [slot];
         row[fixedSlots.terms] = terms;
@@ -101,12 +101,12 @@ export function byScore(a: Pick<Match, 'id' | 'score'>, b: Pick<Match, 'id' | 's
 function best(
   query: Query,
   count: number,
-  rate: (query: Query) => Pick<Match, 'score' | 'terms'>,
+  scoreMatch: (query: Query) => Pick<Match, 'score' | 'terms'>,
 ): Match[] {
   let matches: Match[] = [];
   let threshold: number | undefined;
   while (query.next()) {
-    const { score, terms } = rate(query);
+    const { score, terms } = scoreMatch(query);
     if (threshold !== undefined && score <= threshold) continue;
     if (matches.push({ id: query.id, slot: query.slot, score, terms }) < 2 * count) continue;
     matches = matches.sort(byScore).slice(0, count);

@@ -3,7 +3,7 @@ import type { Context } from '../../../engine/context.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import { Budget } from '../aggregate/budget.ts';
 import { cursorsOf } from '../aggregate/cursors.ts';
-import { KeptPages } from '../aggregate/pages.ts';
+import { BufferedPages } from '../aggregate/pages.ts';
 import { keyProperty } from '../aggregate/plan.ts';
 import { replyRow } from '../aggregate/reply.ts';
 import { type CursorRequest, enableProfile } from '../aggregate/request.ts';
@@ -89,11 +89,11 @@ export function replyCursors(
   const { warnings } = budget.deadline;
   const outputs = [keyProperty, scoreProperty].map((name, slot) => ({ name, slot }));
   const plan = { outputs, allSlot: undefined, isGrouped: false };
-  const presentation = { plan, format: 'STRING', withScores: false, hasContent: true } as const;
+  const replyOptions = { plan, format: 'STRING', withScores: false, hasContent: true } as const;
   const [textId, vectorId] = [candidates.text, candidates.vector].map((list) => {
     const rows = list.map(({ key, score }) => [key, score]);
-    const pages = new KeptPages({ rows, total: rows.length, warnings }, index, keySlot);
-    return cursorsOf(ctx.keyspace).open(ctx, { ...cursor, index, pages, presentation }).id;
+    const pages = new BufferedPages({ rows, total: rows.length, warnings }, index, keySlot);
+    return cursorsOf(ctx.keyspace).open(ctx, { ...cursor, index, pages, replyOptions }).id;
   });
   const { reply } = ctx;
   reply.map(3);

@@ -1,18 +1,18 @@
 /** Fuses the candidates of FT.HYBRID, from one shard or several, into the rows of its pipeline. */
-import { firstGivenSlot, keyProperty, type Plan, planPipeline } from '../aggregate/plan.ts';
+import { firstSourceSlot, keyProperty, type Plan, planPipeline } from '../aggregate/plan.ts';
 import { scoreProperty } from '../aggregate/source.ts';
 import type { Row } from '../expression/value.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
 import { byScore, type Candidate, type Candidates } from './candidates.ts';
 import type { HybridRequest } from './request.ts';
 
-/** The slots of the properties that `planHybrid` lists in `given`, in the same order. */
-const givenSlots = {
-  key: firstGivenSlot,
-  score: firstGivenSlot + 1,
-  combined: firstGivenSlot + 2,
-  text: firstGivenSlot + 3,
-  vector: firstGivenSlot + 4,
+/** The slots of the properties that `planHybrid` lists in `sourceProperties`, in the same order. */
+const sourceSlots = {
+  key: firstSourceSlot,
+  score: firstSourceSlot + 1,
+  combined: firstSourceSlot + 2,
+  text: firstSourceSlot + 3,
+  vector: firstSourceSlot + 4,
 } as const;
 
 /**
@@ -22,7 +22,7 @@ const givenSlots = {
 export function planHybrid(definition: IndexDefinition, request: HybridRequest): Plan {
   const { aliases, options, steps } = request;
   const hasLoad = steps.some(({ kind }) => kind === 'load');
-  const given = [
+  const sourceProperties = [
     { name: keyProperty, isHidden: hasLoad },
     { name: scoreProperty, isHidden: hasLoad || aliases.combined !== undefined },
     ...(['combined', 'text', 'vector'] as const).map((part) => ({
@@ -30,7 +30,7 @@ export function planHybrid(definition: IndexDefinition, request: HybridRequest):
       isHidden: aliases[part] === undefined,
     })),
   ];
-  return planPipeline({ definition, steps, given, dialect: options.dialect });
+  return planPipeline({ definition, steps, sourceProperties, dialect: options.dialect });
 }
 
 /** Returns one row per document, by decreasing combined score. */
@@ -43,12 +43,12 @@ export function fuse(candidates: Candidates, { fusion, neighborsMax }: HybridReq
       fused.set(key, entry);
       entry.score += method === 'RRF' ? 1 / (constant + rank + 1) : weight * score;
       entry.row[slot] = score;
-      entry.row[givenSlots.key] = key;
-      entry.row[givenSlots.score] = entry.score;
-      entry.row[givenSlots.combined] = entry.score;
+      entry.row[sourceSlots.key] = key;
+      entry.row[sourceSlots.score] = entry.score;
+      entry.row[sourceSlots.combined] = entry.score;
     }
   };
-  add(candidates.text.toSorted(byScore).slice(0, window), givenSlots.text, alpha);
-  add(candidates.vector.toSorted(byScore).slice(0, neighborsMax), givenSlots.vector, beta);
+  add(candidates.text.toSorted(byScore).slice(0, window), sourceSlots.text, alpha);
+  add(candidates.vector.toSorted(byScore).slice(0, neighborsMax), sourceSlots.vector, beta);
   return [...fused.values()].sort(byScore).map(({ row }) => row);
 }

@@ -71,7 +71,7 @@ test('the first FILTER restricts the vector query, and a later one the fused row
   assert.deepEqual(rows('VSIM @v-2 $v GROUPBY 0 REDUCE SUM 1 @price AS sum'), ['sum 60']);
 });
 
-test('keys that the user may not read take no rank', () => {
+test('keys that the user may not read do not affect ranks', () => {
   const { login, rows } = shop();
   assert.deepEqual(rows('VSIM @v-2 $v KNN 2 K 1', login('ann', 'item:2').ask), [
     '__key item:2 __score 0.016393442623',

@@ -8,7 +8,7 @@ const kinds = [
   { create: () => new DoubleColumn(), blank: Number.NaN },
 ];
 
-test('a column returns what was set, and a blank elsewhere', () => {
+test('a column returns stored values, and the default for unset slots', () => {
   const prng = new Prng(1);
   for (const { blank, create } of kinds) {
     const column = create();

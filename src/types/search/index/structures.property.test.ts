@@ -184,7 +184,7 @@ test('narrow and wide numeric ranges agree with a scan of the documents', () => 
   assert.ok(documents.bytes <= 4096);
 });
 
-test('deadlines come due in order while they are changed and removed', () => {
+test('deadlines expire in order while they are changed and removed', () => {
   const prng = new Prng(4);
   const deadlines = new Deadlines();
   const times = Array<number>(200).fill(Infinity);

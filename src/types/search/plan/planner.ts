@@ -197,7 +197,7 @@ export class Planner {
     if (++this.#postingLists > postingListsMax) {
       fail(`Query expands to more than ${postingListsMax} terms`);
     }
-    return new TermMatcher(cursor, { text, isText, rarity: scoring.rarity(cursor.estimate) });
+    return new TermMatcher(cursor, { text, isText, idf: scoring.idf(cursor.estimate) });
   }
 
   #tags(node: TagNode): Matcher {

@@ -42,9 +42,9 @@ export function parseTags(tokens: TokenStream, field: Token): QueryNode {
   const isKnown = tokens.checkField(field, 'TAG');
   const values = [tagValue(tokens)];
   while (tokens.accept('|')) values.push(tagValue(tokens));
-  if (!tokens.accept('}') && !(tokens.isOld && tokens.kind === 'end')) rejectInTag(tokens);
+  if (!tokens.accept('}') && !(tokens.isDialect1 && tokens.kind === 'end')) rejectInTag(tokens);
   // In dialect 1, a word after `} |` is another tag of the same list.
-  while (tokens.isOld && tokens.kind === '|') {
+  while (tokens.isDialect1 && tokens.kind === '|') {
     const next = tokens.peek(1).kind;
     if (!isWord(next) && !isPattern(next)) break;
     tokens.take();
@@ -66,7 +66,7 @@ function tagValue(tokens: TokenStream): TagValue {
 function rejectInTag(tokens: TokenStream): never {
   const { kind } = tokens;
   if (kind === 'end') tokens.reject("the tag list has no closing '}'");
-  if (kind === '"' && tokens.isOld) tokens.reject('quoted tags require DIALECT 2');
+  if (kind === '"' && tokens.isDialect1) tokens.reject('quoted tags require DIALECT 2');
   const character = kind === 'field' ? '@' : kind;
   if (character.length > 1)
     tokens.reject('escape punctuation and spaces in a tag with a backslash');
@@ -75,7 +75,7 @@ function rejectInTag(tokens: TokenStream): never {
 
 /** Parses what follows `@field:[`. */
 export function parseBrackets(tokens: TokenStream, field: Token): QueryNode {
-  if (tokens.isOld) {
+  if (tokens.isDialect1) {
     const isNew = [...relations, 'vector_range'].some((keyword) => tokens.isKeyword(keyword));
     if (isNew) tokens.reject('shapes and vector ranges require DIALECT 2');
   }
@@ -84,7 +84,7 @@ export function parseBrackets(tokens: TokenStream, field: Token): QueryNode {
     return parseShape(tokens, field);
   }
   const first = parseBound(tokens);
-  const isSingle = !tokens.isOld && !first.isExcluded && tokens.kind === ']';
+  const isSingle = !tokens.isDialect1 && !first.isExcluded && tokens.kind === ']';
   const second = isSingle ? first : parseBound(tokens);
   if (tokens.accept(']')) {
     if (!tokens.checkField(field, 'NUMERIC')) return { kind: 'nothing' };
@@ -121,7 +121,7 @@ function parseBound(tokens: TokenStream): Bound {
   let sign = 1;
   for (;;) {
     if (tokens.accept('-')) sign = -sign;
-    else if (tokens.isOld && tokens.accept('(')) isExcluded = true;
+    else if (tokens.isDialect1 && tokens.accept('(')) isExcluded = true;
     else break;
   }
   if (tokens.kind !== 'parameter') {
@@ -152,7 +152,7 @@ export function rangeOf(field: string, min: Bound, max: Bound): NumericNode {
 
 /** Parses what follows `@field` in `@field >= 5`. */
 export function parseComparison(tokens: TokenStream, field: Token): QueryNode {
-  if (tokens.isOld) tokens.reject('comparison operators require DIALECT 2');
+  if (tokens.isDialect1) tokens.reject('comparison operators require DIALECT 2');
   const operator = tokens.take().text;
   if (tokens.kind === '(') tokens.reject('a comparison needs a number');
   const bound = { ...parseBound(tokens), isExcluded: operator.length === 1 };

@@ -38,11 +38,11 @@ const wordCharacter = String.raw`[\w\x80-\xff]`;
 const escapedCharacter = String.raw`\\[\t-\r -/:-@[-\x60{-~]`;
 const wordRun = new RegExp(`${wordCharacter}+|${escapedCharacter}`, 'y');
 const escapes = new RegExp(escapedCharacter, 'g');
-const oldNumber = new RegExp(
+const dialect1Number = new RegExp(
   String.raw`-?\d+(?:\.\d+)?(?:[eE]-?\d+)?|[-+]?inf(?!${wordCharacter})`,
   'y',
 );
-const newNumber = new RegExp(
+const dialect2Number = new RegExp(
   String.raw`[-+]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?|inf(?:inity)?(?!${wordCharacter}))`,
   'iy',
 );
@@ -72,7 +72,7 @@ export function wordsOf(text: string): string[] {
 
 class Lexer {
   readonly #query: string;
-  readonly #isOld: boolean;
+  readonly #isDialect1: boolean;
   readonly #tokens: Token[] = [];
   /**
    * The quotation marks for which no closing mark was found. Remembering them avoids searching the
@@ -82,7 +82,7 @@ class Lexer {
 
   constructor(query: string, dialect: number) {
     this.#query = query;
-    this.#isOld = dialect === 1;
+    this.#isDialect1 = dialect === 1;
   }
 
   tokens(): Token[] {
@@ -108,7 +108,7 @@ class Lexer {
     const isWildcard = query[at] === 'w' && query[at + 1] === "'";
     const open = isWildcard ? at + 1 : at;
     const mark = query[open] as string;
-    if (this.#isOld || (mark !== '"' && mark !== "'") || this.#unpaired.has(mark)) return 0;
+    if (this.#isDialect1 || (mark !== '"' && mark !== "'") || this.#unpaired.has(mark)) return 0;
     let close = open + 1;
     while (close < query.length && query[close] !== mark) close += query[close] === '\\' ? 2 : 1;
     if (close >= query.length) {
@@ -130,20 +130,22 @@ class Lexer {
       this.#add('field', withoutEscapes(query.slice(at + 1, end)), at);
       return end;
     }
-    const isOpenLeft = query[at] === '*';
-    const sigil = isOpenLeft ? at + 1 : at;
+    const hasLeadingStar = query[at] === '*';
+    const sigil = hasLeadingStar ? at + 1 : at;
     const isParameter = query[sigil] === '$';
     const start = isParameter ? sigil + 1 : sigil;
-    const numberEnd = isParameter ? 0 : matchEnd(this.#isOld ? oldNumber : newNumber, query, start);
+    const numberEnd = isParameter
+      ? 0
+      : matchEnd(this.#isDialect1 ? dialect1Number : dialect2Number, query, start);
     const end = Math.max(wordEnd(query, start), numberEnd);
     if (end === start) return 0;
-    const isOpenRight = query[end] === '*';
+    const hasTrailingStar = query[end] === '*';
     let kind: TokenKind = end === numberEnd ? 'number' : 'word';
-    if (isOpenLeft) kind = isOpenRight ? 'infix' : 'suffix';
-    else if (isOpenRight) kind = 'prefix';
+    if (hasLeadingStar) kind = hasTrailingStar ? 'infix' : 'suffix';
+    else if (hasTrailingStar) kind = 'prefix';
     else if (isParameter) kind = 'parameter';
     this.#add(kind, query.slice(start, end), at, isParameter);
-    return isOpenRight ? end + 1 : end;
+    return hasTrailingStar ? end + 1 : end;
   }
 
   #operator(at: number): number {

@@ -47,7 +47,7 @@ function outcome(query: string, dialect = 2): string {
   }
 }
 
-test('the dialects differ in how far OR, NOT and a field prefix reach', () => {
+test('the dialects differ in the precedence of OR, NOT and field prefixes', () => {
   const cases = [
     ['a "b" | c', 'INTERSECT { a UNION { b c } }', 'UNION { INTERSECT { a EXACT { b } } c }'],
     ['-a b', 'NOT{ INTERSECT { a b } }', 'INTERSECT { NOT{ a } b }'],

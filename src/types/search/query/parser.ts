@@ -35,18 +35,18 @@ interface Precedence {
   readonly field: number;
 }
 
-function powers(power: number, kinds: readonly TokenKind[]): Precedence['tokens'] {
+function bindingPowers(power: number, kinds: readonly TokenKind[]): Precedence['tokens'] {
   return Object.fromEntries(kinds.map((kind) => [kind, power]));
 }
 
 const patternStarts = ['prefix', 'suffix', 'infix', 'wildcard', '%'] as const;
 
 /** OR binds tighter than AND, and `-` and `~` extend over most of what follows. */
-const oldPrecedence: Precedence = {
+const dialect1Precedence: Precedence = {
   tokens: {
     '~': 1,
-    ...powers(2, ['"', '-']),
-    ...powers(3, ['word', 'number', 'parameter', '(', 'field', ...patternStarts]),
+    ...bindingPowers(2, ['"', '-']),
+    ...bindingPowers(3, ['word', 'number', 'parameter', '(', 'field', ...patternStarts]),
     '|': 4,
     '=>': 5,
   },
@@ -60,12 +60,12 @@ const oldPrecedence: Precedence = {
  * As in Redis, a number, parameter or pattern binds to the operand before it, even if that operand
  * is negated: `-a 1` means `-(a 1)`.
  */
-const newPrecedence: Precedence = {
+const dialect2Precedence: Precedence = {
   tokens: {
     '|': 1,
-    ...powers(2, ['word', 'quoted', '(', 'field', '-', '~']),
+    ...bindingPowers(2, ['word', 'quoted', '(', 'field', '-', '~']),
     '=>': 3,
-    ...powers(4, ['number', 'parameter', ...patternStarts]),
+    ...bindingPowers(4, ['number', 'parameter', ...patternStarts]),
   },
   optional: 2,
   not: 2,
@@ -89,7 +89,7 @@ class Parser {
 
   constructor(tokens: TokenStream) {
     this.#tokens = tokens;
-    this.#precedence = tokens.isOld ? oldPrecedence : newPrecedence;
+    this.#precedence = tokens.isDialect1 ? dialect1Precedence : dialect2Precedence;
   }
 
   query(): QueryNode {
@@ -99,7 +99,7 @@ class Parser {
     if (isAll) root = { kind: 'all' };
     else if (tokens.kind !== 'end') root = this.#expression(0) ?? root;
     if (tokens.kind === '=>[') {
-      if (tokens.isOld) tokens.reject('KNN requires DIALECT 2');
+      if (tokens.isDialect1) tokens.reject('KNN requires DIALECT 2');
       tokens.take();
       root = parseKnn(tokens, root);
       tokens.expect('end', 'the KNN clause must end the query');
@@ -137,7 +137,10 @@ class Parser {
   #run(first: Expression): Expression {
     const tokens = this.#tokens;
     const operands = [first];
-    while (tokens.kind !== '=>' && (newPrecedence.tokens[tokens.kind] ?? 0) > newPrecedence.and) {
+    while (
+      tokens.kind !== '=>' &&
+      (dialect2Precedence.tokens[tokens.kind] ?? 0) > dialect2Precedence.and
+    ) {
       const operand = this.#operand();
       while (tokens.accept('=>')) parseAttributes(tokens, operand);
       operands.push(operand);
@@ -151,7 +154,7 @@ class Parser {
       left.children.push(right);
       return left;
     }
-    if (!this.#tokens.isOld && this.#canExtend(right, kind)) {
+    if (!this.#tokens.isDialect1 && this.#canExtend(right, kind)) {
       right.children.push(left);
       return right;
     }
@@ -174,12 +177,12 @@ class Parser {
     const tokens = this.#tokens;
     const { kind } = tokens;
     if (isPattern(kind)) return this.#scoped({ kind, text: tokens.takeText() });
-    if (!tokens.isOld && tokens.isKeyword('ismissing') && tokens.peek(1).kind === '(') {
+    if (!tokens.isDialect1 && tokens.isKeyword('ismissing') && tokens.peek(1).kind === '(') {
       tokens.take();
       tokens.take();
       return parseMissing(tokens);
     }
-    if (isWord(kind)) return tokens.isOld ? this.#words() : this.#word();
+    if (isWord(kind)) return tokens.isDialect1 ? this.#words() : this.#word();
     switch (kind) {
       case '(':
         return this.#group();
@@ -194,7 +197,7 @@ class Parser {
       case 'quoted':
         return this.#phrase();
       default:
-        return kind === '"' && tokens.isOld ? this.#oldPhrase() : this.#rejectOperand();
+        return kind === '"' && tokens.isDialect1 ? this.#dialect1Phrase() : this.#rejectOperand();
     }
   }
 
@@ -231,7 +234,7 @@ class Parser {
     return terms.length < 2 ? terms[0] : this.#scoped(intersectionOf(terms, isQuoted));
   }
 
-  #oldPhrase(): Expression {
+  #dialect1Phrase(): Expression {
     const tokens = this.#tokens;
     tokens.take();
     if (!isWord(tokens.kind))
@@ -259,7 +262,7 @@ class Parser {
   #group(): Expression {
     const tokens = this.#tokens;
     tokens.take();
-    const isAll = !tokens.isOld && this.#fields === undefined && tokens.accept('*');
+    const isAll = !tokens.isDialect1 && this.#fields === undefined && tokens.accept('*');
     const inner: Expression = isAll ? { kind: 'all' } : this.#expression(0);
     if (tokens.kind === 'end') tokens.reject("a '(' is not closed");
     return tokens.accept(')') ? inner : this.#rejectOperand();
@@ -283,7 +286,7 @@ class Parser {
 
   #field(): Expression {
     const tokens = this.#tokens;
-    if (!tokens.isOld && this.#fields !== undefined) {
+    if (!tokens.isDialect1 && this.#fields !== undefined) {
       tokens.reject('a field prefix cannot stand inside another one');
     }
     const first = tokens.take();

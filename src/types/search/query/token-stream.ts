@@ -35,14 +35,14 @@ const namedKinds: ReadonlySet<TokenKind> = new Set([
 export class TokenStream {
   readonly context: ParseContext;
   /** True in dialect 1. */
-  readonly isOld: boolean;
+  readonly isDialect1: boolean;
   readonly #tokens: readonly Token[];
   #index = 0;
   #substitutedBytes = 0;
 
   constructor(query: string, context: ParseContext) {
     this.context = context;
-    this.isOld = context.dialect === 1;
+    this.isDialect1 = context.dialect === 1;
     this.#tokens = tokenize(query, context.dialect);
   }
 
@@ -87,7 +87,7 @@ export class TokenStream {
   /** Takes any token and returns its text or, if it names a parameter, the parameter's value. */
   takeText(): string {
     const { kind, text, isParameter } = this.peek();
-    if (isParameter && this.isOld) this.reject('parameters require DIALECT 2');
+    if (isParameter && this.isDialect1) this.reject('parameters require DIALECT 2');
     this.take();
     if (!isParameter) return kind === 'wildcard' ? text : withoutEscapes(text);
     const value = this.context.parameters.get(text) ?? fail(`No such parameter \`${shown(text)}\``);
@@ -105,7 +105,7 @@ export class TokenStream {
   checkField(token: Token, type: FieldType): boolean {
     const field = this.context.field(token.text);
     if (field?.type === type) return true;
-    if (this.isOld) return false;
+    if (this.isDialect1) return false;
     return failAt(field === undefined ? 'Unknown field' : `Expected a ${type} field`, token);
   }
 
@@ -113,8 +113,8 @@ export class TokenStream {
   reject(cause: string): never {
     const last = Math.min(this.#index, this.#tokens.length - 1);
     const near = this.#tokens.slice(0, last + 1).findLast(({ kind }) => namedKinds.has(kind));
-    const place = `at offset ${this.peek().at} near ${shown(near?.text ?? '')}`;
-    return fail(`Syntax error ${place} (${cause})`);
+    const location = `at offset ${this.peek().at} near ${shown(near?.text ?? '')}`;
+    return fail(`Syntax error ${location} (${cause})`);
   }
 }
 

@@ -44,7 +44,7 @@ const scannedMax = 512;
 /** Expanding one node of the graph costs as much as scanning this many. */
 const expansionCost = 20;
 /** The minimum `ef` that a range query uses to find its first result. */
-const rangeBreadthMin = 32;
+const rangeEfMin = 32;
 
 export function nearest(target: QueryTarget, k: number, options: NearestOptions): Neighbors {
   const { documentCount, nodeCount, search } = target;
@@ -52,33 +52,33 @@ export function nearest(target: QueryTarget, k: number, options: NearestOptions)
   const candidates = Math.min(documentCount, slots?.length ?? documentCount);
   const wanted = Math.min(k, candidates);
   if (wanted === 0) return { slots: [], distances: [] };
-  const nodesEach = nodeCount / documentCount;
-  const least = Math.ceil(wanted * nodesEach);
+  const nodesPerDocument = nodeCount / documentCount;
+  const least = Math.ceil(wanted * nodesPerDocument);
   if (target.hasGraph && options.isExact !== true) {
-    const scanCost = candidates * nodesEach;
+    const scanCost = candidates * nodesPerDocument;
     const effort = scanCost / expansionCost;
     const first = Math.max(least, options.efRuntime ?? target.efRuntime);
     // With a filter, the search visits `documentCount / candidates` nodes for each one it keeps.
-    // `breadthMax` is the largest `ef` at which it is still cheaper than a scan.
-    const breadthMax = scanCost > scannedMax ? (effort * candidates) / documentCount : 0;
-    const accepts = first <= breadthMax ? nodeFilter(target, options) : undefined;
-    for (let breadth = first; breadth <= breadthMax; breadth *= 4) {
-      const found = search.nearest({ breadth, accepts, effort: 2 * effort });
+    // `efMax` is the largest `ef` at which it is still cheaper than a scan.
+    const efMax = scanCost > scannedMax ? (effort * candidates) / documentCount : 0;
+    const accepts = first <= efMax ? nodeFilter(target, options) : undefined;
+    for (let ef = first; ef <= efMax; ef *= 4) {
+      const found = search.nearest({ breadth: ef, accepts, effort: 2 * effort });
       if (search.isCutShort) break;
       const neighbors = documentsOf(target, found, wanted);
       if (neighbors.slots.length === wanted) return neighbors;
-      if (found.count < breadth) break;
+      if (found.count < ef) break;
     }
   }
   const nodes = slots === undefined ? undefined : target.nodesOf(slots);
   const accepts = nodeFilter(target, { accepts: options.accepts });
-  for (let breadth = least; ; breadth *= 4) {
+  for (let ef = least; ; ef *= 4) {
     const found =
       nodes === undefined
-        ? search.nearestOfAll({ breadth, accepts })
-        : search.nearestOf(nodes, { breadth, accepts });
+        ? search.nearestOfAll({ breadth: ef, accepts })
+        : search.nearestOf(nodes, { breadth: ef, accepts });
     const neighbors = documentsOf(target, found, wanted);
-    if (neighbors.slots.length === wanted || found.count < breadth) return neighbors;
+    if (neighbors.slots.length === wanted || found.count < ef) return neighbors;
   }
 }
 
@@ -88,7 +88,7 @@ export function within(target: QueryTarget, radius: number, epsilon: number): Ne
   const usesGraph = target.hasGraph && nodeCount > scannedMax;
   if (usesGraph) {
     search.nearest({
-      breadth: Math.max(rangeBreadthMin, target.efRuntime),
+      breadth: Math.max(rangeEfMin, target.efRuntime),
       reach: radius * (1 + epsilon),
       effort: nodeCount / expansionCost,
     });

@@ -27,17 +27,17 @@ interface Target {
   readonly memory: VectorMemory;
   readonly root: number;
   /** The `ef` of insertions. */
-  readonly breadth: number;
+  readonly efConstruction: number;
 }
 
 export class Restoration {
   stored = StoredGraph.empty();
   readonly #memory: VectorMemory;
   readonly #root: number;
-  readonly #breadth: number;
+  readonly #efConstruction: number;
   /** For each record: its node or 0, and the number of links that it has lost. */
   #nodes = new Int32Array(0);
-  #lost = new Uint16Array(0);
+  #lostLinks = new Uint16Array(0);
   #claimed = 0;
   /** The offered pieces and the steps that read them, until they have been read. */
   #input:
@@ -49,15 +49,15 @@ export class Restoration {
   /** The records or nodes below this number remain to be processed. */
   #left = 0;
 
-  constructor(pieces: readonly Uint8Array[], { breadth, memory, root }: Target) {
+  constructor(pieces: readonly Uint8Array[], { efConstruction, memory, root }: Target) {
     this.#input = { pieces, steps: StoredGraph.read(pieces, headerOf(memory.arena, root)) };
     this.#memory = memory;
     this.#root = root;
-    this.#breadth = breadth;
+    this.#efConstruction = efConstruction;
   }
 
   get bytes(): number {
-    return this.stored.bytes + this.#nodes.byteLength + this.#lost.byteLength;
+    return this.stored.bytes + this.#nodes.byteLength + this.#lostLinks.byteLength;
   }
 
   /** True if nodes are inserted and removed as usual. */
@@ -76,7 +76,7 @@ export class Restoration {
     if (step?.done !== true) return step !== undefined;
     this.stored = step.value;
     this.#nodes = new Int32Array(this.stored.starts.length);
-    this.#lost = new Uint16Array(this.stored.starts.length);
+    this.#lostLinks = new Uint16Array(this.stored.starts.length);
     this.#input = undefined;
     this.#phase = 'matching';
     return false;
@@ -103,7 +103,7 @@ export class Restoration {
     for (let layer = this.stored.top(record); layer >= 0; layer--) {
       for (const other of links.list(node, layer)) {
         links.unlink(node, other, layer);
-        this.#lost[this.#recordOf(other)]++;
+        this.#lostLinks[this.#recordOf(other)]++;
       }
     }
   }
@@ -158,8 +158,8 @@ export class Restoration {
           !links.has(node, other, layer);
         if (isValid) links.link(node, other, layer);
         else {
-          this.#lost[record]++;
-          if (otherRecord >= 0) this.#lost[otherRecord]++;
+          this.#lostLinks[record]++;
+          if (otherRecord >= 0) this.#lostLinks[otherRecord]++;
         }
       }
     }
@@ -194,8 +194,8 @@ export class Restoration {
     for (let i = 0; i < checkedPerSlice && this.#left > 0; i++) {
       const node = nodeAt(arena, this.#root, --this.#left);
       const record = this.#recordOf(node);
-      if (links.count(node, 0) > (record < 0 ? 0 : 3 * this.#lost[record])) continue;
-      editor.insert(node, this.#breadth);
+      if (links.count(node, 0) > (record < 0 ? 0 : 3 * this.#lostLinks[record])) continue;
+      editor.insert(node, this.#efConstruction);
       break;
     }
     return this.#left === 0;

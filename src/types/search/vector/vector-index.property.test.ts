@@ -116,7 +116,7 @@ test('a FLAT field with several vectors per document equals a scan', () => {
     const blob = blobOf(query);
     const all = subject.expected(query);
     const k = prng.below(30);
-    const slots = Array.from({ length: 80 }, (_, place) => 3 * place);
+    const slots = Array.from({ length: 80 }, (_, i) => 3 * i);
     const accepts = (it: number) => it % 2 === 0;
     assert.deepEqual(index.nearest(blob, k).distances, all.slice(0, k));
     assert.deepEqual(
@@ -131,7 +131,7 @@ test('a FLAT field with several vectors per document equals a scan', () => {
   assert.equal(index.count, [...subject.documents.values()].flat().length);
 });
 
-test('recall and memory stay level while every document is replaced or deleted', () => {
+test('recall and memory stay stable while every document is replaced or deleted', () => {
   const subject = new Subject().fill(2000);
   const { bytes } = subject.index;
   assert.ok(subject.recall() >= 0.97);
@@ -188,7 +188,7 @@ function restored(from: Subject, items = from.index.save(), keeps = (_slot: numb
   return subject;
 }
 
-test('a restored graph gives the same answers without any insertion', () => {
+test('a restored graph returns the same results without any insertion', () => {
   const original = new Subject().fill(1500);
   const subject = restored(original);
   assert.equal(subject.recall(5), 1);
@@ -200,7 +200,7 @@ test('a restored graph gives the same answers without any insertion', () => {
   assert.ok(subject.recall() >= 0.97);
 });
 
-test('a frozen graph is encoded as it was, whatever happens to the fields', () => {
+test('later changes to the fields do not affect the encoding of a frozen graph', () => {
   const subject = new Subject().fill(600);
   const other = new Subject({}, subject.host).fill(200);
   const indexes = [subject.index, other.index];

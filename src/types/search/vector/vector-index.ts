@@ -28,13 +28,13 @@ import { Restoration } from './restoration.ts';
 import { type FrozenGraph, graphPieces, hashVector } from './stored-graph.ts';
 import { type NodeOwner, type VectorHost, VectorMemory } from './vector-memory.ts';
 
-const degrees = { min: 4, max: 4096 } as const;
+const mRange = { min: 4, max: 4096 } as const;
 const queryError = 'Error parsing vector similarity query: ';
 /**
  * Multiples of this number, modulo 2^32, are spread evenly. They serve as the random numbers that
  * choose each node's top layer.
  */
-const goldenStep = 0x9e3779b1;
+const goldenRatioIncrement = 0x9e3779b1;
 
 const hash = new Int32Array(2);
 
@@ -44,7 +44,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   readonly #encoding: VectorEncoding;
   readonly #memory: VectorMemory;
   /** HNSW's `M`, or 0 for a FLAT field. */
-  readonly #degree: number;
+  readonly #m: number;
   /** The word of a node from which `ownWords` are counted. */
   readonly #ownAt: number;
   #query: NodeImage | undefined;
@@ -60,14 +60,14 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     const { algorithm, dimensions, m } = field;
     this.#field = field;
     this.#encoding = new VectorEncoding(field);
-    this.#degree = algorithm === 'FLAT' ? 0 : Math.min(degrees.max, Math.max(degrees.min, m));
+    this.#m = algorithm === 'FLAT' ? 0 : Math.min(mRange.max, Math.max(mRange.min, m));
     this.#memory = VectorMemory.open(host, this);
     const { arena, nodes } = this.#memory;
     this.root = arena.alloc(graphRootBytes);
     nodes.createGraph(this.root, {
       format: this.#encoding.format,
       dimension: dimensions,
-      degree: this.#degree,
+      degree: this.#m,
       ownerWords: ownWordCounts[algorithm],
     });
     this.#ownAt = arena.i32(this.root, graphWords.links);
@@ -131,7 +131,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
       nodeCount: this.count,
       documentCount: this.#documentCount,
       slotsEnd: this.#slotsEnd,
-      hasGraph: this.#degree > 0 && this.#restoration === undefined,
+      hasGraph: this.#m > 0 && this.#restoration === undefined,
       efRuntime: this.#field.efRuntime,
       nodesOf: (slots) => this.#nodesOf(slots),
     };
@@ -206,26 +206,26 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
 
   #addNode(slot: number, image: NodeImage): number {
     const { arena, editor, nodes } = this.#memory;
-    if (this.#degree === 0) return nodes.create(this.root, { image, owner: slot, top: 0 });
+    if (this.#m === 0) return nodes.create(this.root, { image, owner: slot, top: 0 });
     hashVector(image, hash);
     const restoration = this.#restoration;
     const record = restoration?.claim(hash) ?? -1;
-    this.#layerSequence = (this.#layerSequence + goldenStep) | 0;
+    this.#layerSequence = (this.#layerSequence + goldenRatioIncrement) | 0;
     const top =
       restoration === undefined || record < 0
-        ? topLayerFor(this.#layerSequence, this.#degree)
+        ? topLayerFor(this.#layerSequence, this.#m)
         : restoration.stored.top(record);
     const node = nodes.create(this.root, { image, owner: slot, top });
     arena.setI32(node, this.#ownAt + ownWords.hashLow, hash[0]);
     arena.setI32(node, this.#ownAt + ownWords.hashHigh, hash[1]);
     arena.setI32(node, this.#ownAt + ownWords.record, record);
     if (restoration?.isEditable === false) restoration.added(node, record);
-    else editor.of(this.root).insert(node, this.#insertionBreadth());
+    else editor.of(this.root).insert(node, this.#efConstruction());
     return node;
   }
 
-  #insertionBreadth(): number {
-    return Math.max(this.#field.efConstruction, this.#degree);
+  #efConstruction(): number {
+    return Math.max(this.#field.efConstruction, this.#m);
   }
 
   #removeFrom(first: number): void {
@@ -238,7 +238,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
 
   #removeNode(node: number): void {
     if (this.#restoration?.isEditable === false) this.#restoration.removing(node);
-    else if (this.#degree > 0) this.#memory.editor.of(this.root).remove(node);
+    else if (this.#m > 0) this.#memory.editor.of(this.root).remove(node);
     this.#memory.nodes.free(this.root, node);
   }
 
@@ -295,13 +295,17 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   }
 
   get #hasLinks(): boolean {
-    return !this.#isClosed && this.#degree > 0 && this.count > 0;
+    return !this.#isClosed && this.#m > 0 && this.count > 0;
   }
 
   restore(pieces: readonly Uint8Array[]): void {
-    if (this.#degree === 0 || this.count > 0) return;
-    const breadth = this.#insertionBreadth();
-    this.#restoration = new Restoration(pieces, { memory: this.#memory, root: this.root, breadth });
+    if (this.#m === 0 || this.count > 0) return;
+    const efConstruction = this.#efConstruction();
+    this.#restoration = new Restoration(pieces, {
+      memory: this.#memory,
+      root: this.root,
+      efConstruction,
+    });
   }
 
   prepare(): boolean {
