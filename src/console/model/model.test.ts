@@ -7,7 +7,7 @@ import { findingsOf } from './findings.ts';
 import { grouped } from './groups.ts';
 import { History } from './history.ts';
 import { Info } from './info.ts';
-import { redirectionOf } from './reply.ts';
+import { redirectionOf, replyLines } from './reply.ts';
 import { isCut } from './slow-log.ts';
 import { hexLines, indentedJson } from './string-forms.ts';
 import { bucketsOf } from './time-line.ts';
@@ -199,4 +199,20 @@ test('a retry after ASK starts with ASKING, and a retry after MOVED does not', (
   assert.deepEqual(redirectionOf({ error: `ASK 5 ${node}` }), { node, before: [['ASKING']] });
   assert.deepEqual(redirectionOf({ error: `MOVED 5 ${node}` }), { node, before: [] });
   assert.equal(redirectionOf(`ASK 5 ${node}`), undefined);
+});
+
+test('the elements of an array inside a map are shown', () => {
+  const lines = replyLines({
+    map: [
+      ['results', ['a', { map: [['id', 'b']] }]],
+      ['warning', []],
+    ],
+  });
+  assert.deepEqual(lines, [
+    '"results" ⇒ ',
+    '   1) "a"',
+    '   2) "id" ⇒ "b"',
+    '"warning" ⇒ ',
+    '   (empty)',
+  ]);
 });

@@ -117,6 +117,7 @@ function addLines(reply: Reply, first: string, rest: string, out: string[]): voi
 }
 
 function isScalar(reply: Reply): boolean {
+  if (Array.isArray(reply)) return false;
   return !(isObject(reply) && ('map' in reply || 'set' in reply || 'part' in reply));
 }
 
