@@ -20,6 +20,7 @@ export function markdownOptions(base: string): MarkdownOptions {
       skipComments(md);
       allowLineBreaks(md);
       escapeInterpolation(md);
+      fitDiagrams(md);
       rewriteLinks(md, base);
     },
   };
@@ -55,6 +56,18 @@ function allowLineBreaks(md: MarkdownRenderer): void {
     state.pos += tag.length;
     return true;
   });
+}
+
+/** Passes the width of each text diagram to the style sheet, which scales the font to fit. */
+function fitDiagrams(md: MarkdownRenderer): void {
+  const fence = md.renderer.rules.fence!;
+  md.renderer.rules.fence = (tokens, index, ...rest) => {
+    const { info, content } = tokens[index]!;
+    const html = fence(tokens, index, ...rest);
+    if (!['', 'text'].includes(info) || !/[│─▶]|-->|\+--/.test(content)) return html;
+    const columns = Math.max(...content.split('\n').map((line) => line.length));
+    return `<div class="diagram" style="--columns: ${columns}">${html}</div>`;
+  };
 }
 
 function escapeInterpolation(md: MarkdownRenderer): void {
