@@ -11,7 +11,7 @@ export const ownDirectives: Descriptions = {
   'backup-to':
     'The backup destination: an existing directory, or `s3://BUCKET/PREFIX`. Setting it enables [backups](../operations/backups.md).',
   'backup-name':
-    "The name of this server's directory at the destination; `HOST-PORT` if it is not set. Only a primary and its replicas may share a name. Leave it unset in a cluster.",
+    "The name of this server's directory at the backup destination. If it is not set, `HOST-PORT` is used. Only a primary and its replicas may share a name. Leave it unset in a cluster.",
   'backup-schedule':
     'When to take snapshots: an interval (`30m`, `6h`, `1d`), a shortcut such as `@daily`, or a cron expression in local time.',
   'backup-by':
@@ -29,7 +29,7 @@ export const ownDirectives: Descriptions = {
   'backup-changes-every':
     'Seconds between uploads of the change log, which point-in-time recovery needs. 0 disables the change log.',
   'backup-changes-keep-days':
-    'The number of days for which the change log is kept, and so how far back point-in-time recovery reaches.',
+    'The number of days for which the change log is kept. Point-in-time recovery can go back this far.',
   'backup-recipients':
     'Public keys in the age format, separated by spaces. Backups are encrypted so that any one of the matching secret keys can restore them.',
   'backup-s3-access-key':
@@ -52,7 +52,7 @@ export const ownDirectives: Descriptions = {
   'restore-from':
     'The backup from which to [restore](../operations/backups.md) the data set at start-up. Give it on the command line; `CONFIG REWRITE` does not save it.',
   'restore-to':
-    'The point in time that `restore-from` recovers. If it is not set, the newest data is restored.',
+    'The point in time to which `restore-from` restores the data. If it is not set, the newest data is restored.',
   'restore-identity':
     'The file with the age secret key that `restore-from` needs for an encrypted backup.',
   'http-port':
@@ -75,11 +75,11 @@ export const ownDirectives: Descriptions = {
   'repl-sync-on-timeout':
     'What happens when a semi-synchronous write times out. `error` replies with `UNCONFIRMED`. `fallback` sends the normal reply, and replicates asynchronously until the replicas have caught up. In both cases the primary has applied the write.',
   'cluster-announce-views':
-    'Other addresses of this node for clients in certain networks, as `NETWORK/BITS=HOST[:PORT]`, separated by spaces. Use it behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
+    'The address that this node announces to a client, chosen by the network that the client is in. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use it behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
   'io-threads-by-load':
-    'Use the threads of `io-threads` only under load, instead of for all clients from the start.',
+    'With `yes`, the I/O threads set by `io-threads` are used only under load. With `no`, they serve all clients from start-up.',
   'network-backend':
-    'How sockets are read and written. `io_uring` and `aio` need Linux and Node.js 26. If the chosen backend is not available, the next one is used, and `multiplexing_api` in INFO names it. `libuv` uses no FFI.',
+    'How sockets are read and written. `io_uring` and `aio` need Linux and Node.js 26. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the one set here. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
   'rdb-version':
     'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format, as hash field TTLs do.',
   'reported-redis-version':

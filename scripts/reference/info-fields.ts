@@ -15,7 +15,7 @@ const reasons = Object.values(reasonNames).map(code).join(', ');
 const server: Field[] = [
   [
     'starling_version',
-    'The version of Starling. `redis_version` is the Redis version that it implements',
+    'The version of Starling. `redis_version` is the Redis version that Starling is compatible with',
   ],
   ['node_version', 'The version of the JavaScript runtime'],
 ];
@@ -23,27 +23,30 @@ const server: Field[] = [
 const backups: Field[] = [
   [
     'backup_health',
-    '`ok`; `err`; `pending` until the first backup exists; `unknown` if only the replica that makes the backups knows',
+    '`ok` if backups work and are recent, and `err` if not. `pending` until the first backup exists. `unknown` on a primary that leaves backups to a replica and cannot check them',
   ],
-  ['backup_error', 'The reason for `err`'],
+  ['backup_error', 'The reason why `backup_health` is `err`'],
   [
     'backup_role',
-    '`active`; `standby` if another server makes the backups; `delegated` if a replica does',
+    '`active` if this server makes the backups, `delegated` on a primary that leaves them to a replica, and `standby` if another server makes them',
   ],
   ['backup_safe_time', 'Unix time of the newest data that can be restored; 0 if there is none'],
   [
     'backup_safe_age_seconds',
-    'The age of that data. Without a backup, the time since backups were enabled; -1 if unknown',
+    'The age of the newest data that can be restored; -1 if unknown. If there is no backup yet, the time since backups were enabled',
   ],
-  ['backup_safe_age_limit_seconds', 'The age above which backups are stale'],
+  [
+    'backup_safe_age_limit_seconds',
+    'Backups are stale when `backup_safe_age_seconds` exceeds this limit',
+  ],
   ['backup_in_progress', '1 while a snapshot is being written or uploaded'],
   [
     'backup_last_status',
-    '`err` if the last snapshot failed, or if one is due and the replica has lost its primary; otherwise `ok`',
+    '`err` if the last snapshot failed, or if a snapshot is due and this server is a replica that has lost its primary; otherwise `ok`',
   ],
   ['backup_last_time', 'Unix time at which the latest stored snapshot was started'],
-  ['backup_last_time_sec', 'The duration of that snapshot, in seconds'],
-  ['backup_last_size', 'The size of that snapshot, in bytes'],
+  ['backup_last_time_sec', 'The duration of the latest stored snapshot, in seconds'],
+  ['backup_last_size', 'The size of the latest stored snapshot, in bytes'],
   [
     'backup_last_verify_status',
     '`ok` or `err` for the latest attempt to read a snapshot back; otherwise `skipped`',
@@ -53,16 +56,16 @@ const backups: Field[] = [
   ['backup_request_status', 'The result of the latest BGBACKUP: `none`, `pending`, `ok` or `err`'],
   [
     'backup_changes_status',
-    'The change log: `off`; `waiting` for a snapshot or on standby; `ok`; `err` if uploads or the link to the primary fail',
+    'The state of the change log: `off`, `waiting`, `ok` or `err`. It is `waiting` until there is a snapshot, and while another server makes the backups. It is `err` if uploads fail or the link to the primary is down',
   ],
   [
     'backup_changes_unsent_ms',
-    'The age of the restorable data while changes wait for upload or cannot be received; otherwise 0',
+    'The age of the newest restorable data if the change log is behind; otherwise 0. The log is behind if, for example, changes are waiting for upload or the link to the primary is down',
   ],
-  ['backup_changes_unsent_bytes', 'Bytes of the change log that wait for upload'],
+  ['backup_changes_unsent_bytes', 'Bytes of the change log that are not yet uploaded'],
   [
     'backup_changes_kept_bytes',
-    'Memory of the recent changes that are kept in case the uploading server fails',
+    'Size of the buffer of recent changes, which this server keeps in case the uploading server fails',
   ],
 ];
 
@@ -80,11 +83,11 @@ const stats: Field[] = [
   ],
   [
     'lost_writes_missing_bytes',
-    'Bytes of discarded writes that could not be recovered for the ledger',
+    'Bytes of discarded writes that could not be recovered and are missing from the ledger',
   ],
   [
     'lost_writes_unsaved',
-    'Writes that cannot be saved to the ledger at present. The server keeps its data until they are saved',
+    'Lost writes that cannot be saved to the ledger, for example because the disk is full. The server keeps its data and refuses a full sync until they are saved',
   ],
 ];
 
@@ -96,17 +99,17 @@ const replication: Field[] = [
   ['last_full_sync_time', 'Unix time of the latest full sync'],
   [
     'former_replids',
-    'Earlier replication IDs of this data set, as `ID:OFFSET` pairs. A returning primary uses them to find its lost writes',
+    'Earlier replication IDs of this data set, as `ID:OFFSET` pairs. A former primary that rejoins as a replica uses them to find its lost writes',
   ],
-  ['master_link_setback', 'On a replica: why replication failed and is delayed or stopped'],
+  ['master_link_setback', 'On a replica: the error that has delayed or stopped replication'],
   [
     'master_link_retry_seconds',
-    'Seconds until the next attempt; -1 if an operator has to intervene',
+    'Seconds until the replica tries to sync again; -1 if an operator has to intervene',
   ],
   ['slave_stalled', '1 if the replica has stopped at a command that it cannot apply'],
   [
     'slave_priority_configured',
-    'The value of `replica-priority` while `slave_priority` is reported as 0 to keep Sentinels from promoting the replica',
+    'The value of `replica-priority`. It is present only while the replica reports a `slave_priority` of 0 so that Sentinels do not promote it',
   ],
   ['sync_writes_replicas', 'The value of `repl-sync-replicas`, if it is not 0'],
   [

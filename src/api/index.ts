@@ -106,9 +106,12 @@ export interface RunningNode {
   readonly nodeRedis: { readonly url: string };
   /** The node's clock. All nodes of a group share one clock. */
   readonly clock: TestClock;
-  /** False while the node is killed, and after it is closed. */
+  /** False from `kill` until `restart`, and after `close`. */
   readonly isRunning: boolean;
-  /** Stops the node abruptly, like `kill -9`. Its port, files and faults are kept for `restart`. */
+  /**
+   * Stops the node abruptly, like `kill -9`. Its port, files and injected faults are kept for
+   * `restart`.
+   */
   kill(): Promise<void>;
   /**
    * Restarts the node on the same port, stopping it first if it is running. Resolves when it
@@ -164,7 +167,10 @@ export interface RestartOptions {
 }
 
 export interface RunningServer extends RunningNode {
-  /** For `new Redis(server.rest)` of `@upstash/redis`. Throws without the option `rest`. */
+  /**
+   * For `new Redis(server.rest)` of `@upstash/redis`. Throws unless the server was started with
+   * `rest: true`.
+   */
   readonly rest: RestOptions;
   /**
    * The last 10,000 commands that clients sent, as `[['SET', 'key', 'value'], ...]`. Handshake and
@@ -201,7 +207,7 @@ export interface RunningServer extends RunningNode {
   /** Restores a snapshot. Clients stay connected, and the snapshot can be restored again. */
   restore(snapshot: Snapshot): Promise<void>;
   /**
-   * Returns the server to its state at start. Data, functions, faults and the command log are
+   * Returns the server to its initial state. Data, functions, faults and the command log are
    * removed; settings, users and the clock are restored; a killed server is restarted. Clients stay
    * connected and subscribed. Cached scripts stay, because clients remember what they have loaded.
    */
@@ -237,8 +243,8 @@ export type LoadSource = Data | string | URL | Uint8Array;
 
 export interface LoadOptions {
   /**
-   * For values, the target database (default: 0). For a file or server, the only database to load
-   * (default: all).
+   * If the source is an object of values, the database to load them into (default: 0). If it is a
+   * file or a server, the only database to load (default: all).
    */
   readonly database?: number;
 }
@@ -250,7 +256,9 @@ export type Data =
   | { readonly [key: string]: Value | Expiring }
   | ReadonlyMap<Text, Value | Expiring>;
 
-/** An array becomes a list, a Set a set, an object or Map a hash, and a `Text` a string. */
+/**
+ * An array is stored as a list, a Set as a set, an object or Map as a hash, and `Text` as a string.
+ */
 export type Value =
   | Text
   | readonly Text[]
@@ -266,7 +274,7 @@ export type Value =
  */
 export type FieldsOf<Source, Field = Text> = object & { readonly [Name in keyof Source]: Field };
 
-/** `Data` for objects and values that are declared with `interface`. */
+/** Like `Data`, but also accepts objects whose types are declared with `interface`. */
 export type DataOf<Source> = object & {
   readonly [Key in keyof Source]: Value | Expiring | FieldsOf<Source[Key]>;
 };
@@ -312,7 +320,7 @@ export function timeSeries(
   return timeSeriesOf({ ...options, samples });
 }
 
-/** Gives a value for `load` a time to live (`60_000` or `'1 minute'`) or an expiry Date. */
+/** Makes a value for `load` expire after a duration (`60_000` or `'1 minute'`) or at a Date. */
 export function expiring(value: Value, after: number | string | Date): Expiring;
 export function expiring<Hash extends FieldsOf<Hash>>(
   value: Hash,
@@ -388,7 +396,7 @@ export interface RunningGroup {
   /** Heals all partitions, or only those between the given sides. Held traffic is delivered. */
   heal(one?: Side, other?: Side): Promise<void>;
   /**
-   * Returns the group to its state at start: resets every node, heals partitions and restarts
+   * Returns the group to its initial state: resets every node, heals partitions and restarts
    * killed nodes. Clients stay connected unless a primary was killed or roles or slots have
    * changed.
    */
@@ -437,7 +445,7 @@ export interface StartSentinelOptions extends StartReplicasOptions {
   readonly quorum?: number;
   /**
    * How long the primary must be unresponsive to be considered down, in milliseconds or as `'5 s'`.
-   * Default: 1 second (a standalone Sentinel defaults to 30 seconds).
+   * Default: 1 second (the default in sentinel.conf is 30 seconds).
    */
   readonly downAfter?: number | string;
   /** The name under which the Sentinels monitor the primary. Default: `mymaster`. */
@@ -511,7 +519,7 @@ export interface RunningCluster extends RunningGroup {
   };
   /** Returns the primary that serves a key. */
   primaryOf(key: string | Uint8Array): RunningServer;
-  /** Waits until running nodes serve all slots and all of them agree on that. */
+  /** Waits until every slot is served by a running node, and all running nodes agree on this. */
   waitForClusterOk(options?: WaitOptions): Promise<void>;
 }
 

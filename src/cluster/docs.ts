@@ -16,8 +16,8 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
     complexity: 'O(1)',
   },
   shardscope: {
-    summary: 'Make the next query answer only for this shard. Used between cluster nodes',
-    complexity: 'O(N) where N is the size of the request',
+    summary: 'Run the next query only on the keys of this shard. Used between cluster nodes',
+    complexity: 'O(N), N = size of the request',
     arguments: [
       { name: 'version', type: 'integer' },
       { name: 'request', type: 'string', optional: true },
@@ -25,7 +25,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
   },
   clusterscan: {
     summary: 'Iterate over the keys of the whole cluster',
-    complexity: 'O(N) where N is the number of elements returned.',
+    complexity: 'O(N), N = keys returned',
     arguments: [
       { name: 'cursor', type: 'string' },
       { name: 'match-pattern', type: 'pattern', token: 'MATCH', optional: true },
@@ -40,13 +40,12 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
     subcommands: {
       addslots: {
         summary: 'Assign unassigned slots to this node',
-        complexity: 'O(N) where N is the total number of hash slot arguments',
+        complexity: 'O(N), N = slots given',
         arguments: [{ name: 'slot', type: 'integer', multiple: true }],
       },
       addslotsrange: {
         summary: 'Assign ranges of unassigned slots to this node',
-        complexity:
-          'O(N) where N is the total number of the slots between the start slot and end slot arguments.',
+        complexity: 'O(N), N = slots in the ranges',
         arguments: [
           {
             name: 'range',
@@ -62,11 +61,11 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       bumpepoch: { summary: 'Advance the configuration epoch of this node', complexity: 'O(1)' },
       cancelslotmigrations: {
         summary: 'Cancel all slot migrations started by this node',
-        complexity: 'O(N), where N is the number of slot migration operations being cancelled.',
+        complexity: 'O(N), N = migrations cancelled',
       },
       'count-failure-reports': {
         summary: 'Count the active failure reports for a node',
-        complexity: 'O(N) where N is the number of failure reports',
+        complexity: 'O(N), N = failure reports',
         arguments: [{ name: 'node-id', type: 'string' }],
       },
       countkeysinslot: {
@@ -76,13 +75,12 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       delslots: {
         summary: 'Mark slots as unassigned',
-        complexity: 'O(N) where N is the total number of hash slot arguments',
+        complexity: 'O(N), N = slots given',
         arguments: [{ name: 'slot', type: 'integer', multiple: true }],
       },
       delslotsrange: {
         summary: 'Mark ranges of slots as unassigned',
-        complexity:
-          'O(N) where N is the total number of the slots between the start slot and end slot arguments.',
+        complexity: 'O(N), N = slots in the ranges',
         arguments: [
           {
             name: 'range',
@@ -112,7 +110,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       flushslot: {
         summary: 'Delete all keys in a slot',
-        complexity: 'O(N) where N is the number of keys in the target slot',
+        complexity: 'O(N), N = keys in the slot',
         arguments: [
           { name: 'slot', type: 'integer' },
           {
@@ -134,7 +132,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       getkeysinslot: {
         summary: 'List the keys in a slot',
-        complexity: 'O(N) where N is the number of requested keys',
+        complexity: 'O(N), N = keys requested',
         arguments: [
           { name: 'slot', type: 'integer' },
           { name: 'count', type: 'integer' },
@@ -142,7 +140,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       getslotmigrations: {
         summary: 'List active and recent slot migrations to and from this node',
-        complexity: 'O(N), where N is the number of active slot import and export jobs.',
+        complexity: 'O(N), N = migrations listed',
       },
       help: { summary: 'List the subcommands', complexity: 'O(1)' },
       info: { summary: 'Return information about the state of the cluster', complexity: 'O(1)' },
@@ -153,12 +151,12 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       keyslot: {
         summary: 'Return the hash slot of a key',
-        complexity: 'O(N) where N is the number of bytes in the key',
+        complexity: 'O(N), N = length of the key',
         arguments: [{ name: 'key', type: 'string' }],
       },
       links: {
         summary: 'List the connections to and from other nodes',
-        complexity: 'O(N) where N is the total number of Cluster nodes',
+        complexity: 'O(N), N = nodes',
       },
       meet: {
         summary: 'Add a node to the cluster',
@@ -172,8 +170,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       migrateslots: {
         summary: 'Atomically migrate slots and their keys to other nodes',
-        complexity:
-          'O(N) where N is the total number of the slots between all start slot and end slot arguments.',
+        complexity: 'O(N), N = slots in the ranges',
         arguments: [
           {
             name: 'migration-group',
@@ -198,8 +195,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       migration: {
         summary: 'Atomically import slots and their keys from their owner',
-        complexity:
-          'O(N) where N is the total number of the slots between the start slot and end slot arguments.',
+        complexity: 'O(N), N = slots in the ranges',
         arguments: [
           {
             name: 'subcommand',
@@ -241,11 +237,11 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       myshardid: { summary: "Return the ID of this node's shard", complexity: 'O(1)' },
       nodes: {
         summary: 'List the nodes, in the format of nodes.conf',
-        complexity: 'O(N) where N is the total number of Cluster nodes',
+        complexity: 'O(N), N = nodes',
       },
       replicas: {
         summary: 'List the replicas of a primary',
-        complexity: 'O(N) where N is the number of replicas.',
+        complexity: 'O(N), N = replicas',
         arguments: [{ name: 'node-id', type: 'string' }],
       },
       replicate: {
@@ -273,8 +269,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       reset: {
         summary: 'Reset this node and remove it from the cluster',
-        complexity:
-          'O(N) where N is the number of known nodes. The command may execute a FLUSHALL as a side effect.',
+        complexity: 'O(N), N = nodes; a replica also deletes all its keys',
         arguments: [
           {
             name: 'reset-type',
@@ -313,17 +308,16 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       shards: {
         summary: 'List the shards: their slots and nodes',
-        complexity: 'O(N) where N is the total number of cluster nodes',
+        complexity: 'O(N), N = nodes',
       },
       slaves: {
-        summary: 'Deprecated alias of CLUSTER REPLICAS',
-        complexity: 'O(N) where N is the number of replicas.',
+        summary: 'List the replicas of a primary',
+        complexity: 'O(N), N = replicas',
         arguments: [{ name: 'node-id', type: 'string' }],
       },
       'slot-stats': {
         summary: 'Return usage statistics for the slots of this node',
-        complexity:
-          'O(N) where N is the total number of slots based on arguments. O(N*log(N)) with ORDERBY subcommand.',
+        complexity: 'O(N), or O(N*log(N)) with ORDERBY, N = slots examined',
         arguments: [
           {
             name: 'filter',
@@ -362,15 +356,15 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
       },
       slots: {
         summary: 'List ranges of slots with their nodes',
-        complexity: 'O(N) where N is the total number of Cluster nodes',
+        complexity: 'O(N), N = nodes',
         history: [
           ['4.0.0', 'Added node IDs.'],
           ['7.0.0', 'Added additional networking metadata field.'],
         ],
       },
       syncslots: {
-        summary: 'Coordinate an atomic slot migration; used internally',
-        complexity: 'Depends on subcommand.',
+        summary: 'Coordinate an atomic slot migration between nodes',
+        complexity: 'Depends on the subcommand',
       },
     },
   },

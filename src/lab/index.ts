@@ -26,7 +26,7 @@ import { runReal } from './real.ts';
 
 /**
  * The argument of a lab test. Its `start` functions match those of `starling` but start simulated
- * servers, so a test that uses only these runs in both environments.
+ * servers, so a test that uses only these functions works with both real and simulated servers.
  */
 export interface Lab {
   startServer(options?: LabServerOptions): Promise<RunningServer>;
@@ -93,11 +93,11 @@ export interface ExploreOptions {
 export interface ExploreSummary {
   readonly seeds: number;
   readonly seedsWithFaults: number;
-  /** The application's commands in all seeds, up to `stopFaults`. */
+  /** The number of commands that the application ran before `stopFaults`, summed over all seeds. */
   readonly commands: number;
   readonly faults: Readonly<Record<FaultKind, number>>;
   readonly failovers: number;
-  /** Reasons why the result proves little. Empty if there are none. */
+  /** Reasons why the exploration may have tested too little. Empty if there are none. */
   readonly warnings: readonly string[];
 }
 

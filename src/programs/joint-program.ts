@@ -48,5 +48,5 @@ export const usage = `Usage: starling PROGRAM [ARGUMENTS]
   cluster     runs a local cluster for development
   lab         runs a local topology with interactive fault injection
 
-PROGRAM is not needed if this file is named redis-server, redis-cli and so on.
+Omit PROGRAM if this executable is named after one, such as redis-server or redis-cli.
 `;

@@ -23,7 +23,7 @@ Usage: starling-lab cluster  [--port 7000] [--primaries 3] [--replicas 1] [--dir
        starling-lab run [--cluster | --sentinel | --replicas N] [option]... -- command [arg]...
 
 cluster, sentinel and replicas start nodes on 127.0.0.1, on consecutive ports, and show their
-state. Keys inject faults into the selected node.
+state. Use the keyboard to select a node and inject faults into it.
 
 run starts a topology (by default one server, on a free port), runs the command and exits with its
 status. It accepts the options of that topology, and sets these variables for the command:

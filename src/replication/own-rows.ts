@@ -61,7 +61,8 @@ export const ownReplicationDocs: DocsOf<typeof ownRows> = {
         arguments: [{ name: 'file', type: 'string' }],
       },
       replay: {
-        summary: 'Replay lost writes on unchanged keys, or on all keys',
+        summary:
+          'Replay lost writes, skipping keys that have changed since the failover unless ALL is given',
         complexity: 'O(N), N = commands in the file',
         arguments: [
           { name: 'all', type: 'pure-token', token: 'ALL', optional: true },

@@ -130,7 +130,7 @@ export const replicationDocs: DocsOf<typeof replicationRows> = {
     ],
   },
   replconf: {
-    summary: 'Configure the replication stream; used internally',
+    summary: 'Configure the replication stream',
     complexity: 'O(1)',
   },
   replicaof: replicaOfDoc,
@@ -138,7 +138,10 @@ export const replicationDocs: DocsOf<typeof replicationRows> = {
     summary: 'Return the replication role and state of the server',
     complexity: 'O(1)',
   },
-  slaveof: { ...replicaOfDoc, summary: 'Deprecated alias of REPLICAOF' },
+  slaveof: {
+    ...replicaOfDoc,
+    summary: 'Make the server a replica of another server, or promote it to primary',
+  },
   sync: { summary: 'Start a full sync; the predecessor of PSYNC' },
   wait: {
     summary: "Block until a number of replicas have acknowledged this client's writes",

@@ -130,7 +130,7 @@ export const sentinelDocs: DocsOf<typeof sentinelRows> = {
         arguments: primaryName,
       },
       'get-primary-addr-by-name': {
-        summary: 'SENTINEL GET-MASTER-ADDR-BY-NAME (Valkey alias)',
+        summary: "Valkey's name for SENTINEL GET-MASTER-ADDR-BY-NAME",
         complexity: 'O(1)',
         arguments: primaryName,
       },
@@ -146,7 +146,7 @@ export const sentinelDocs: DocsOf<typeof sentinelRows> = {
         arguments: downByAddress,
       },
       'is-primary-down-by-addr': {
-        summary: 'SENTINEL IS-MASTER-DOWN-BY-ADDR (Valkey alias)',
+        summary: "Valkey's name for SENTINEL IS-MASTER-DOWN-BY-ADDR",
         complexity: 'O(1)',
         arguments: downByAddress,
       },
@@ -177,11 +177,11 @@ export const sentinelDocs: DocsOf<typeof sentinelRows> = {
       myid: { summary: 'Return the ID of this Sentinel', complexity: 'O(1)' },
       'pending-scripts': { summary: 'List running and queued scripts', complexity: 'O(1)' },
       primaries: {
-        summary: 'SENTINEL MASTERS (Valkey alias)',
+        summary: "Valkey's name for SENTINEL MASTERS",
         complexity: 'O(N), N = primaries',
       },
       primary: {
-        summary: 'SENTINEL MASTER (Valkey alias)',
+        summary: "Valkey's name for SENTINEL MASTER",
         complexity: 'O(1)',
         arguments: primaryName,
       },
@@ -235,7 +235,7 @@ export const sentinelDocs: DocsOf<typeof sentinelRows> = {
         ],
       },
       slaves: {
-        summary: 'Deprecated alias of SENTINEL REPLICAS',
+        summary: 'List the replicas of a primary',
         complexity: 'O(N), N = replicas',
         arguments: primaryName,
       },

@@ -11,7 +11,7 @@ export const aclDocs: DocsOf<typeof aclRows> = {
     subcommands: {
       cat: {
         summary: 'List the command categories, or the commands in a category',
-        complexity: 'O(1), N = categories and commands',
+        complexity: 'O(1)',
         arguments: [{ name: 'category', type: 'string', optional: true }],
       },
       deluser: {

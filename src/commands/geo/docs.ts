@@ -30,7 +30,7 @@ const polygon = {
 export const geoDocs: DocsOf<typeof geoRows> = {
   geoadd: {
     summary: 'Add members to a geospatial index, or update their positions',
-    complexity: 'O(log(N)) per member, N = members',
+    complexity: 'O(log(N)) per member, N = size of the index',
     history: [['6.2.0', 'options CH, NX and XX']],
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

@@ -13,7 +13,7 @@ export const hyperloglogDocs: DocsOf<typeof hyperloglogRows> = {
   },
   pfcount: {
     summary: 'Estimate the number of distinct elements in one or more HyperLogLogs',
-    complexity: 'O(1) for one key that has not changed; O(N), N = keys, with a large constant',
+    complexity: 'O(1) for one unchanged key; otherwise O(N) with a large constant, N = keys',
     arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   },
   pfdebug: {
@@ -26,7 +26,7 @@ export const hyperloglogDocs: DocsOf<typeof hyperloglogRows> = {
   },
   pfmerge: {
     summary: 'Merge HyperLogLogs into one',
-    complexity: 'O(N), N = keys, with a large constant',
+    complexity: 'O(N) with a large constant, N = keys',
     arguments: [
       { name: 'destkey', type: 'key', keySpec: 0 },
       { name: 'sourcekey', type: 'key', keySpec: 1, optional: true, multiple: true },

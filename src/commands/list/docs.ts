@@ -187,7 +187,7 @@ export const listDocs: DocsOf<typeof listRows> = {
   },
   lrange: {
     summary: 'Return a range of elements from a list',
-    complexity: 'O(S+N), S = distance to the first one, N = elements returned',
+    complexity: 'O(S+N), S = distance to the start of the range, N = elements returned',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'start', type: 'integer' },

@@ -79,7 +79,7 @@ export const configDocs: DocsOf<typeof configRows> = {
     complexity: 'Depends on the subcommand',
     subcommands: {
       get: {
-        summary: 'Read the directives that match glob patterns',
+        summary: 'Return the values of the directives that match glob patterns',
         complexity: 'O(N), N = patterns',
         history: [['7.0.0', 'accepts several patterns']],
         arguments: [{ name: 'parameter', type: 'string', multiple: true }],

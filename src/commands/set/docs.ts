@@ -93,7 +93,7 @@ export const setDocs: DocsOf<typeof setRows> = {
   },
   srandmember: {
     summary: 'Return random members of a set without removing them',
-    complexity: 'O(1) for one, otherwise O(N), N = absolute count',
+    complexity: 'O(1) for one, otherwise O(N), N = members returned',
     history: [['2.6.0', 'argument count']],
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

@@ -102,7 +102,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
   zdiff: {
     summary: 'Return the difference between the first sorted set and the others',
     complexity:
-      'O(L+(N-K)*log(N)) at worst, L = members of all sets, N = size of the first, K = size of the result',
+      'O(L+(N-K)*log(N)) at worst, L = members of all sets, N = size of the first set, K = size of the result',
     arguments: [
       { name: 'numkeys', type: 'integer' },
       { name: 'key', type: 'key', keySpec: 0, multiple: true },
@@ -112,7 +112,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
   zdiffstore: {
     summary: 'Store the difference between the first sorted set and the others',
     complexity:
-      'O(L+(N-K)*log(N)) at worst, L = members of all sets, N = size of the first, K = size of the result',
+      'O(L+(N-K)*log(N)) at worst, L = members of all sets, N = size of the first set, K = size of the result',
     arguments: [
       { name: 'destination', type: 'key', keySpec: 0 },
       { name: 'numkeys', type: 'integer' },
@@ -131,7 +131,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
   zinter: {
     summary: 'Return the intersection of sorted sets',
     complexity:
-      'O(N*K)+O(M*log(M)) at worst, N = size of the smallest, K = sorted sets, M = size of the result',
+      'O(N*K)+O(M*log(M)) at worst, N = size of the smallest set, K = sorted sets, M = size of the result',
     history: [['8.8.0', 'the aggregate COUNT']],
     arguments: [
       { name: 'numkeys', type: 'integer' },
@@ -154,7 +154,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
   },
   zintercard: {
     summary: 'Count the members in the intersection of sorted sets',
-    complexity: 'O(N*K) at worst, N = size of the smallest, K = sorted sets',
+    complexity: 'O(N*K) at worst, N = size of the smallest set, K = sorted sets',
     arguments: [
       { name: 'numkeys', type: 'integer' },
       { name: 'key', type: 'key', keySpec: 0, multiple: true },
@@ -164,7 +164,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
   zinterstore: {
     summary: 'Store the intersection of sorted sets',
     complexity:
-      'O(N*K)+O(M*log(M)) at worst, N = size of the smallest, K = sorted sets, M = size of the result',
+      'O(N*K)+O(M*log(M)) at worst, N = size of the smallest set, K = sorted sets, M = size of the result',
     history: [['8.8.0', 'the aggregate COUNT']],
     arguments: [
       { name: 'destination', type: 'key', keySpec: 0 },
@@ -372,7 +372,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
   },
   zrem: {
     summary: 'Remove members from a sorted set; the key is deleted with its last member',
-    complexity: 'O(M*log(N)), N = size of the sorted set, M = members',
+    complexity: 'O(M*log(N)), N = size of the sorted set, M = members removed',
     history: [['2.4.0', 'accepts several members']],
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

@@ -45,7 +45,7 @@ export const streamDocs: DocsOf<typeof streamRows> = {
   },
   xadd: {
     summary: 'Append an entry to a stream, creating the key if it does not exist',
-    complexity: 'O(1), and O(N) for N entries that are trimmed',
+    complexity: 'O(1), plus O(N) when trimming, N = entries deleted',
     history: [
       ['6.2.0', '`NOMKSTREAM`, `MINID` and `LIMIT`'],
       ['7.0.0', 'IDs of the form `<ms>-*`'],
@@ -140,7 +140,7 @@ export const streamDocs: DocsOf<typeof streamRows> = {
   },
   xcfgset: {
     summary: 'Configure the idempotency window of a stream: its duration and size',
-    complexity: 'O(1), and O(N) for N idempotent IDs that are discarded',
+    complexity: 'O(1), plus O(N), N = idempotent IDs discarded',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'idmp-duration', type: 'integer', token: 'IDMP-DURATION', optional: true },
@@ -173,7 +173,7 @@ export const streamDocs: DocsOf<typeof streamRows> = {
     ],
   },
   xdelex: {
-    summary: 'Delete entries, with control over consumer group references',
+    summary: 'Delete entries, and choose what happens to their references in consumer groups',
     complexity: 'O(1) for each entry',
     arguments: [{ name: 'key', type: 'key', keySpec: 0 }, references, listedIds],
   },
@@ -327,7 +327,7 @@ export const streamDocs: DocsOf<typeof streamRows> = {
   },
   xnack: {
     summary: 'Release pending entries so that other consumers can claim them',
-    complexity: 'O(1) for each id',
+    complexity: 'O(1) for each ID',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'group', type: 'string' },

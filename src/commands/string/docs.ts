@@ -5,7 +5,7 @@ import type { stringRows } from './rows.ts';
 export const stringDocs: DocsOf<typeof stringRows> = {
   append: {
     summary: 'Append to a string, creating the key if it does not exist',
-    complexity: 'O(1) amortised; growth may move the string',
+    complexity: 'O(1) amortised; the string may be copied when it grows',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'value', type: 'string' },
@@ -25,8 +25,8 @@ export const stringDocs: DocsOf<typeof stringRows> = {
     ],
   },
   delex: {
-    summary: 'Delete a key, optionally depending on its value or digest',
-    complexity: 'O(1), with a digest O(N), N = length of the string',
+    summary: 'Delete a key, optionally only if its value or digest meets a condition',
+    complexity: 'O(1), or O(N) when comparing a digest, N = length of the string',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       {
@@ -248,7 +248,8 @@ export const stringDocs: DocsOf<typeof stringRows> = {
     ],
   },
   set: {
-    summary: 'Set the string value of a key of any type, with optional conditions and expiration',
+    summary:
+      'Set a key to a string, replacing a value of any type, with optional conditions and expiration',
     complexity: 'O(1)',
     history: [
       ['2.6.12', 'options EX, PX, NX and XX'],

@@ -1,7 +1,7 @@
 /** The HELP text of each metric. A row is the name without its prefix, a space, and the text. */
 
 const redisRows = `
-up 1 if the server executes commands, 0 while a script makes clients get BUSY
+up 1 if the server executes commands, 0 while it replies BUSY because a script is running
 instance_info Version, role and identity of the server, in labels
 start_time_seconds Unix time at which the server started
 uptime_in_seconds Time since the server started
@@ -44,7 +44,7 @@ allocator_frag_ratio Active memory divided by allocated memory
 allocator_frag_bytes Active memory minus allocated memory
 allocator_rss_ratio Resident allocator memory divided by active memory
 allocator_rss_bytes Resident allocator memory minus active memory
-memory_used_bytes Memory in use, as compared with maxmemory
+memory_used_bytes Memory in use; maxmemory limits this value
 memory_used_rss_bytes Resident set size of the process
 memory_used_peak_bytes Peak memory in use
 memory_used_lua_bytes Memory of the Lua interpreter for EVAL
@@ -232,8 +232,8 @@ resyncs_total Resynchronizations, by reason
 lost_writes_commands Writes discarded in a failover; see REPLICATION LEDGER
 lost_writes_missing_bytes Bytes of discarded writes that are missing from the ledger
 lost_writes_unsaved Discarded writes that could not be saved to the ledger
-sync_writes_confirmed Synchronous writes confirmed by replicas
-sync_writes_unconfirmed Synchronous writes that got their normal reply unconfirmed, in fallback mode
+sync_writes_confirmed Semi-synchronous writes that enough replicas acknowledged
+sync_writes_unconfirmed Semi-synchronous writes that got their normal reply but were not confirmed
 master_link_down_since_seconds Time since the link to the primary went down
 backup_in_progress 1 while a backup snapshot is being made
 backup_last_status 1 if the last backup succeeded, 0 if it failed
@@ -242,14 +242,15 @@ backup_last_time_sec Duration of the last backup
 backup_last_size Size of the last backup, in bytes
 backup_last_verified_time Unix time of the last verified backup
 backup_changes_unsent_bytes Bytes of the change log that are not yet uploaded
-backup_changes_unsent_ms Age of the restorable data while changes wait for upload; otherwise 0
-backup_changes_status 1 if the change log is being uploaded, 0 if that fails or the primary is lost
+backup_changes_unsent_ms Age of the newest restorable data if the change log is behind; otherwise 0
+backup_changes_status 1 if the change log is being uploaded, 0 if uploads or replication fail
 backup_health 1 if backups work and are recent, 0 if not
 backup_safe_time Unix time of the newest data that can be restored; 0 if there is none
 backup_safe_age_seconds Age of the newest data that can be restored; -1 if unknown
-backup_safe_age_limit_seconds Age of the newest restorable data above which backups are stale
-backup_last_verify_status 1 if the last snapshot that was read back is good, 0 if that failed
-backup_last_prune_status 1 if old backups could be removed, 0 if not
+backup_safe_age_limit_seconds Backups are stale if starling_backup_safe_age_seconds exceeds this
+backup_last_verify_status 1 if the last snapshot verification succeeded, 0 if it failed
+backup_last_prune_status 0 if old backups could not be removed; otherwise 1
+backup_request_status 1 if the latest BGBACKUP succeeded, 0 if it failed
 `;
 
 let texts: ReadonlyMap<string, string> | undefined;

@@ -9,8 +9,8 @@ export const usage = `Usage: starling-backup run --from URL --to DESTINATION [OP
 
 Backup and point-in-time recovery for Starling, Redis and Valkey.
 
-DESTINATION is a directory or s3://BUCKET/PREFIX, or one server's directory in it. S3 settings and
-credentials are read from the usual AWS variables and files.
+DESTINATION is a directory or s3://BUCKET/PREFIX. It can also be one server's subdirectory there.
+S3 settings and credentials are read from the usual AWS variables and files.
 
 URL is redis://[USER:PASSWORD@]HOST:PORT, rediss://... for TLS, or HOST:PORT.
 It can name a server, any node of a cluster, or a Sentinel.
@@ -21,11 +21,11 @@ run: back up a server, a Sentinel group or a cluster until stopped
   --name NAME           Directory in the destination (default: HOST-PORT, or the Sentinel group).
   --backup-* VALUE      Any backup directive of the server, such as --backup-schedule 6h.
                         --backup-changes-every defaults to 5 seconds.
-  --http-port PORT      Serve /metrics. Further shards of a cluster use the following ports.
+  --http-port PORT      Serve /metrics. The shards of a cluster use consecutive ports from PORT.
   --http-bind ADDRESS   Address for --http-port (default: 127.0.0.1).
 
 now: make a Starling server or cluster store a snapshot, and wait for the result.
-  To request one from run, send it SIGUSR2.
+  To request a snapshot from 'starling-backup run', send SIGUSR2 to that process.
 
 list: show the snapshots and the periods that can be restored
 check: read every snapshot and change file, and look for gaps
@@ -34,13 +34,13 @@ restore: write a backup to an empty DIRECTORY, or copy it into a running server 
   --to TIME             Restore to the end of this second (default: the latest data).
                         '2026-12-21 14:02:59' (local), 2026-12-21T14:02:59Z or '10 minutes ago'.
   --before COMMAND      Stop just before the last COMMAND, such as FLUSHALL. With --only or
-                        --match, the last one that names a selected key.
+                        --match, consider only commands that name a selected key.
   --into URL            Copy into this server. It must be empty unless keys are selected.
   --only KEY            Restore this key. Repeatable.
   --match PATTERN       Restore the keys that match this glob-style pattern. Repeatable.
   --db NUMBER           Select keys in this database only (default: all databases).
-  --replace             Overwrite selected keys that exist with another value.
-  --keep-expired        Restore keys and hash fields that have expired since, without their TTL.
+  --replace             Overwrite selected keys that already exist and have a different value.
+  --keep-expired        Also restore keys and hash fields that have expired, and remove their TTL.
   --dry-run             Show what --into would change, and change nothing.
 
 check and restore:

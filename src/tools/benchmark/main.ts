@@ -121,7 +121,7 @@ function usage(): string {
     `${versionLine('starling-benchmark')}\n` +
     `Usage: starling-benchmark [option]... [command [argument]...]\n\n${lines.join('')}\n` +
     'Without a command it runs a series of tests. In a cluster, a key of your own command must\n' +
-    'contain {tag}, which is replaced so that the key belongs to the node it is sent to.\n\n' +
+    'contain {tag}, which is replaced with a hash tag that maps to the receiving node.\n\n' +
     'Examples:\n' +
     '  starling-benchmark -t set,get -n 1000000 -r 100000 -P 16 -q\n' +
     '  starling-benchmark -r 10000 lpush mylist __rand_int__\n'

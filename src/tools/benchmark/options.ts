@@ -88,7 +88,7 @@ export const rows: readonly Row[] = [
   flag('--cluster', 'Distribute the clients across the primaries of a cluster.', (o) => {
     o.isCluster = true;
   }),
-  flag('--enable-tracking', 'Send CLIENT TRACKING on first.', (o) => {
+  flag('--enable-tracking', 'Enable CLIENT TRACKING on each connection.', (o) => {
     o.isTracking = true;
   }),
   option('-k', '0|1', 'Keep connections alive (1), or reconnect for each request (0).', (o, v) => {

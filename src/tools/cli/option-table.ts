@@ -60,7 +60,7 @@ export const optionRows: readonly OptionRow[] = [
   {
     names: ['-a', '--pass'],
     value: 'password',
-    help: 'Password. REDISCLI_AUTH or VALKEYCLI_AUTH keeps it off the command line.',
+    help: 'Password. To keep it off the command line, set REDISCLI_AUTH or VALKEYCLI_AUTH.',
     apply: (o, v) => {
       o.password = v;
     },
@@ -135,7 +135,7 @@ export const optionRows: readonly OptionRow[] = [
   {
     names: ['-X'],
     value: 'tag',
-    help: 'Replace the argument that equals tag with standard input.',
+    help: 'Replace the argument <tag> with the data from standard input.',
     apply: (o, v) => {
       o.stdinTag = v;
     },
@@ -172,7 +172,7 @@ export const optionRows: readonly OptionRow[] = [
   },
   {
     names: ['--raw'],
-    help: 'Print raw replies; the default unless the output is a terminal.',
+    help: 'Print raw replies. This is the default if the output is not a terminal.',
     apply: (o) => {
       o.output = 'raw';
     },
@@ -198,7 +198,7 @@ export const optionRows: readonly OptionRow[] = [
   },
   {
     names: ['--quoted-json'],
-    help: 'JSON in plain ASCII: bytes that are not printable appear escaped.',
+    help: 'Like --json, but escape bytes that are not printable ASCII.',
     apply: (o) => applyJson(o, 'quoted-json'),
   },
   {
@@ -211,7 +211,7 @@ export const optionRows: readonly OptionRow[] = [
   {
     names: ['--show-pushes'],
     value: 'yes|no',
-    help: 'Print RESP3 push messages; yes if the output is a terminal.',
+    help: 'Print RESP3 push messages; the default is yes if the output is a terminal.',
     apply: applyShowPushes,
   },
   {
@@ -238,7 +238,7 @@ export const optionRows: readonly OptionRow[] = [
   },
   {
     names: ['--pipe'],
-    help: 'Send the raw protocol on standard input to the server and count the replies.',
+    help: 'Read RESP commands from standard input, send them, and count the replies.',
     apply: mode('pipe'),
   },
   {

@@ -5,8 +5,8 @@ import { optionRows } from './option-table.ts';
 const introduction = `
 Usage: starling-cli [option]... [command [argument]...]
 
-Sends the command and prints the reply. Without a command it reads commands from standard
-input: with a prompt, hints and a history on a terminal, otherwise one per line.
+Sends the command and prints the reply. Without a command, it reads commands from standard
+input, one per line. On a terminal it provides a prompt, hints and a history.
 
 `;
 

@@ -112,7 +112,7 @@ export const arrayDocs: DocsOf<typeof arrayRows> = {
   },
   arinfo: {
     summary: 'Return information about the memory layout of an array',
-    complexity: 'O(1), with FULL O(N), N = slices',
+    complexity: 'O(1), or O(N) with FULL, N = slices',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'full', type: 'pure-token', token: 'FULL', optional: true },

@@ -23,7 +23,8 @@ export const countMinDocs: DocsOf<typeof countMinRows> = {
     arguments: [key, { name: 'width', type: 'integer' }, { name: 'depth', type: 'integer' }],
   },
   'cms.initbyprob': {
-    summary: 'Create a count-min sketch for a given error and probability of exceeding it',
+    summary:
+      'Create a count-min sketch from an error bound and the probability of exceeding that bound',
     complexity: perCounter,
     arguments: [key, { name: 'error', type: 'double' }, { name: 'probability', type: 'double' }],
   },

@@ -26,12 +26,12 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     arguments: keyAndItem,
   },
   'cf.addnx': {
-    summary: 'Add an item to a cuckoo filter unless it seems to be present',
+    summary: 'Add an item to a cuckoo filter, unless the filter may already contain it',
     complexity: insertion,
     arguments: keyAndItem,
   },
   'cf.compact': {
-    summary: 'Move items to older sub-filters and free the emptied ones',
+    summary: 'Move items to older sub-filters, and free the sub-filters that become empty',
     complexity: 'O(N), N = capacity',
     arguments: [key],
   },
@@ -66,7 +66,7 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     arguments: insertArguments,
   },
   'cf.insertnx': {
-    summary: 'Add the items that do not seem to be present to a cuckoo filter',
+    summary: 'Add items to a cuckoo filter, skipping those that it may already contain',
     complexity: insertion,
     arguments: insertArguments,
   },

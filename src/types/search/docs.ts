@@ -60,7 +60,7 @@ const pipeline = [
   option('FILTER', 'expression'),
   limit,
 ] as const;
-const replicated = { summary: 'An internal form of a search command, for replication' };
+const replicated = { summary: 'Apply a replicated search command' };
 
 export const searchDocs: DocsOf<typeof searchRows> = {
   'ft.create': {
@@ -100,7 +100,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
   },
   'ft._list': { summary: 'List the indexes of the database', complexity: 'O(N), N = indexes' },
   'ft.config': {
-    summary: 'Get or set an option of search',
+    summary: 'Get or set a search configuration option',
     complexity: 'O(1)',
     arguments: [
       choice('action', 'GET', 'SET'),
@@ -205,7 +205,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [index, query, dialect],
   },
   'ft.profile': {
-    summary: 'Run a query and report the work that it took',
+    summary: 'Run a query and return its results with an execution profile',
     complexity: 'O(N), N = matches',
     arguments: [
       index,
@@ -256,7 +256,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [text('dictionary')],
   },
   'ft.sugadd': {
-    summary: 'Add a suggestion',
+    summary: 'Add a string to an autocomplete dictionary',
     complexity: 'O(log(N)), N = suggestions',
     arguments: [
       key,
@@ -267,12 +267,12 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     ],
   },
   'ft.sugdel': {
-    summary: 'Remove a suggestion',
+    summary: 'Remove a string from an autocomplete dictionary',
     complexity: 'O(log(N)), N = suggestions',
     arguments: [key, text('string')],
   },
   'ft.sugget': {
-    summary: 'Return the best suggestions for a prefix',
+    summary: 'Return the best autocomplete suggestions for a prefix',
     complexity: 'O(N), N = suggestions with the prefix',
     arguments: [
       key,
@@ -282,12 +282,12 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     ],
   },
   'ft.suglen': {
-    summary: 'Return the number of suggestions',
+    summary: 'Return the number of strings in an autocomplete dictionary',
     complexity: 'O(1)',
     arguments: [key],
   },
   'ft.add': {
-    summary: 'Write a hash with a score for an index',
+    summary: 'Add a document to an index, and store it as a hash',
     complexity: 'O(N), N = fields',
     arguments: [
       index,
@@ -323,7 +323,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [index, flag('KEEPDOCS')],
   },
   'ft.synadd': { summary: 'No longer supported', complexity: 'O(1)' },
-  'ft._sync': { summary: 'An internal command that copies index definitions within a cluster' },
+  'ft._sync': { summary: 'Copy index definitions between cluster nodes' },
   'ft._createifnx': replicated,
   'ft._alterifnx': replicated,
   'ft._dropindexifx': replicated,

@@ -120,7 +120,8 @@ export const timeSeriesDocs: DocsOf<typeof timeSeriesRows> = {
     arguments: [key, ...creation],
   },
   'ts.createrule': {
-    summary: 'Aggregate the future samples of a time series into another one',
+    summary:
+      'Create a compaction rule, which aggregates new samples of a time series into another series',
     complexity: perRule,
     arguments: [
       ...ruleKeys,

@@ -7,7 +7,7 @@ const perItem = 'O(K + D) per item, K = length of the list, D = depth';
 
 export const topKDocs: DocsOf<typeof topKRows> = {
   'topk.add': {
-    summary: 'Count items in a top-k sketch, and return those that left the list',
+    summary: 'Count items in a top-k sketch, and return the items evicted from the top-k list',
     complexity: perItem,
     arguments: [key, items],
   },
@@ -17,7 +17,8 @@ export const topKDocs: DocsOf<typeof topKRows> = {
     arguments: [key, items],
   },
   'topk.incrby': {
-    summary: 'Increase the counts of items in a top-k sketch, and return those that left the list',
+    summary:
+      'Increase the counts of items in a top-k sketch, and return the items evicted from the top-k list',
     complexity: perItem,
     arguments: [key, increments],
   },
@@ -32,7 +33,7 @@ export const topKDocs: DocsOf<typeof topKRows> = {
     arguments: [key, option('WITHCOUNT', 'pure-token')],
   },
   'topk.query': {
-    summary: 'Check whether items are in the list of a top-k sketch',
+    summary: 'Check whether items are currently among the top k',
     complexity: 'O(K) per item, K = length of the list',
     arguments: [key, items],
   },

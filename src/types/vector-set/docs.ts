@@ -55,7 +55,7 @@ export const vectorSetDocs: DocsOf<typeof vectorSetRows> = {
     ],
   },
   vgetattr: {
-    summary: 'Return the attribute of an element',
+    summary: 'Return the attributes of an element',
     complexity: 'O(1)',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -94,7 +94,7 @@ export const vectorSetDocs: DocsOf<typeof vectorSetRows> = {
   },
   vrange: {
     summary: 'Return the elements in a lexicographical range',
-    complexity: 'O(log(N)+M), N = elements, M = those listed',
+    complexity: 'O(log(N)+M), N = size of the set, M = elements returned',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'start', type: 'string' },
