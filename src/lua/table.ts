@@ -15,9 +15,9 @@
  *     key is moved to a free node. Chains of different main positions therefore never merge.
  * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` needs
  *     it.
- * (4) Sizes are stored as 32-bit integers. Storing a double in one table would change V8's layout
- *     of all tables, and code that uses an older table, such as the globals, would be deoptimized
- *     again and again.
+ * (4) Every hash part is created by `new Array` or copied by `slice`, so all have the same V8
+ *     elements kind. With a mix of packed and holey arrays, V8 14 deoptimizes lookups again and again.
+ * (5) Sizes are stored as 32-bit integers, because one double would change V8's layout of all tables.
  */
 import { LuaError } from './error.ts';
 import { type Heap, objectBytes } from './heap.ts';
@@ -27,12 +27,11 @@ import type { LuaObject, LuaValue } from './value.ts';
 const width = 4;
 const none = -1;
 
-/** The hash part of a table that has none. Never written. */
-const noNodes: LuaValue[] = [undefined, undefined, none, 0];
-
 /** Templates of empty hash parts, with 2^i nodes at index i. */
-const emptyNodes: LuaValue[][] = [noNodes];
-for (let i = 1; i <= 6; i++) emptyNodes.push([...emptyNodes[i - 1], ...emptyNodes[i - 1]]);
+const emptyNodes = Array.from({ length: 7 }, (_, i) => clearNodes(new Array<LuaValue>(width << i)));
+
+/** The hash part of a table that has none. Never written. */
+const noNodes = emptyNodes[0];
 
 /**
  * Outgrown hash parts in this range of lengths are kept for reuse, 8 MiB at most. V8 allocates
@@ -124,8 +123,10 @@ export class LuaTable implements LuaObject {
 
   /** Returns the layout of a table that has no array part and no other keys than these. */
   layoutOf(keys: readonly LuaValue[]): Layout {
+    const nodes = this.#nodes.slice();
+    for (let at = 0; at < nodes.length; at += width) nodes[at + 1] = undefined;
     return {
-      nodes: this.#nodes.map((value, i) => (i % width === 1 ? undefined : value)),
+      nodes,
       free: this.#free,
       nodeOffsets: keys.map((key) =>
         this.#find(key, this.#mainPosition(key, hashOf(key, this.#heap))),
