@@ -52,7 +52,14 @@ export class MemoryReturn {
     this.#quietSinceUs = engine.monotonicUs();
   }
 
-  tick(): void {
+  /**
+   * `isWorking` is true during background work, such as building an index, which is not idle time.
+   */
+  tick(isWorking: boolean): void {
+    if (isWorking) {
+      this.#beginPeriod();
+      this.#quietLeft = quietCollections;
+    }
     const { droppedBytes, usedBytes } = this.#engine.keyspace.arena;
     if (droppedBytes <= usedBytes * negligibleShare) {
       if (droppedBytes > 0) this.#quietLeft = Math.max(1, this.#quietLeft);

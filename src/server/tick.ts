@@ -69,7 +69,7 @@ function runTick(server: Server): void {
   keyspace.arena.decaySlice(() => engine.monotonicUs() - startUs > decayBudgetUs);
   engine.memoryLimit.keep();
   server.activeDefrag.tick();
-  server.memoryReturn.tick();
+  server.memoryReturn.tick(server.typeWork.isBusy);
   server.shutdown.tick();
   server.clients.tick(keyspace.nowMs);
   server.expire('slow');

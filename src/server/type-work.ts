@@ -14,6 +14,11 @@ export class TypeWork {
     server.engine.hasWork = () => this.#schedule();
   }
 
+  /** True while slices run back to back. */
+  get isBusy(): boolean {
+    return this.#isScheduled;
+  }
+
   run(): void {
     const { engine } = this.#server;
     // If a slice is already scheduled, the tick must not run a second one in the same turn.
