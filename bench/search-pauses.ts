@@ -155,12 +155,18 @@ async function run(name: string, { deletedAtOnce, drop, schema, write }: Case): 
   const say = (...lines: string[]) => send(lines.map((line) => line.split(' ')));
   const step = (label: string, work: () => Promise<unknown>) =>
     measure(server, `${name}: ${label}`, work);
+  await pingDuring(server.port, () => sleep(warmUpMs));
+  // This loads and compiles the search code, which happens once in the life of a process.
+  await step('first use', async () => {
+    await say(`FT.CREATE index ${schema}`);
+    await send([write('doc:0', 0)]);
+    await say('FT.SEARCH index qqq', 'FT.DROPINDEX index DD');
+  });
   for (let at = 0; at < size; at += writtenAtOnce) {
     const length = Math.min(writtenAtOnce, size - at);
     await send(Array.from({ length }, (_, i) => write(`doc:${at + i}`, at + i)));
   }
   await pingDuring(server.port, () => sleep(warmUpMs));
-  await step('first search command', () => say('FT._LIST'));
   // The query waits until the index is complete, and finds nothing.
   await step('build', () => say(`FT.CREATE index ${schema}`, 'FT.SEARCH index qqq'));
   await step('BGSAVE', async () => {

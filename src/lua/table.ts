@@ -16,8 +16,10 @@
  * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` needs
  *     it.
  * (4) Every hash part is created by `new Array` or copied by `slice`, so all have the same V8
- *     elements kind. With a mix of packed and holey arrays, V8 14 deoptimizes lookups again and again.
- * (5) Sizes are stored as 32-bit integers, because one double would change V8's layout of all tables.
+ *     elements kind. With a mix of packed and holey arrays, V8 14 deoptimizes lookups again and
+ *     again.
+ * (5) Sizes are stored as 32-bit integers, because one double would change V8's layout of all
+ *     tables.
  */
 import { LuaError } from './error.ts';
 import { type Heap, objectBytes } from './heap.ts';

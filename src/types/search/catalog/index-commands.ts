@@ -124,7 +124,7 @@ function addIndex(ctx: Context, stored: StoredIndex): void {
   if (catalog.entries.length >= indexesMax) fail(`A server is limited to ${indexesMax} indexes`);
   checkDefinitionSize(ctx, stored.synonyms.bytes);
   if (definition.idleSecondsMax !== undefined) checkMayWriteAll(ctx);
-  indexer.flushQueue();
+  indexer.settle();
   const entry = catalog.add(ctx.db.index, stored);
   entry.usedMs = ctx.engine.isLoading ? undefined : ctx.nowMs;
   if (definition.skipsInitialScan) indexer.start(entry, false);
@@ -147,7 +147,7 @@ function alter(ctx: Context, form: Form): void {
   }
   const definition = withFields(entry.definition, words);
   checkDefinitionSize(ctx);
-  indexerOf(ctx.engine).flushQueue();
+  indexerOf(ctx.engine).settle();
   entry.definition = definition;
   entry.content?.addFields();
   if (!skipsScan) reindex(ctx, entry);
@@ -298,7 +298,7 @@ function updateSynonyms(ctx: Context): void {
   const words = args.texts(skipsScan ? 4 : 3);
   // The group's ID is stored with each word.
   checkDefinitionSize(ctx, words.length * group.length);
-  indexerOf(ctx.engine).flushQueue();
+  indexerOf(ctx.engine).settle();
   for (const word of words) entry.synonyms.add(word, group);
   if (!skipsScan) reindex(ctx, entry);
   succeed(ctx, 'FT.SYNUPDATE');

@@ -45,8 +45,11 @@ export function indexerOf(engine: Engine): Indexer {
 class Indexer implements KeyObserver {
   readonly catalog: Catalog;
   readonly #engine: Engine;
-  /** The changed keys of `#database`, in the order of their last changes. */
-  readonly #queued = new Set<string>();
+  /**
+   * The changed keys of `#database`, in the order of their last changes. This is not a Set, because
+   * V8 14 interns the keys of a Set, and resizing its table of interned strings takes up to 30 ms.
+   */
+  #queued: string[] = [];
   #database = 0;
   /** The indexes that clients wait for. */
   readonly #awaited = new Set<IndexEntry>();
@@ -69,14 +72,15 @@ class Indexer implements KeyObserver {
   changed(database: number, key: Uint8Array, start: number, end: number): void {
     if (!this.#isCovered(database, key, start, end)) return;
     const name = latin1(key, start, end);
-    if (database === this.#database) this.#queued.delete(name);
-    if (database !== this.#database || this.#queued.size >= queuedKeysMax) this.flushQueue();
+    const at = database === this.#database ? this.#queued.lastIndexOf(name) : -1;
+    if (at >= 0) this.#queued.splice(at, 1);
+    if (database !== this.#database || this.#queued.length >= queuedKeysMax) this.settle();
     this.#database = database;
-    this.#queued.add(name);
+    this.#queued.push(name);
   }
 
   flushing(database: number): void {
-    if (database === this.#database) this.#queued.clear();
+    if (database === this.#database) this.#queued = [];
   }
 
   swapping(database: number, other: number): void {
@@ -85,12 +89,12 @@ class Indexer implements KeyObserver {
   }
 
   loaded(): void {
-    this.#queued.clear();
+    this.#queued = [];
   }
 
   /** Indexes the queued keys. */
-  flushQueue(): void {
-    if (this.#queued.size === 0) return;
+  settle(): void {
+    if (this.#queued.length === 0) return;
     const settings = searchSettings({ engine: this.#engine });
     for (const key of this.#queued) {
       const bytes = latin1Bytes(key);
@@ -100,7 +104,7 @@ class Indexer implements KeyObserver {
         if (isLowOnIds(entry)) discardContent(entry);
       }
     }
-    this.#queued.clear();
+    this.#queued = [];
   }
 
   /**
@@ -130,7 +134,7 @@ class Indexer implements KeyObserver {
    */
   complete(entry: IndexEntry, keysMax: number): SearchIndex | undefined {
     const { keyspace } = this.#engine;
-    this.flushQueue();
+    this.settle();
     const content = this.start(entry);
     if (isCurrent(entry)) return content;
     if (entry.purge !== undefined) return undefined;
@@ -179,7 +183,7 @@ class Indexer implements KeyObserver {
   work(): boolean {
     const { keyspace } = this.#engine;
     const { entries } = this.catalog;
-    this.flushQueue();
+    this.settle();
     if (entries.length === 0) keyspace.observers.remove(this);
     else this.#observe();
     const shouldYield = this.#slice();
@@ -276,7 +280,7 @@ class Indexer implements KeyObserver {
       this.deleteKeys(entry.database, [key]);
       // Other indexes may contain the key too. Update them now, so that the time counts towards
       // this slice.
-      this.flushQueue();
+      this.settle();
     };
     let state = purge.step(remove);
     while (state === 'working' && !shouldYield()) state = purge.step(remove);
