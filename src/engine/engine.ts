@@ -454,14 +454,16 @@ export class Engine implements KeyspaceListener {
     eventClass: number,
     event: string,
   ): void {
-    this.changed(db.index, key, start, end, eventClass === eventClasses.string);
+    const skipsSize = eventClass === eventClasses.string || eventClass === eventClasses.stream;
+    this.changed(db.index, key, start, end, skipsSize);
     if ((this.notifyFlags & eventClass) !== 0) {
       this.notify(eventClass, event, db.index, key, start, end);
     }
   }
 
-  changed(database: number, key: Uint8Array, start: number, end: number, isString = false): void {
-    if (!isString) this.keyspace.databases[database].recount(key, start, end);
+  /** Set `skipsSize` for strings, which update INFO keysizes themselves, and for streams. */
+  changed(database: number, key: Uint8Array, start: number, end: number, skipsSize = false): void {
+    if (!skipsSize) this.keyspace.databases[database].recount(key, start, end);
     this.watched.changed(database, key, start, end);
     if (this.tracking.isOn) this.tracking.changed(database, key, start, end);
     const { observers } = this.keyspace;

@@ -70,6 +70,8 @@ export class Database {
   #expiring: number;
   /** The position at which active expiry resumes. */
   #expiryCursor = 0;
+  /** The hash of the key that was last passed to `find`. */
+  #lastHash = 0;
   #fields: FieldIndex;
   #slots: SlotIndex | undefined;
 
@@ -127,7 +129,8 @@ export class Database {
 
   /** The key's record, or 0. */
   find(key: Uint8Array, start: number, end: number): number {
-    return this.findHashed(this.#host.hasher.hash(key, start, end), key, start, end);
+    this.#lastHash = this.#host.hasher.hash(key, start, end);
+    return this.findHashed(this.#lastHash, key, start, end);
   }
 
   /** Like `find`, for callers that already have the key's hash. */
@@ -434,7 +437,8 @@ export class Database {
 
   /** Updates `sizes` after the elements of a key may have changed. */
   recount(key: Uint8Array, start: number, end: number): void {
-    const ref = this.find(key, start, end);
+    // The key was usually just looked up. With the hash of another key, the lookup finds nothing.
+    const ref = this.findHashed(this.#lastHash, key, start, end) || this.find(key, start, end);
     if (ref !== 0) this.sizes.recount(ref);
   }
 
