@@ -5,7 +5,8 @@
  * of each key in the hash part) is cached.
  *
  * (1) A layout depends only on the keys, their order, and which values are nil.
- * (2) A script cannot tell whether the cache was used, not even by the memory that is counted.
+ * (2) A script cannot tell whether the cache was used: the same number of bytes is charged to its
+ *     memory allowance either way.
  */
 import { type Heap, objectBytes } from './heap.ts';
 import { type Layout, LuaTable } from './table.ts';

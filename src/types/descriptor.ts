@@ -35,7 +35,7 @@ export interface TypeImplementation
   extends Pick<StoredType, 'createStore'>,
     Pick<TypeCodec, 'createReader' | 'createWriter'>,
     Partial<Pick<TypeCodec, 'createRewriter'>> {
-  /** The descriptor's rows joined with their handlers. */
+  /** The commands declared in `TypeDescriptor.rows`, each with its handler. */
   readonly commands: readonly CommandDefinition[];
   /**
    * Does a few milliseconds of background work, and returns true if there is more. It is called on

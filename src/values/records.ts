@@ -151,7 +151,7 @@ export class Records {
     return ref;
   }
 
-  /** Creates a record without expiry for `length` zero bytes, ready for in-place changes. */
+  /** Creates a record for a string of `length` zero bytes, editable in place. It has no expiry. */
   createZeros(bytes: Uint8Array, start: number, end: number, length: number): number {
     const arena = this.#arena;
     const isText = length <= embeddedBytesMax;

@@ -14,8 +14,8 @@
  * that needs more than 32 bits. A collection stores nothing there; its tail field instead holds the
  * collection's bucket in the size histogram (keyspace/key-sizes.ts).
  *
- * (1) Type and encoding numbers are stored in snapshot memory, so they are explicit and never
- *     renumbered.
+ * (1) Type and encoding numbers are stored in records, which snapshots also read. The numbers are
+ *     therefore assigned explicitly and never changed.
  * (2) Operations on a collection change its root and encoding but never move the record.
  * (3) Code that branches on a type or encoding lists every case and ends in `unreachable`, so that
  *     the compiler reports each switch that a new case affects.

@@ -17,7 +17,7 @@ export type MigrationStep =
   | { readonly is: 'close'; readonly job: SlotJob }
   /** Propagates this request to our replicas and the AOF. */
   | { readonly is: 'propagate'; readonly words: readonly string[] }
-  /** Deletes the keys in the job's slots that we do not own. */
+  /** For each of the job's slots that this node does not own, deletes the keys in that slot. */
   | { readonly is: 'clean'; readonly job: SlotJob }
   /** Refreshes the set of slots whose keys are hidden. */
   | { readonly is: 'hide' };

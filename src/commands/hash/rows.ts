@@ -1,4 +1,4 @@
-/** Rows of the hash commands. */
+/** Command table rows for the hash commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, noted } from '../../engine/registry/key-specs.ts';
 

@@ -23,7 +23,7 @@ export class ServerAof {
     this.#switched = { log: this.log, rewrite: this.rewrite, host };
   }
 
-  /** True if pending changes need an fsync, so that it pays to wait for more (group commit). */
+  /** True if buffered writes need an fsync that later writes could share (group commit). */
   get gathers(): boolean {
     const { stream, writer } = this.log;
     return writer.syncsAlways && stream.length > 0;

@@ -153,7 +153,7 @@ class Indexer implements KeyObserver {
     this.#engine.hasWork?.();
   }
 
-  /** True if the index has too many documents for one step, and the server may delete keys. */
+  /** True if the index has too many documents to delete at once and key deletion is allowed. */
   mayPurge({ content }: IndexEntry): boolean {
     const isLarge = content!.documents.count > immediateDeletionsMax;
     return isLarge && this.#engine.keyspace.expiryMode === 'delete';
@@ -169,8 +169,9 @@ class Indexer implements KeyObserver {
   /**
    * Starts to delete the documents of a current index in the background, and keeps the index.
    * Returns false if the caller must delete them itself. That is the case if there are few
-   * documents, or if this method has already emptied the index once. The remaining documents were
-   * then written during that purge, and starting another purge each time might never end.
+   * documents, or if this method has already emptied the index once. In the second case, the
+   * remaining documents were written during the first purge. If clients keep writing, repeated
+   * purges might never leave the index empty.
    */
   empty(entry: IndexEntry): boolean {
     if (!this.mayPurge(entry) || this.#emptied.has(entry)) return false;
