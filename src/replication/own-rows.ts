@@ -51,7 +51,7 @@ export const ownReplicationDocs: DocsOf<typeof ownRows> = {
         arguments: [{ name: 'count', type: 'integer', optional: true }],
       },
       ledger: {
-        summary: 'List the lost-writes files, or the commands in one file',
+        summary: 'List the files of writes lost in failovers, or the commands in one',
         complexity: 'O(N), N = files, or commands in the file',
         arguments: [{ name: 'file', type: 'string', optional: true }],
       },

@@ -1,4 +1,4 @@
-/** Rows of the connection commands and CLIENT. */
+/** Metadata of the connection commands and CLIENT. */
 import type { CommandRows } from '../../engine/command.ts';
 
 export const clientRows = {

@@ -1,4 +1,4 @@
-/** Rows of the commands on keys of any type. */
+/** Metadata of the commands on keys of any type. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom, noted, unknownKeys } from '../../engine/registry/key-specs.ts';
 

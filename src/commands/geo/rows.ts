@@ -1,4 +1,4 @@
-/** Rows of the geo commands. */
+/** Metadata of the geo commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysAfter } from '../../engine/registry/key-specs.ts';
 

@@ -1,4 +1,4 @@
-/** Rows of the HyperLogLog commands. */
+/** Metadata of the HyperLogLog commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom, noted } from '../../engine/registry/key-specs.ts';
 

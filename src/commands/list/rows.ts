@@ -1,4 +1,4 @@
-/** Rows of the list commands. */
+/** Metadata of the list commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keyRange } from '../../engine/registry/key-specs.ts';
 

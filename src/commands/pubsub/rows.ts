@@ -1,4 +1,4 @@
-/** Rows of the Pub/Sub commands. Shard channels are routed like keys: `not_key` specs. */
+/** Metadata of the Pub/Sub commands. Shard channels are routed like keys: `not_key` specs. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom } from '../../engine/registry/key-specs.ts';
 

@@ -1,4 +1,4 @@
-/** Rows of the server commands: first each container, then the rest. */
+/** Metadata of the server commands: first each container, then the rest. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt } from '../../engine/registry/key-specs.ts';
 

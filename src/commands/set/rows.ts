@@ -1,4 +1,4 @@
-/** Rows of the set commands. */
+/** Metadata of the set commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keysFrom } from '../../engine/registry/key-specs.ts';
 

@@ -1,4 +1,4 @@
-/** Rows of the sorted set commands. */
+/** Metadata of the sorted set commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keyRange } from '../../engine/registry/key-specs.ts';
 

@@ -1,4 +1,4 @@
-/** Rows of the stream commands. */
+/** Metadata of the stream commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysAfter, noted } from '../../engine/registry/key-specs.ts';
 

@@ -1,4 +1,4 @@
-/** Rows of the string commands. */
+/** Metadata of the string commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keyRange, keysFrom, noted } from '../../engine/registry/key-specs.ts';
 

@@ -1,4 +1,4 @@
-/** Rows of the transaction commands. */
+/** Metadata of the transaction commands. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keysFrom } from '../../engine/registry/key-specs.ts';
 
