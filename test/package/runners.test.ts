@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { blocksFor } from '../compat/manual/blocks.ts';
@@ -41,7 +41,8 @@ cpSync(join(root, 'examples'), project, {
   recursive: true,
   filter: (path) => !/(?:node_modules|package-lock\.json)$/.test(path),
 });
-const tarball = `file:${await packed()}`;
+const tarballPath = await packed();
+const tarball = `file:${tarballPath}`;
 const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
 // TypeScript 5 still has the resolution that `module: commonjs` selects, which ignores `exports`.
 Object.assign(manifest.devDependencies, {
@@ -159,7 +160,7 @@ test('the global installation of the manual provides the programs', () => {
   // readme.test.ts runs the slow build command.
   assert.ok(readFileSync(join(root, 'README.md'), 'utf8').includes(`\n${build} `), build);
   const prefix = join(scratch, 'global');
-  sh(scratch, `${install} --prefix "${prefix}" --offline`);
+  sh(dirname(tarballPath), `${install} --prefix "${prefix}" --offline`);
   const bin = process.platform === 'win32' ? prefix : join(prefix, 'bin');
   assert.match(sh(scratch, `"${join(bin, 'starling-server')}" --version`), /^Redis /);
 });
