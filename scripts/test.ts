@@ -84,6 +84,8 @@ const serverStart =
 
 function usesDirectSockets(file: string): boolean {
   if (file.endsWith('roaming-connection.test.js')) return true;
+  // This long test is about backup files. Shorter tests cover its kills and failovers.
+  if (file.endsWith('backup-hour.test.js')) return false;
   const isCandidate = file.startsWith(tests) && ['--system', '--clients'].includes(groupOf(file));
   return isCandidate && serverStart.test(readFileSync(file, 'utf8'));
 }
