@@ -95,8 +95,8 @@ async function nodeWithDirectSockets(): Promise<string> {
 }
 
 /**
- * Gives the bundle a code cache for another Node version, which makes each server start three times
- * as fast. Returns a function that removes the cache, so that it is not packed.
+ * Gives the bundle a code cache for another Node version, so that each server need not compile
+ * it. Returns a function that removes the cache, so that it is not packed.
  */
 function addCodeCache(node: string): () => void {
   const directory = join(root, 'dist', 'package');

@@ -70,11 +70,9 @@ test('each command of the README works', { skip: process.platform === 'win32' },
   for (const [i, line] of lines.entries()) {
     if (line.includes('git+ssh:')) continue;
     const [written, note = ''] = line.split(/ +# /);
-    const command = written
-      .replaceAll('7000', String(port))
-      .replace('npx ', 'npx --yes ')
-      // The clone's dependencies are installed by the first command.
-      .replace(packed === '' ? /^$/ : /^npm ci && /, '');
+    // The first command has installed the clone's dependencies.
+    const needed = i === 0 ? written : written.replace(/^npm ci && /, '');
+    const command = needed.replaceAll('7000', String(port)).replace('npx ', 'npx --yes ');
     if (command.startsWith('redis-cli')) {
       assert.equal((await run('sh', ['-c', command], { env })).stdout, 'OK\n', line);
       continue;
