@@ -175,6 +175,8 @@ const echoProgram = `
     const received = (bytes, end) => connection.write(bytes, 0, end);
     connection.handler = { received, drained() {}, closed() {} };
   };
+  // Exit with the test process, even if a test fails before it kills this one.
+  process.stdin.on('end', () => process.exit()).resume();
   network.listen(at, accepted, ({ port }) => console.log('port ' + port));`;
 
 test(
