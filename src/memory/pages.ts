@@ -1,6 +1,7 @@
 /**
- * Copy-on-write pages. While a snapshot is active, each arena page is copied before its first
- * modification, so the snapshot's reader sees the data as of the start of the snapshot.
+ * Copy-on-write pages. The arena stores all data in chunks of shared memory, which are divided into
+ * 4 KiB pages. While a snapshot is active, each page is copied before its first modification. The
+ * snapshot's reader therefore sees the data as of the start of the snapshot.
  *
  *   chunk   [ page 0 | page 1 | page 2 | ... ]      the live arena
  *   copyOf  [   -    |  n + 1 |   n    | ... ]      the copy that holds the original page
@@ -9,13 +10,14 @@
  * (1) A page is fully copied before `copyOf` is updated, and `copyOf` is updated before the page
  *     changes. A reader in another thread therefore reads the live page, then checks `copyOf`, and
  *     uses the copy if there is one.
- * (2) A chunk added after the start holds no snapshot data and is not watched. A released chunk
- *     stays readable through the snapshot until the snapshot ends.
- * (3) Starting a snapshot takes constant time per chunk. Copy numbers keep increasing across
- *     snapshots, so a number below the snapshot's first means "no copy" and nothing needs clearing.
+ * (2) A chunk that is added after the snapshot starts holds no snapshot data, so writes to it are
+ *     not tracked. A released chunk stays readable through the snapshot until the snapshot ends.
+ * (3) Starting a snapshot takes constant time per chunk, because `copyOf` need not be cleared. Copy
+ *     numbers keep increasing across snapshots, so a number below the current snapshot's first copy
+ *     number means "no copy".
  * (4) Areas, the buffers that hold the copies, become resident only as they are filled, so a
- *     snapshot costs only the pages it copies. When it ends, its areas are left to the garbage
- *     collector. The next snapshot reuses any that have not been collected, so areas never
+ *     snapshot costs only the pages it copies. When the snapshot ends, its areas are left to the
+ *     garbage collector. The next snapshot reuses any that have not been collected, so areas never
  *     accumulate.
  */
 import { assert } from '../base/assert.ts';
@@ -47,7 +49,7 @@ export interface GuardedChunk {
   readonly [name: string]: SharedArrayBuffer;
 }
 
-/** What readers need, in this thread or in another one; all buffers are shared. */
+/** The buffers needed to read a snapshot. They are shared, so any thread can be the reader. */
 export interface SnapshotMemory {
   /** By chunk number. */
   readonly chunks: readonly (GuardedChunk | undefined)[];
@@ -72,7 +74,7 @@ const nothing = new Int32Array(0);
 export class PageCopies implements WriteBarrier {
   readonly #arena: Arena;
   readonly #watched: (Watched | undefined)[] = [];
-  /** Indexed by chunk number; empty for a chunk that is not watched. */
+  /** The `copyOf` array of each chunk, by chunk number. Empty if its writes are not tracked. */
   #copyOf: Int32Array[] = [];
   #areas: Uint8Array<SharedArrayBuffer>[] = [];
   #areasBefore: WeakRef<SharedArrayBuffer>[] = [];
@@ -194,8 +196,9 @@ function shared(watched: Watched | undefined): GuardedChunk | undefined {
 }
 
 /**
- * The memory of a chunk, or a destination for blocks. Blocks are copied 8 bytes at a time, which is
- * three times as fast as by words. Copying them as doubles could alter NaN bit patterns.
+ * The memory of a chunk, or a buffer that blocks are copied into. Blocks are copied as 64-bit
+ * integers, which is three times as fast as copying 32-bit words. Copying them as doubles could
+ * alter NaN bit patterns.
  */
 export interface Memory {
   readonly bytes: Uint8Array;
@@ -264,18 +267,21 @@ export class PageReader {
     }
   }
 
-  /** Copies the first `size` bytes of a block, a multiple of 8, to the beginning of `target`. */
+  /**
+   * Copies the first `size` bytes of a block to the start of `target`. `size` is a multiple of 8.
+   */
   readBlock(ref: number, size: number, target: Memory): void {
     this.readLive(ref, size, target);
     this.order();
     this.correct(ref, size, target);
   }
 
-  // The three steps of `readBlock`, exposed so that one `order` can serve several blocks.
+  // The three steps of `readBlock` are `readLive`, `order` and `correct`. They are public so that a
+  // caller can read several blocks with a single call of `order`.
 
   /**
-   * Prefetches the first two cache lines of every second block from `first` on, skipping zero
-   * references. The loop does nothing else, so that the loads overlap.
+   * Prefetches the first two cache lines of the blocks `refs[first]`, `refs[first + 2]` and so on,
+   * skipping zero references. The loop does nothing else, so that the loads overlap.
    */
   touch(refs: Int32Array, first: number): void {
     let loaded = 0;
@@ -324,7 +330,10 @@ export class PageReader {
     return chunk;
   }
 
-  /** Returns the index of the page's copy, or a negative number if the live read is valid. */
+  /**
+   * Returns the index of the page's copy, or a negative number if the page has no copy. Without a
+   * copy, the data that the caller has just read from the live page is valid.
+   */
   #copyOf(chunk: ReadChunk, page: number): number {
     this.order();
     return chunk.copyOf[page] - this.#firstCopy;
@@ -339,7 +348,7 @@ export function memoryOf(buffer: ArrayBuffer | SharedArrayBuffer): Memory {
   };
 }
 
-/** Longer ranges are worth the overhead of a native copy. */
+/** A range of more 64-bit words than this is copied with `set`, which then beats a loop. */
 const loopLongsMax = 64;
 
 function copyLongs(source: Memory, start: number, end: number, target: Memory, at: number): void {

@@ -8,7 +8,7 @@ const pageBytes = 4096;
 export class ReadyMemory {
   #memory: SharedArrayBuffer | undefined;
   #bytes: Uint8Array = new Uint8Array(0);
-  /** Bytes touched so far, and that count at the last call of `decay`. */
+  /** The number of bytes pre-faulted so far, and the same count at the last call of `decay`. */
   #touched = 0;
   #seen = 0;
 
@@ -18,8 +18,8 @@ export class ReadyMemory {
   }
 
   /**
-   * Announces a block of `size` bytes, of which `arrived` have been received. Does nothing if a
-   * block of another size is being prepared.
+   * Pre-faults the first `arrived` bytes of the memory for a block of `size` bytes. `arrived` is
+   * the amount received so far. Does nothing if a block of another size is being prepared.
    */
   expect(size: number, arrived: number): void {
     if (this.#memory === undefined) {
@@ -31,7 +31,7 @@ export class ReadyMemory {
     for (; this.#touched < end; this.#touched += pageBytes) this.#bytes[this.#touched] = 0;
   }
 
-  /** Transfers the memory to the caller if it has this size. */
+  /** Transfers the prepared memory to the caller if its length is exactly `size`. */
   take(size: number): SharedArrayBuffer | undefined {
     const memory = this.#memory;
     if (memory?.byteLength !== size) return undefined;

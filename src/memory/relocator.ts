@@ -1,11 +1,12 @@
 /**
- * Moves blocks out of chunks that are being evacuated, on behalf of the blocks' owners.
+ * Moves blocks for defragmentation, on behalf of the data structures that own them. Defragmentation
+ * evacuates a chunk (a large region of the arena) by moving its blocks to other chunks.
  *
- * A structure is visited by a `Walk`, a generator that yields whenever `isSpent` is true. Commands
- * run while it is suspended, so:
+ * A structure is visited by a `Walk`, a generator that yields whenever its work budget is used up
+ * (`isSpent`). Commands run while the walk is suspended, so:
  *
- * (1) A walk holds no reference across a yield, only positions. It finds its structure again
- *     through a `Locator`, and must accept any contents there.
+ * (1) A walk keeps only positions across a yield, never a block reference. It finds its structure
+ *     again through a `Locator`, and must cope with any changes to the structure's contents.
  * (2) A walk may miss blocks if its structure changes. Those blocks are not moved.
  * (3) Only blocks of up to 32 KiB move. Larger ones have their own pages and leave no holes.
  */
@@ -13,7 +14,10 @@ import type { Arena, Compaction } from './arena.ts';
 
 export type Walk = Generator<void, void, void>;
 
-/** Returns the current root of a structure, or 0 if it is gone. It may move blocks. */
+/**
+ * Returns the current root block of a structure, or 0 if the structure is gone. Calling a locator
+ * may move blocks.
+ */
 export type Locator = () => number;
 
 /** Copying this many bytes costs as much as visiting one block. */
@@ -21,7 +25,7 @@ const bytesPerWork = 256;
 
 export class Relocator {
   readonly arena: Arena;
-  /** Blocks that were moved, and blocks that were visited and left in place. */
+  /** The number of blocks that were moved, and the number that were visited but left in place. */
   hits = 0;
   misses = 0;
   /** The remaining budget before the next yield, in blocks visited. */
@@ -62,7 +66,10 @@ export class Relocator {
     return moved;
   }
 
-  /** Like `move`, for the block that a word of `holder` refers to. Returns 0 if `holder` is 0. */
+  /**
+   * Like `move`, for the block whose reference is stored at index `word` of the block `holder`.
+   * Updates the stored reference. Returns 0 if `holder` is 0.
+   */
   moveAt(holder: number, word: number): number {
     if (holder === 0) return 0;
     const ref = this.arena.i32(holder, word);
@@ -71,7 +78,9 @@ export class Relocator {
     return moved;
   }
 
-  /** Locates the block that a word of another located block refers to. */
+  /**
+   * Returns a locator for the block whose reference is stored at index `word` of `holder`'s block.
+   */
   within(holder: Locator, word: number): Locator {
     return () => this.moveAt(holder(), word);
   }

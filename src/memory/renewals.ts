@@ -1,17 +1,19 @@
 /**
- * Returns free pages to the system. Only whole chunks can be released, so a chunk is renewed: its
- * allocated pages are copied to new memory (new-memory.ts). One chunk is renewed at a time.
+ * Returns free pages to the system. The arena's memory can be released only in whole chunks, not in
+ * single pages. A chunk is therefore renewed: its allocated pages are copied to new memory
+ * (new-memory.ts), and its old memory is released. One chunk is renewed at a time.
  *
  * By default the pages are copied in one step of up to 6 ms, so a chunk that is too full is
- * skipped. With `isIncremental` they are copied in slices. A write barrier then marks the pages
- * that must be copied again, which slows every write slightly during the renewal.
+ * skipped. With `isIncremental` they are copied in slices, which are short steps between commands.
+ * A write barrier then marks the pages that must be copied again, which slows every write slightly
+ * during the renewal.
  */
 import type { Arena, WriteBarrier } from './arena.ts';
 import { NewMemory } from './new-memory.ts';
 import { chunkPages, type PageRuns, pageBytes, tablePages } from './page-runs.ts';
 
 const chunkShift = 22;
-/** A chunk is renewed if at least this many of its pages (4 MiB) are free but still resident. */
+/** A chunk is renewed if at least this many of its pages (4 MiB) are idle: free but resident. */
 const idlePagesMin = 1024;
 /**
  * A lower threshold (1 MiB), used if a chunk has at least as many idle pages as allocated pages.
@@ -19,7 +21,10 @@ const idlePagesMin = 1024;
 const idlePagesFew = 256;
 /** Maximum pages to copy in one step: 48 MiB, which takes a few milliseconds. */
 const copiedPagesMax = 12_288;
-/** The limit if the new memory is not pre-faulted: 16 MiB, which takes about as long. */
+/**
+ * Maximum pages to copy in one step if the new memory is not pre-faulted. These 16 MiB take about
+ * as long as 48 MiB of pre-faulted memory.
+ */
 const copiedAtOnceMax = 4096;
 /** Maximum pages pre-faulted per slice; this takes 0.2 to 10 ms. */
 const slicePages = 512;
@@ -41,7 +46,7 @@ export class Renewals {
   readonly #removeChunk: (chunk: number) => void;
   #current: Renewal | undefined;
 
-  /** `runs` is the allocator's own list, by chunk number. */
+  /** `runs` is the allocator's own array of each chunk's page allocation state, by chunk number. */
   constructor(
     arena: Arena,
     runs: readonly (PageRuns | undefined)[],
@@ -74,7 +79,8 @@ export class Renewals {
 
   /**
    * Starts to renew a chunk that has used little of its memory since the last call. An empty chunk
-   * is released instead. With `isBusy`, only chunks that need little copying qualify.
+   * is released instead. If the server is busy (`isBusy`), only chunks that need little copying
+   * qualify.
    */
   beginIdle(isBusy: boolean): void {
     const pagesMax = isBusy ? copiedAtOnceMax : copiedPagesMax;
@@ -136,8 +142,9 @@ export class Renewals {
   }
 
   /**
-   * Called when pages are allocated. They count as touched from then on, so an incremental renewal
-   * marks them as dirty, which makes it touch them in the new memory too.
+   * Called when pages are allocated. The allocator counts them as resident from then on. An
+   * incremental renewal therefore marks them as dirty, so that they are copied and become resident
+   * in the new memory too.
    */
   taken(chunk: number, page: number, pages: number): void {
     const renewal = this.#current;
@@ -158,7 +165,7 @@ export class Renewals {
   }
 }
 
-/** Reports writes to the chunk to its new memory. */
+/** A write barrier that marks each modified page of the chunk as dirty, to be copied again. */
 class ChunkWatch implements WriteBarrier {
   readonly #arena: Arena;
   readonly #chunk: number;

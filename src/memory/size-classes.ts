@@ -3,7 +3,8 @@
  * KiB, and 8 steps per doubling up to 32 KiB. Rounding wastes at most one step, which is 3% for
  * blocks of up to 8 KiB. Structures that grow gradually use coarser steps (structures/block.ts).
  *
- * Odd multiples of 8 are allocated in fine chunks (arena.ts).
+ * A block whose size is an odd multiple of 8 is allocated in a fine chunk. That is a part of the
+ * arena that is addressed in 8-byte units instead of the usual 16-byte units (arena.ts).
  */
 
 import { pageBytes } from './page-runs.ts';
@@ -39,12 +40,12 @@ function classesBy(unit: number): Uint8Array {
 const byUnits = classesBy(unitBytes);
 const byUsualUnits = classesBy(usualUnitBytes);
 
-/** The smallest class whose blocks hold `bytes`, which is at most `smallBlockBytesMax`. */
+/** Returns the smallest class that fits `bytes`. `bytes` must not exceed `smallBlockBytesMax`. */
 export function classFor(bytes: number): number {
   return byUnits[(bytes + 7) >>> 3];
 }
 
-/** Like `classFor`, for use when no fine chunk has room. */
+/** Like `classFor`, but only for multiples of 16. Used when no fine chunk has room. */
 export function usualClassFor(bytes: number): number {
   return byUsualUnits[(bytes + 15) >>> 4];
 }
@@ -60,9 +61,9 @@ export function isFineClass(sizeClass: number): boolean {
 }
 
 /**
- * Returns the number of pages in a slab. Slabs for growing structures are created and freed often,
- * so they have only two lengths, which avoids gaps between them. Other sizes get the length that
- * wastes the least space.
+ * Returns the number of pages in a slab for blocks of this size. Slabs for the sizes that growing
+ * structures use are created and freed often. They have only two possible lengths, which avoids
+ * gaps between them. Slabs for other sizes get the length that wastes the least space.
  */
 export function slabPagesFor(bytes: number): number {
   const isSmall = bytes <= slabPagesSmallBlockMax;

@@ -1,6 +1,7 @@
 /**
- * A `View` of a snapshot. Structures read its blocks, as of the start of the snapshot, in the same
- * way as they read the live arena.
+ * A `View` of a snapshot. Data structures read blocks through it in the same way as they read the
+ * live arena, but see the blocks as of the start of the snapshot. The view caches copies of
+ * recently used blocks in buffers called slots.
  *
  *   prepare(refs) ──▶ copies a batch of blocks ┐
  *   bytes(ref)    ──▶ copies the whole block ──┴─▶ into a slot, which serves later reads
@@ -10,7 +11,7 @@
  *     have been requested since that block was last used.
  * (2) The size of a block comes from its chunk's page table (allocator.ts), which is part of the
  *     snapshot.
- * (3) The memory for a block above `keptBytesMax` is held only while the block is in its slot.
+ * (3) The buffer for a block larger than `keptBytesMax` is released when the block leaves its slot.
  */
 import { assert } from '../base/assert.ts';
 import { chunkPages, pageBytes, pageOf, tablePages } from './page-runs.ts';
@@ -26,8 +27,8 @@ const chunkUnitMask = 0x3fffff;
  */
 export const slotCount = 16;
 /**
- * Limits on the number and size of prepared blocks. Each block passed to `prepare` counts twice:
- * once for itself and once for the block that it links to.
+ * Limits on the number and size of the blocks that `prepare` copies in advance. Each block passed
+ * to `prepare` counts twice: once for itself and once for the block that it links to.
  */
 const preparedMax = 64;
 const preparedBytesMax = 1024;
@@ -63,8 +64,9 @@ export class SnapshotView implements View {
   readonly #tables: Int32Array[] = [];
   readonly #slots = Array.from({ length: slotCount + 1 }, () => new Slot());
   /**
-   * Prepared blocks. Those from `#nextPrepared` on have not been requested yet; reference 0 marks
-   * an empty entry. Each block is followed by the block it links to.
+   * The blocks that `prepare` has copied in advance. The entries from index `#nextPrepared` on have
+   * not been requested yet. Reference 0 marks an empty entry. Each block is followed by the block
+   * it links to.
    */
   readonly #prepared = Array.from({ length: preparedMax }, () => new Slot());
   readonly #preparedRefs = new Int32Array(preparedMax);
@@ -121,7 +123,9 @@ export class SnapshotView implements View {
     this.#nextPrepared = first;
   }
 
-  /** Copies every second prepared block, starting at `first`. Drops those that are too large. */
+  /**
+   * Copies the blocks of entries `first`, `first + 2` and so on. Drops blocks that are too large.
+   */
   #copyPrepared(first: number): void {
     const pages = this.#pages;
     const sizes = this.#preparedSizes;
@@ -153,8 +157,8 @@ export class SnapshotView implements View {
   sizeOf(ref: number): number {
     const chunk = ref >>> chunkShift;
     const page = pageOf(ref) & (chunkPages - 1);
-    // A paged chunk starts with its page table, so a block that starts within those first pages
-    // must be in a dedicated chunk.
+    // An ordinary chunk starts with its page table. A block that starts within those first pages
+    // must therefore be a very large block that has a chunk to itself.
     if (page < tablePages) {
       return this.#pages.chunkBytes(chunk) - ((ref & chunkUnitMask) << 4);
     }
@@ -165,8 +169,8 @@ export class SnapshotView implements View {
   }
 
   /**
-   * Copies bytes [at, at + length) of the block to target[to, to + length): for blocks that are too
-   * large to be held whole.
+   * Copies bytes [at, at + length) of the block to target[to, to + length). Use this for blocks
+   * that are too large to be copied whole into a slot.
    */
   read(ref: number, at: number, length: number, target: Uint8Array, to: number): void {
     this.#pages.read(ref, at, length, target, to);

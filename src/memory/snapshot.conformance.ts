@@ -1,6 +1,6 @@
 /**
- * Conformance test for implementations of threads: another thread must be able to read a snapshot
- * while this one writes, frees and allocates.
+ * Conformance test for implementations of `Threads`: a second thread must be able to read a
+ * snapshot while the test's own thread writes, frees and allocates blocks.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,10 +1,10 @@
 /**
- * A pool of chunks from closed arenas, for reuse by new arenas in the same process. The first write
- * to a page causes a page fault that takes longer than copying the page: 0.3 µs, or 10 µs on a
- * virtual machine. Reused pages avoid this cost.
+ * A pool of memory chunks from closed arenas, for reuse by new arenas in the same process. The
+ * first write to a page causes a page fault, which takes 0.3 µs, or 10 µs on a virtual machine.
+ * That is longer than copying the page. Reused pages avoid this cost.
  *
  * (1) The pool is the only owner of the chunks given to it.
- * (2) At most `bytesMax` bytes of touched pages are kept.
+ * (2) The pool holds at most `bytesMax` bytes of touched (resident) pages.
  */
 import { kernelMemoryOf } from './kernel-memory.ts';
 import { pageBytes, type SpareChunk, tablePages } from './page-runs.ts';
@@ -23,8 +23,9 @@ export class SpareChunks {
   }
 
   /**
-   * Removes and returns the chunk with the most touched pages. It is a kernel chunk
-   * (kernel-memory.ts) if and only if `isForKernels` is true.
+   * Removes and returns the chunk with the most touched pages. With `isForKernels`, only chunks
+   * that WebAssembly code can read in place (kernel-memory.ts) are considered. Without it, only the
+   * other chunks are considered.
    */
   take(isForKernels = false): SpareChunk | undefined {
     const index = this.#chunks.findLastIndex(

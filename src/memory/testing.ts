@@ -21,7 +21,10 @@ const red = 0xfd;
 const linkBytes = 4;
 const chunkShift = 22;
 
-/** Blocks with the same `size` and `phase` (offset modulo size) are identical or disjoint. */
+/**
+ * The block layout of a page. Two blocks with the same `size` and `phase` (offset modulo size) are
+ * either identical or disjoint.
+ */
 interface PageUse {
   readonly size: number;
   readonly phase: number;
@@ -32,7 +35,7 @@ export class PoisonedArena extends Arena {
   readonly #live = new Set<number>();
   /** The logical time at which each block was last freed, and its size at that time. */
   readonly #freed = new Map<number, { readonly size: number; readonly at: number }>();
-  /** The block layout of each page, and the time at which it took effect. */
+  /** The block layout of each page, and the logical time at which that layout took effect. */
   readonly #pages = new Map<number, PageUse>();
   #time = 0;
   /** Disables range checks while the allocator accesses page tables and free lists. */
@@ -94,7 +97,9 @@ export class PoisonedArena extends Arena {
     super.removeChunk(chunk, touched);
   }
 
-  /** Freed blocks of the chunk lose their fill pattern, so they can no longer be checked. */
+  /**
+   * When a chunk is replaced or removed, its freed blocks lose their fill and cannot be checked.
+   */
   #forgetFreed(chunk: number): void {
     for (const ref of this.#freed.keys()) {
       if (ref >>> chunkShift === chunk) this.#freed.delete(ref);

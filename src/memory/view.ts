@@ -1,10 +1,10 @@
 /**
- * The interface through which structures read blocks. The live arena and snapshots both implement
- * it, so code that takes a `View` works on either.
+ * The interface through which data structures read blocks of memory. The live arena and snapshots
+ * both implement it, so code that takes a `View` works on either.
  *
  * A reference (`…Ref`) identifies a block. It is a signed 32-bit number (arena.ts), with 0 for
- * none. Byte i of the block is `bytes(ref)[base(ref) + i]`. Both results are valid until the next
- * call that may allocate, free or write.
+ * none. Byte i of the block is `bytes(ref)[base(ref) + i]`. The results of `bytes` and `base` are
+ * valid until the next call that may allocate, free or write.
  */
 export interface View {
   /** The array that holds the block. */
@@ -15,13 +15,13 @@ export interface View {
   /** The little-endian 32-bit word at byte `4 * word` of the block. */
   i32(ref: number, word: number): number;
   /**
-   * Prefetches the first `count` blocks of `refs` (at most 32) and, for each of them, the block
-   * that it links to. The caller will read them next, in this order.
+   * Prefetches the first `count` blocks of `refs` (at most 32), which the caller will read next, in
+   * this order. For each of them, also prefetches the linked block that `leadsTo` returns.
    */
   prepare(refs: Int32Array, count: number, leadsTo: Lead | undefined): void;
   /** The double at byte `8 * index` of the block. */
   f64(ref: number, index: number): number;
 }
 
-/** Returns the block that `ref` links to, or 0. It may read only the block `ref`. */
+/** Returns the block that `ref` links to, or 0. It must not read any block other than `ref`. */
 export type Lead = (view: View, ref: number) => number;

@@ -1,6 +1,9 @@
 /** Growing and copying the arrays in which the allocator describes its slabs. */
 
-/** Copies the first `count` values of `source`, reusing `target` if it has the same length. */
+/**
+ * Returns a copy of the first `count` values of `source`, in an array as long as `source`. Reuses
+ * `target` if it has that length.
+ */
 export function copied(
   source: Int32Array<ArrayBuffer>,
   target: Int32Array<ArrayBuffer>,

@@ -64,7 +64,7 @@ export const nodeEncryption: Encryption = {
   },
 };
 
-/** Identity types that are skipped. A file shared with other programs may contain them. */
+/** Identity types that are skipped. An identity file shared with other programs may have them. */
 const unsupportedIdentity = /^AGE-(?:SECRET-KEY-PQ-1|PLUGIN-)/i;
 
 function invalidRecipient(recipient: string): Failure {

@@ -1,7 +1,9 @@
 /**
  * Loads a built-in module on first use, so that servers that never need it start faster.
- * `process.getBuiltinModule` exists only from Node 20.16 and 22.3, and `import()` is asynchronous
- * and not available in every test runner.
+ *
+ * `process.getBuiltinModule` exists only from Node 20.16 and 22.3, so older versions use
+ * `createRequire`. `import()` is not used, because it is asynchronous and some test runners lack
+ * it.
  */
 import { createRequire } from 'node:module';
 

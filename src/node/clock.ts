@@ -3,14 +3,18 @@ import { type Clock, delayMsMax } from '../platform/clock.ts';
 import { clearTimeout, dateNow, monotonicMs, SystemDate, setTimeout } from './timers.ts';
 import { Turn } from './turn.ts';
 
-/** `turn` is shared with the network. With `keepsProcess`, timers keep the process alive. */
+/**
+ * `turn` runs the `soon` callbacks at the end of each event loop iteration, and is shared with the
+ * network. With `keepsProcess`, timers keep the process alive.
+ */
 export function nodeClock(turn = new Turn(), keepsProcess = true): Clock {
   return {
     nowMs: dateNow,
     monotonicUs: () => Math.floor(monotonicMs() * 1000),
     utcOffsetMs: (atMs) => -new SystemDate(atMs).getTimezoneOffset() * 60_000,
     after(delayMs, run) {
-      // Node's timers can fire up to 1 ms early, and fire at once if the delay exceeds the limit.
+      // Node's timers can fire up to 1 ms early, and fire at once if the delay exceeds
+      // `delayMsMax`.
       const timer = setTimeout(run, Math.min(delayMs + 1, delayMsMax));
       if (!keepsProcess) timer.unref();
       return { cancel: () => clearTimeout(timer) };

@@ -8,7 +8,10 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-/** Sizes are in bytes of bytecode. The frequency is calls per call of the enclosing function. */
+/**
+ * Sizes are in bytes of bytecode. The frequency is how often a call site runs, per call of the
+ * function that contains it.
+ */
 const flags = [
   '--max-inlined-bytecode-size=600',
   '--max-inlined-bytecode-size-cumulative=2500',
@@ -17,7 +20,7 @@ const flags = [
   '--min-inlining-frequency=0.05',
 ];
 
-/** Must be called first at start-up. V8 warns about an unknown flag and ignores it. */
+/** Must be called at start-up, before the server runs. V8 warns about and ignores unknown flags. */
 export function inlineMore(): void {
   for (const flag of flags) setFlagsFromString(flag);
 }

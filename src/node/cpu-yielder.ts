@@ -1,14 +1,15 @@
 /**
  * Makes a background thread yield to command processing on machines with few CPUs.
  *
- * On Linux the thread runs at a low priority. With two CPUs that is not enough: when a client wakes
- * the server, the kernel moves the server to the client's CPU. The two then share that CPU while
- * the background thread has the other one.
+ * On Linux the background thread runs at a low priority. With two CPUs that is not enough: when a
+ * local client wakes the server, the kernel moves the server to the client's CPU. The server and
+ * the client then share one CPU, while the background thread has the second CPU to itself.
  *
  * When a CPU becomes idle, even briefly, the kernel gives it a task that is waiting for another
  * CPU. The background thread therefore sleeps briefly between steps while the rest of the process
- * is busy, which lets the server or the client move to its CPU. A fully loaded server then keeps
- * 90% of its throughput instead of 67%, but the background job takes twice as long.
+ * is busy. This lets the server or the client move to the background thread's CPU. A fully loaded
+ * server then keeps 90% of its throughput instead of 67%, but the background job takes twice as
+ * long.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, setPriority } from 'node:os';
@@ -16,12 +17,12 @@ import { Failure } from '../platform/failure.ts';
 import { attempt, attemptVoid } from './failures.ts';
 
 const niceness = 10;
-/** With more CPUs, the client, server and background thread each have their own. */
+/** With more CPUs than this, the client, the server and the background thread each have a CPU. */
 const cpusMax = 2;
 /** The rest of the process is busy when it runs for more than this share of the time. */
 const busyShare = 0.5;
 const measuredMs = 50;
-/** The actual sleep is about 70 µs. */
+/** The requested length of a sleep. The actual sleep lasts about 70 µs. */
 const shortUs = 20;
 
 /** Cumulative CPU time in milliseconds. */
@@ -59,11 +60,14 @@ export class CpuYielder {
 export function lowerThreadPriority(): void {
   // On other systems this would affect the whole process.
   if (process.platform !== 'linux') return;
-  // Ignore the error if the system does not permit it.
+  // If the system does not permit the change, the error is ignored.
   attemptVoid(() => setPriority(0, niceness));
 }
 
-/** Returns a throttle for the calling thread, or undefined if a low priority is sufficient. */
+/**
+ * Returns a throttle for the calling thread, or undefined if it needs none. `isAwaited` means that
+ * the server is busy processing this job's own reports, so the job is not throttled.
+ */
 export function cpuYielder(isAwaited: boolean): CpuYielder | undefined {
   if (process.platform !== 'linux') return undefined;
   if (isAwaited || availableParallelism() > cpusMax) return undefined;

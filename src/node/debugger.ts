@@ -1,7 +1,7 @@
 /**
- * Node opens its debugger port on SIGUSR1, which log rotation scripts often send. Any local user
- * could then run code in the process. Installing a handler for the signal prevents this; `node
- * --inspect` still works.
+ * Keeps SIGUSR1 from opening Node's debugger port. Log rotation scripts often send that signal, and
+ * any local user could run code in the process through the open port. Installing a handler for the
+ * signal prevents this. `node --inspect` still works.
  */
 export function disableInspectorSignal(): void {
   process.on('SIGUSR1', () => {});

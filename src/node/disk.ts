@@ -108,8 +108,8 @@ function statOf(stats: fs.Stats): FileStat {
 }
 
 /**
- * Errors from shared file systems and Windows, which cannot open or sync a directory. They are
- * ignored, as in Redis.
+ * The errors with which Windows and shared file systems refuse to open or sync a directory. These
+ * errors are ignored, as in Redis.
  */
 const unsyncable: ReadonlySet<string> = new Set(['EBADF', 'EINVAL', 'EISDIR', 'EPERM']);
 

@@ -5,7 +5,9 @@
 import { getSystemErrorMap } from 'node:util';
 import { Failure, failureTexts } from '../platform/failure.ts';
 
-/** libuv's error numbers are negated errno values; its messages are libc's in lower case. */
+/**
+ * Error texts by code. libuv's messages are the C library's, but start with a lower-case letter.
+ */
 const textByCode = new Map<string, string>([
   ...Object.entries(failureTexts),
   // Node's own codes for resolver errors.
@@ -24,7 +26,7 @@ export function failureOf(error: unknown): Failure {
   return new Failure(name, textByCode.get(name) ?? String(message ?? error));
 }
 
-/** `number` is negative, as libuv returns it. */
+/** `number` is a negated errno value, as libuv returns it. */
 export function failureOfNumber(number: number): Failure {
   const code = codeByNumber.get(number) ?? 'EUNKNOWN';
   return new Failure(code, textByCode.get(code) ?? `error ${number}`);

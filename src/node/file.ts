@@ -1,6 +1,6 @@
 /**
- * An open file. Asynchronous calls are queued, because `File` guarantees their order and libuv's
- * thread pool would run them concurrently.
+ * An open file. Asynchronous calls are queued, because the `File` interface guarantees that they
+ * run in order, whereas libuv's thread pool would run them concurrently.
  */
 import * as fs from 'node:fs';
 import type { File } from '../platform/disk.ts';

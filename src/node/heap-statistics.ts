@@ -4,7 +4,10 @@ import { resourceLimits } from 'node:worker_threads';
 import { monotonicMs } from './timers.ts';
 
 const mebibyte = 1024 * 1024;
-/** Bun walks the whole heap for its statistics, which takes milliseconds. It has no hard limit. */
+/**
+ * How long the statistics are cached. Bun walks the whole heap to compute them, which takes
+ * milliseconds. Bun's heap has no hard limit, so slightly stale values are safe.
+ */
 const cachedMs = process.versions.bun === undefined ? 0 : 100;
 
 let cached: HeapInfo | undefined;
@@ -19,14 +22,15 @@ export function heapStatistics(): HeapInfo {
   return cached;
 }
 
-/** To be called after a garbage collection. */
+/** Discards the cached statistics. Call this after a garbage collection. */
 export function forgetHeapStatistics(): void {
   cached = undefined;
 }
 
 /**
- * Returns the configured size of the old generation, or infinity. V8's `heap_size_limit` also
- * includes the young generation (192 MB on Node 24), which cannot hold long-lived objects.
+ * Returns the configured size of the old generation, or infinity if none is configured. V8's
+ * `heap_size_limit` is too high for this purpose: it includes the young generation (192 MB on Node
+ * 24), which cannot hold long-lived objects.
  */
 export function oldGenerationBytesMax(): number {
   const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');

@@ -9,14 +9,14 @@ import { type Done, Failure } from '../platform/failure.ts';
 const pauseMs = 10;
 const timeoutMs = 10_000;
 /**
- * Synchronous retries block the server. That is better than a failed save, after which the server
- * would refuse writes.
+ * The timeout for synchronous retries, which block the server. Blocking is better than a failed
+ * save, after which the server would refuse writes.
  */
 const syncTimeoutMs = 3000;
 
 export interface HeldFiles {
   readonly opening: Retries;
-  /** For renaming onto a file and for removing one. */
+  /** Retries for removing a file, or for replacing it by a rename. */
   readonly replacing: Retries;
 }
 

@@ -1,4 +1,4 @@
-/** Implements `Host`: the process and the machine, using Node's APIs and /proc. */
+/** Implements `Host`, the interface to the process and the machine, with Node's APIs and /proc. */
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import {
@@ -92,7 +92,10 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
   };
 }
 
-/** Cached, because it never changes and a test may start hundreds of servers in one process. */
+/**
+ * Facts about the process and the machine. They are cached, because they never change and a test
+ * may start hundreds of servers in one process.
+ */
 const identity = once(() => {
   return {
     pid: process.pid,
@@ -149,8 +152,8 @@ function runnable(words: readonly string[]): readonly string[] {
 
 function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void): RunningProgram {
   const [path, ...args] = runnable(words);
-  // `spawn` throws some errors instead of emitting them. For example, it throws for a Windows batch
-  // file, whose arguments could inject commands.
+  // `spawn` throws some errors instead of emitting them. For example, it refuses to run a Windows
+  // batch file, because the arguments could inject commands.
   const child = attempt(() => spawn(unicodeText(path), args.map(unicodeText), { stdio: 'ignore' }));
   if (child instanceof Failure) {
     setImmediate(() => ended(child));
@@ -166,7 +169,7 @@ function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void):
 function daemonizer(directory: string): Host['daemonize'] {
   return (input, done) => {
     const [, name, ...args] = process.argv;
-    // The standalone executable selects its program by argv[0].
+    // The standalone executable contains several programs, and argv[0] selects which one runs.
     const [words, asName] = isStandaloneExecutable()
       ? [args, { argv0: name }]
       : [[...process.execArgv, name, ...args], {}];
@@ -206,19 +209,19 @@ const steppedMs = 1000;
 let isStepping = false;
 
 /**
- * Triggers an incremental garbage collection by allocating a buffer that is never written and so
- * uses no memory. On a busy server with a 26 MB heap, the longest pause is 7 ms, compared with 23
- * ms for a full collection.
+ * Triggers an incremental garbage collection by allocating a large buffer. The buffer is never
+ * written, so it uses no physical memory. On a busy server with a 26 MB heap, the longest pause is
+ * 7 ms, compared with 23 ms for a full collection.
  */
 function releaseMemorySoon(): void {
   if (isStepping) return;
   isStepping = true;
   const mark = new WeakRef({});
-  // The target of a WeakRef cannot be collected until the current turn ends.
+  // Allocate later: the target of a new WeakRef survives any collection in the current task.
   setImmediate(() => attemptVoid(() => void new ArrayBuffer(beginningBytes)));
   const timer = setTimeout(() => {
     isStepping = false;
-    // Fall back to a full collection if none has happened.
+    // If `mark` is still alive, no collection has happened, so fall back to a full collection.
     if (mark.deref() !== undefined) releaseMemory();
   }, steppedMs);
   timer.unref();
@@ -237,8 +240,9 @@ function garbageCollector(): () => void {
 }
 
 /**
- * Caches the result of `read`, by default for 100 ms. Reading /proc takes as long as the rest of
- * INFO, which Sentinels and monitoring tools call often. redis-server samples at the same rate.
+ * Caches the result of `read`, by default for 100 ms, which is also redis-server's sampling
+ * interval. Sentinels and monitoring tools call INFO often, and reading /proc takes as long as all
+ * the rest of that command.
  */
 function recent<T>(read: () => T, forMs = recentMs): () => T {
   let known = { atMs: Number.NEGATIVE_INFINITY, value: undefined as T };
@@ -299,7 +303,7 @@ const openFilesMax = recent(() => {
   return found === null ? undefined : Number(found[1]);
 }, limitsMs);
 
-/** `ulimit -v`. Only Linux reports it. */
+/** Returns the address space limit (`ulimit -v`), or infinity. Only Linux reports the limit. */
 function addressSpaceBytesMax(): number {
   const found = /^Max address space\s+(\d+)/m.exec(textOf('/proc/self/limits') ?? '');
   return found === null ? Number.POSITIVE_INFINITY : Number(found[1]);

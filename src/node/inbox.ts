@@ -1,10 +1,10 @@
-/** One static receive buffer, which all connections of a network read into in turn. */
+/** The inbox: a single receive buffer that all connections of a thread read into, one at a time. */
 import type { ConnectionHandler } from '../platform/network.ts';
 import { ReadWindow } from './network/read-window.ts';
 
 /**
- * The size does not affect short requests. Pipelines of 100 KB cost 20% less with 128 KiB than with
- * 64 KiB, and 256 KiB brings no further gain.
+ * The buffer's size does not affect short requests. Pipelines of 100 KB cost 20% less with a 128
+ * KiB buffer than with 64 KiB, and 256 KiB brings no further gain.
  */
 const bytesMax = 131_072;
 

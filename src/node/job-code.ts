@@ -1,8 +1,8 @@
 /**
- * Locates the code of worker threads, in files next to this one.
+ * Locates the code that worker threads run, by paths relative to this file.
  *
- * A bundle has no such files, so `scripts/bundle.ts` replaces this module with versions that have
- * the same exports and embed the code.
+ * A bundle has no separate files for that code. `scripts/bundle.ts` therefore replaces this module
+ * with versions that have the same exports and embed the code.
  */
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 

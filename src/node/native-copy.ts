@@ -1,6 +1,6 @@
 /**
- * Gives `base/shared-copy.ts` the C library's `memcpy`, through methods of `Buffer`. It copies
- * shared memory 2 to 3 times as fast as V8 does, and at any alignment (bench/shared-copy.ts).
+ * Lets `base/shared-copy.ts` use the C library's `memcpy`, through methods of `Buffer`. `memcpy`
+ * copies shared memory 2 to 3 times as fast as V8 does, at any alignment (bench/shared-copy.ts).
  */
 import { Buffer } from 'node:buffer';
 import { useNativeCopy } from '../base/shared-copy.ts';

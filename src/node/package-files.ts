@@ -10,7 +10,7 @@ import type { PackageFiles } from '../platform/package-files.ts';
 import { assetOf } from './standalone-executable.ts';
 import { setImmediate } from './timers.ts';
 
-/** The directory of `main.cjs`. Undefined when the unbundled sources run. */
+/** The directory of `main.cjs`. Undefined when Starling runs from its unbundled sources. */
 declare const starlingDirectory: string | undefined;
 /** Returns the gzipped files in base64, keyed by path. */
 declare const starlingFiles: (() => Readonly<Record<string, string>>) | undefined;

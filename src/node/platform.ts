@@ -20,7 +20,10 @@ import { Turn } from './turn.ts';
 import { nodeWeb } from './web.ts';
 import { onWindows, processDirectory, type WorkingDirectory } from './working-directory.ts';
 
-/** Shared by all servers of the process; each read and send completes before the next starts. */
+/**
+ * Node's internal socket API and its buffers. All servers of the process can share them, because
+ * each read or send completes before the next one starts.
+ */
 let internals: SocketInternals | undefined;
 
 /**
@@ -32,8 +35,8 @@ export function nodePlatform(
   keepsProcess = true,
 ): Platform {
   if (internals === undefined) {
-    // Start libuv's thread pool early. If the system permits no threads, the process aborts, and
-    // that should happen before there is data to lose.
+    // Start libuv's thread pool early. If the system permits no threads, starting the pool aborts
+    // the process. That should happen before there is data to lose.
     stat('.', () => {});
     installNativeCopy();
     internals = findSocketInternals();

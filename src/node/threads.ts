@@ -34,7 +34,7 @@ export function nodeThreads(keepsProcess = true): Threads {
       const { port1: outbox, port2: inbox } = new MessageChannel();
       const { isUrgent, module, name } = kind;
       const start: WorkerStart = { module, name, data, inbox, stepsBack: isUrgent !== true };
-      // The system, a container limit or Node's permission model may forbid new threads.
+      // The system, a container limit or Node's permission model can prevent new threads.
       const worker = attempt(() => startWorker({ workerData: start, transferList: [inbox] }));
       if (worker instanceof Failure) {
         outbox.close();

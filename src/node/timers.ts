@@ -3,13 +3,13 @@
  * (Vitest, Jest, Sinon) therefore do not affect the server.
  *
  * (1) `Date` may already be fake, as with Jest's `fakeTimers.enableGlobally`, which applies before
- *     any module loads. The real one is then taken from a new VM context.
+ *     any module loads. In that case the real `Date` is taken from a new VM context.
  */
 import { performance } from 'node:perf_hooks';
 import * as timers from 'node:timers';
 import { runInNewContext } from 'node:vm';
 
-// These are copied to constants, because the bundle would look up an import on every call.
+// These are copied to constants, because bundled code would look up an import on every call.
 export const setTimeout = timers.setTimeout;
 export const clearTimeout = timers.clearTimeout;
 export const setInterval = timers.setInterval;

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import type { TlsIdentity, TlsSettings } from '../platform/network.ts';
 
-/** Returns the path of a file in that directory. */
+/** Returns the path of a file in `test/certificates`. */
 export function certificate(name: string): string {
   return fileURLToPath(new URL(`../../../test/certificates/${name}`, import.meta.url));
 }

@@ -11,7 +11,7 @@ import { nodePlatform } from './platform.ts';
 import { onWindows } from './working-directory.ts';
 
 const timeoutMs = 10_000;
-/** The number of event loop turns before the wait starts to sleep. */
+/** `waitUntil` polls for this many event loop iterations, and then sleeps 1 ms between checks. */
 const eagerTurns = 200;
 
 export function nodeTrial(instead: Partial<Platform>): Trial {

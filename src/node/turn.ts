@@ -1,18 +1,20 @@
 /**
- * The work at the end of an event loop turn, shared by `Clock.soon` and the network.
+ * Runs the work at the end of a turn, which is one iteration of the event loop. `Clock.soon` and
+ * the network share one `Turn` object.
  *
  *     events ──▶ input from I/O threads ──▶ `soon` callbacks ──▶ output to I/O threads
  *
- * (1) `soon` callbacks run in order, after all ready events. Callbacks that are added while they
- *     run wait for the next turn.
+ * (1) `soon` callbacks run in order, after all ready events. A callback that is added by another
+ *     `soon` callback waits for the next turn.
  * (2) If one callback throws, the others still run.
- * (3) Without I/O threads and direct sockets, each callback is a plain `setImmediate`.
+ * (3) Each callback is a plain `setImmediate` if neither I/O threads nor direct sockets (socket I/O
+ *     by direct system calls) are in use.
  */
 import { setImmediate } from './timers.ts';
 
 type Call = () => void;
 
-/** The network's exchange with other threads in each turn. */
+/** The network's hooks for exchanging data with other threads. They are called in each turn. */
 export interface Exchange {
   /** Signals that this thread is running and needs no wake-up. */
   awake(): void;
@@ -26,11 +28,13 @@ const nothing: Call = () => {};
 export class Turn {
   /** Undefined if there are no other threads. */
   exchange: Exchange | undefined;
-  /** Must be set before `runNow` is used. */
+  /** Makes `soon` queue its callbacks even without an `exchange`. Must be set to use `runNow`. */
   queuesCalls = false;
   #waiting: Call[] = [];
   #count = 0;
-  /** The previous turn's array, reused because setting an array's length takes 100 ns. */
+  /**
+   * The previous turn's array. It is reused uncleared, as setting an array's length takes 100 ns.
+   */
   #spare: Call[] = [];
   #isDue = false;
 

@@ -77,7 +77,8 @@ function start(request: WebRequest, done: Done<WebAnswer>): Failure | undefined 
 
 function open(url: URL, options: RequestOptions, end: (failure: Failure) => void): ClientRequest {
   const client = builtin(url.protocol === 'https:' ? 'node:https' : 'node:http');
-  // Node would check the certificate against the Host header, which is wrong for a proxy.
+  // Without `servername`, Node would check the certificate against the Host header. That header
+  // names the wrong host when the connection goes to a proxy.
   const sent = client.request(url, { ...options, servername: sniOf(url), timeout: silenceMsMax });
   sent.on('timeout', () =>
     sent.destroy(Object.assign(new Error('timeout'), { code: 'ETIMEDOUT' })),
@@ -100,7 +101,7 @@ function tlsOver(socket: Duplex, target: URL, ca: string | undefined): Duplex {
   return tls.connect({ socket, host, servername: sniOf(target), ca }).setTimeout(silenceMsMax);
 }
 
-/** Server Name Indication takes host names only. */
+/** Returns the name for Server Name Indication, which is empty if the host is an IP address. */
 function sniOf({ hostname }: URL): string {
   return /^(?:[\d.]+|\[.*\])$/.test(hostname) ? '' : hostname;
 }

@@ -1,7 +1,9 @@
 /**
- * The entry point of a worker thread. It imports the job's module and runs the job step by step,
- * checking for the owner's messages between steps. An I/O thread is not a job: its module exports a
- * function that starts serving and then uses the thread's event loop.
+ * The entry point of a worker thread. It imports the job's module and runs the job step by step.
+ * Between steps it checks for messages from the job's owner, which started the job.
+ *
+ * An I/O thread also starts here, but is not a job. Its module exports a function, which starts to
+ * serve sockets on the thread's event loop.
  */
 import {
   type MessagePort,
@@ -36,7 +38,7 @@ const host: JobHost = {
 async function work(start: WorkerStart): Promise<void> {
   // Lower the priority first, because loading and compiling the job takes about 100 ms.
   if (start.stepsBack === true) lowerThreadPriority();
-  // Only jobs that save or load values need the registered types.
+  // Only jobs that save or load values need the registry of data types.
   if (start.module.startsWith('persistence/')) await import('../types/registry.ts');
   const found = (await importJob(start.module))[start.name];
   if (typeof found === 'function') {

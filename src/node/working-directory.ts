@@ -16,7 +16,7 @@ import { pipeName } from './network/pipe-name.ts';
 export const onWindows = process.platform === 'win32';
 
 export interface WorkingDirectory {
-  /** Its absolute path. */
+  /** The absolute path of the directory. */
   readonly path: string;
   change(path: string): Failure | undefined;
   /** Resolves a path against this directory, for Node's file functions. */
@@ -42,7 +42,7 @@ export function currentDirectory(): string {
   return typeof path === 'string' ? path : '';
 }
 
-/** Returns a private working directory that starts as that of the process. */
+/** Returns a private working directory, which is initially the process's working directory. */
 export function guestDirectory(): WorkingDirectory {
   let directory = processDirectory.path;
   return {
@@ -61,7 +61,7 @@ export function guestDirectory(): WorkingDirectory {
   };
 }
 
-/** The limit of a Unix socket path, excluding the NUL. The system would truncate a longer one. */
+/** The maximum length of a Unix socket path, without the NUL. The system truncates longer paths. */
 const socketPathBytesMax = process.platform === 'linux' ? 107 : 103;
 
 /** Returns a Unix socket's path as the string that Node needs, or a pipe name on Windows. */
@@ -75,7 +75,10 @@ export function socketPath(directory: WorkingDirectory, path: string): string | 
   return new Failure('ENAMETOOLONG', 'File name too long');
 }
 
-/** Longer paths need a prefix on Windows. Node adds it only to strings, not to Buffers. */
+/**
+ * On Windows, a longer path than this needs the namespace prefix. Node adds that prefix to string
+ * paths, but not to Buffers.
+ */
 const plainPathLengthMax = 240;
 
 function bytesOf(path: string): Buffer {
@@ -86,7 +89,10 @@ function bytesOf(path: string): Buffer {
   return Buffer.from(path, 'latin1');
 }
 
-/** `process.chdir` takes only strings, so a non-UTF-8 path is entered through its descriptor. */
+/**
+ * `process.chdir` takes only strings. A directory whose path is not UTF-8 is therefore opened, and
+ * entered through its descriptor in /proc.
+ */
 function changeDirectory(path: string): void {
   if (isUnicode(path)) {
     process.chdir(unicodeText(path));

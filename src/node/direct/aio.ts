@@ -1,7 +1,7 @@
 /**
- * Implements `Batch` with Linux's older asynchronous I/O interface, for systems that forbid
- * io_uring, such as Docker. `io_submit` runs operations on sockets synchronously, and
- * `io_getevents` fetches their results.
+ * Implements `Batch` (many socket operations in one system call) with Linux's older asynchronous
+ * I/O interface. It serves systems that forbid io_uring, such as Docker. `io_submit` runs
+ * operations on sockets synchronously, and `io_getevents` fetches their results.
  */
 import { assert } from '../../base/assert.ts';
 import { Batch, operationsMax } from './batch.ts';
@@ -11,7 +11,7 @@ const numbers =
   process.arch === 'x64'
     ? { setUp: 206n, getEvents: 208n, submit: 209n }
     : { setUp: 0n, getEvents: 4n, submit: 2n };
-/** The sizes of `struct iocb` and `struct io_event`. */
+/** The sizes of `struct iocb` (a control block) and `struct io_event`, in 32-bit words. */
 const blockWords = 16;
 const eventWords = 8;
 
@@ -28,7 +28,7 @@ class AioBatch extends Batch {
   readonly #system: System;
   readonly #context: bigint;
   readonly #blocks: Pinned;
-  /** The address of each block. */
+  /** The array of control block addresses that `io_submit` takes. */
   readonly #list: Pinned;
   readonly #events: Pinned;
 

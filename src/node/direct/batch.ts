@@ -1,8 +1,10 @@
 /**
- * Many socket reads or writes in one system call. `io-ring.ts` and `aio.ts` implement it.
+ * A batch runs many socket reads or writes in one system call. `io-ring.ts` and `aio.ts` contain
+ * the implementations.
  *
- * (1) No operation waits: one that would block fails with EAGAIN. All have therefore completed when
- *     `run` returns, so nothing needs to be cancelled and the kernel never holds on to memory.
+ * (1) No operation waits: an operation that would block fails with EAGAIN. All operations have
+ *     therefore completed when `run` returns. Nothing needs to be cancelled, and the kernel never
+ *     holds on to memory.
  * (2) Operations use only `memory`, which the batch owns.
  */
 import { assert } from '../../base/assert.ts';
@@ -24,7 +26,7 @@ export abstract class Batch {
 
   abstract readonly name: 'io_uring' | 'aio';
 
-  /** Queues an operation on memory[start, end). Its result will be stored at index `place`. */
+  /** Queues an operation on memory[start, end). `run` will store its result in `results[place]`. */
   abstract add(isSend: boolean, fd: number, start: number, end: number, place: number): void;
 
   /** Runs the queued operations. Each result is a number of bytes or a negative error number. */

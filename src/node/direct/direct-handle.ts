@@ -1,13 +1,14 @@
 /**
- * A socket that is read and written by direct system calls. It has the interface of Node's handles,
- * so connections work the same on both.
+ * A socket that is read and written by direct system calls. It has the same interface as a handle,
+ * which is Node's internal object for a socket. Connections can therefore use either kind.
  *
  * If Node opened the socket, Node's handle is kept. That handle does no I/O, but it still owns the
  * descriptor, so Node closes the socket if the thread exits.
  *
  * (1) After `close` or `release`, the descriptor is -1 and no callback is called.
- * (2) Input that was read in a batch just before `readStop` is held. It is delivered after
- *     `readStart`, before the socket is read again.
+ * (2) Ready sockets are read together in a batch, so input may already have been read when
+ *     `readStop` is called. That input is saved in `#held`. It is delivered after `readStart`,
+ *     before the socket is read again.
  */
 import { shortReadBytesMax, type TakeShortRead } from '../../platform/network.ts';
 import { keepAliveProbes, probeSeconds } from '../network/keep-alive.ts';
@@ -21,17 +22,19 @@ import { type System, wouldBlock } from './system.ts';
 const endOfInput = -4095;
 const badDescriptor = -9;
 
-/** Socket options: their level and name. */
+/** Socket options, each as the level and the option name for `setsockopt`. */
 const keepAlive = [1, 9] as const;
 const keepAliveIdle = [6, 4] as const;
 const keepAliveInterval = [6, 5] as const;
 const keepAliveCount = [6, 6] as const;
 
-/** What is known of a socket that was accepted directly. */
+/** The state of a socket that was accepted by a direct system call and has no Node handle. */
 interface Arrival {
   readonly listener?: DirectListener;
   readonly peer: HandleAddress;
-  /** The socket's keepalive time, or 0 if it is off or -1 if it is unknown. */
+  /**
+   * The socket's keepalive time. 0 means that keepalive is off, and -1 that the time is unknown.
+   */
   keepAliveSeconds: number;
 }
 
@@ -47,7 +50,8 @@ export class DirectHandle implements Handle {
   fd: number;
   interest = 0;
   /**
-   * True if the last read was long. The next read is then not batched, as its slot would be small.
+   * True if the last read returned about 4 KiB or more. The next read is then not batched, because
+   * a batch has only a small buffer for each socket.
    */
   readsLong = false;
   take: TakeShortRead | undefined = undefined;
@@ -102,14 +106,14 @@ export class DirectHandle implements Handle {
   read(filled: number): void {
     const { inbox, system } = this.#sockets;
     const result = system.read(this.fd, inbox, filled, this.windowBytes);
-    // An end of input after `filled` bytes is ignored here, because the next read reports it again.
+    // If `filled` > 0, an end of input or an error is ignored. The next read reports the end.
     const length = filled > 0 ? filled + Math.max(result, 0) : result;
     this.readsLong = length >= shortReadBytesMax - 1;
     if (length > 0) this.#deliver(length);
     else if (length !== wouldBlock) this.#report(length === 0 ? endOfInput : length);
   }
 
-  /** Handles the result of a batched read, whose slot holds up to `shortReadBytesMax` - 1 bytes. */
+  /** Handles the result of a batched read, which returns at most `shortReadBytesMax` - 1 bytes. */
   wasRead(bytes: Uint8Array, start: number, result: number): void {
     const { take } = this;
     const end = start + result;
@@ -151,8 +155,8 @@ export class DirectHandle implements Handle {
     if (this.fd < 0) return;
     this.#isReading = false;
     this.owner.read(error);
-    // Update the watched events, unless the owner has closed the connection instead of keeping it
-    // half-open.
+    // If the owner has kept the connection half-open, update the watched events. If it has closed
+    // the connection, `interest` is already 0.
     if (this.interest !== 0) this.#watch();
   }
 
@@ -179,7 +183,7 @@ export class DirectHandle implements Handle {
     return this.#watch();
   }
 
-  /** Called when the socket has room again. */
+  /** Writes the queued output. Called when the socket is writable again. */
   writePending(): void {
     const pending = this.#pending ?? [];
     let done = 0;
@@ -204,7 +208,9 @@ export class DirectHandle implements Handle {
 
   // Options and addresses.
 
-  /** An accepted socket inherits the option from its listener. */
+  /**
+   * A directly accepted socket needs no call, because it inherits TCP_NODELAY from its listener.
+   */
   setNoDelay(isOn: boolean): number {
     return this.#nodeHandle?.setNoDelay?.(isOn) ?? 0;
   }
@@ -234,11 +240,14 @@ export class DirectHandle implements Handle {
   // Ending.
 
   /**
-   * Does nothing: a network whose sockets must not keep the process alive has no direct sockets.
+   * Does nothing. Direct sockets are used only when sockets are meant to keep the process alive.
    */
   unref(): void {}
 
-  /** Returns Node's handle for the socket, or undefined if input would be lost. */
+  /**
+   * Stops direct I/O and returns Node's handle for the socket. Returns undefined instead if input
+   * that has already been read would be lost.
+   */
   release(): Handle | undefined {
     if (this.#held !== undefined || this.#sockets.hasReadAhead(this)) return undefined;
     const handle = this.#nodeHandle ?? this.#sockets.nodeHandleOf(this.fd);

@@ -1,8 +1,9 @@
 /**
- * Accepts TCP connections by direct system calls, without creating Node's handles.
+ * Accepts TCP connections by direct system calls, without creating Node's internal socket objects
+ * (handles).
  *
- * An accepted socket inherits the listener's options, so they are set on the listener where
- * possible. That saves five calls per connection.
+ * An accepted socket inherits the listener's options, so options are set on the listener where
+ * possible. That saves five system calls per connection.
  */
 import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -14,7 +15,10 @@ import type { DirectSockets } from './direct-sockets.ts';
 import { readable } from './poller.ts';
 import { wouldBlock } from './system.ts';
 
-/** Keeps a burst of new clients from delaying the others by more than a few milliseconds. */
+/**
+ * The most connections accepted per poll. It keeps a burst of new clients from delaying connected
+ * clients by more than a few milliseconds.
+ */
 const acceptsMax = 64;
 const noDelay = [6, 1] as const;
 const { ECONNABORTED, EMFILE, ENFILE } = constants.errno;
@@ -22,7 +26,7 @@ const { ECONNABORTED, EMFILE, ENFILE } = constants.errno;
 type Accepted = (result: Handle | number) => void;
 
 /**
- * A spare descriptor. If the process runs out of descriptors, this one is closed so that waiting
+ * A spare descriptor. If the process runs out of descriptors, the spare is closed so that waiting
  * clients can be accepted and then disconnected.
  */
 let spare: number | Failure | undefined;
@@ -54,7 +58,9 @@ export class DirectListener {
   interest = 0;
   readonly #sockets: DirectSockets;
   readonly #accepted: Accepted;
-  /** The keepalive time of the listener, or 0 if it is off or -1 if setting it failed. */
+  /**
+   * The listener's keepalive time. 0 means that keepalive is off, and -1 that setting it failed.
+   */
   #keepAliveSeconds = 0;
   /** False while the accept queue may hold sockets that inherited an earlier keepalive time. */
   #isSettled = true;
@@ -97,7 +103,7 @@ export class DirectListener {
     else this.#accepted(error);
   }
 
-  /** Makes later sockets inherit this keepalive time. */
+  /** Sets the keepalive time on the listener, so that sockets accepted later inherit it. */
   expectKeepAlive(seconds: number): void {
     if (seconds === this.#keepAliveSeconds || this.fd < 0) return;
     const isSet = setKeepAlive(this.#sockets.system, this.fd, seconds) === 0;

@@ -1,13 +1,15 @@
 /**
  * Serves the sockets of one thread by direct system calls (docs/decisions/direct-sockets.md).
  *
- *     epoll_wait ──▶ read all ready sockets ──▶ run the turn ──▶ send all replies
+ *     epoll_wait ──▶ read all ready sockets ──▶ process the input ──▶ send all replies
  *
- * The reads form one batch and the sends another. A long read or write makes its own system call,
- * because batching it would save less time than the extra copy takes.
+ * All reads are made in one system call, called a batch, and all sends in a second batch. A long
+ * read or write makes its own system call, because batching it would save less time than the extra
+ * copy takes.
  *
- * (1) The batch's memory holds one slot for each read, followed by a staging area for sends. The
- *     two are separate because a send can happen while the slots still hold undelivered input.
+ * (1) The batch's memory holds one small buffer (a slot) for each read, followed by a staging area
+ *     for sends. The slots and the staging area are separate because a send can happen while the
+ *     slots still hold undelivered input.
  * (2) After `stayMs`, control returns to the event loop, even if more sockets are ready.
  */
 import { shortReadBytesMax } from '../../platform/network.ts';
@@ -64,7 +66,9 @@ export class DirectSockets {
     return this.#batch.name;
   }
 
-  /** Takes over a handle's I/O. The handle must not be reading or writing at the time. */
+  /**
+   * Takes over the I/O of Node's handle for a socket. The handle must not be reading or writing.
+   */
   adopt(handle: Handle): Handle {
     const { fd = -1 } = handle;
     return handle instanceof DirectHandle || fd < 0 ? handle : new DirectHandle(this, fd, handle);
@@ -88,8 +92,8 @@ export class DirectSockets {
 
   #serve(): void {
     const untilMs = monotonicMs() + stayMs;
-    // After a turn with several clients, more are likely to be ready. Polling again at once saves
-    // an iteration of the event loop.
+    // If a poll found several ready sockets, more are likely to be ready by now. Polling again at
+    // once saves an iteration of the event loop.
     for (let isBusy = true; isBusy; isBusy &&= monotonicMs() < untilMs) {
       const count = this.poller.poll(this.#ready);
       if (count === 0) return;
@@ -108,7 +112,7 @@ export class DirectSockets {
     this.#readyCount = 0;
   };
 
-  /** Reads the ready sockets [from, to) into their slots. */
+  /** Reads the sockets at indexes [from, to) of `#ready` into their slots. */
   #readAhead(from: number, to: number): void {
     const batch = this.#batch;
     for (let i = from; i < to; i++) {

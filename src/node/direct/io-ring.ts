@@ -1,4 +1,4 @@
-/** Implements `Batch` with io_uring. */
+/** Implements `Batch` (many socket operations in one system call) with io_uring. */
 import { Batch, operationsMax } from './batch.ts';
 import { type Pinned, type System, wouldBlock } from './system.ts';
 
@@ -105,7 +105,7 @@ class IoRing extends Batch {
     this.#system.call(enterNumber, fd, BigInt(submitted), BigInt(awaited), awaitsCompletions);
   }
 
-  /** Returns the number of completions that it has consumed. */
+  /** Stores the available completions in `results`, and returns their number. */
   #collect(results: Int32Array): number {
     const { layout, queues } = this.#parts;
     const headAt = layout[parameter.completionHead] >>> 2;

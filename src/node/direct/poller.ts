@@ -1,9 +1,10 @@
 /**
- * An epoll set inside Node's event loop. The loop watches the set's descriptor like any other, so
- * nothing here ever waits, and timers, signals and messages are still served as usual.
+ * An epoll set inside Node's event loop. The loop watches the set's descriptor like any other
+ * descriptor, so nothing here ever waits. Timers, signals and messages are still served as usual.
  *
  * Node has no API for watching a descriptor, so the descriptor is opened as a pipe handle with an
- * empty read buffer. libuv then reports ENOBUFS whenever it is readable, and reads nothing.
+ * empty read buffer. libuv then reports ENOBUFS whenever the descriptor is readable, and reads
+ * nothing.
  *
  * (1) A descriptor that may have a duplicate, for example in another thread, is removed from the
  *     set before it is closed. Closing alone would leave it in the set.
@@ -12,7 +13,7 @@ import type { Pipes } from '../io-threads/handle-pipe.ts';
 import type { Handle } from '../network/socket-internals.ts';
 import type { System } from './system.ts';
 
-/** EPOLLIN, EPOLLOUT, and EPOLLERR with EPOLLHUP, which are always reported. */
+/** EPOLLIN, EPOLLOUT, and EPOLLERR | EPOLLHUP. epoll reports the last two even if not requested. */
 export const readable = 1;
 export const writable = 4;
 export const broken = 8 | 16;
@@ -23,7 +24,9 @@ const modify = 3;
 
 export interface Watched {
   readonly fd: number;
-  /** The events that the set watches for. Only the poller changes it. */
+  /**
+   * The events that are being watched for on this descriptor. Only the poller changes this field.
+   */
   interest: number;
 }
 
@@ -37,14 +40,14 @@ export class Poller<Item extends Watched> {
   readonly #items: (Item | undefined)[] = [];
   #count = 0;
 
-  /** Calls `ready` whenever the set has events. Throws if it cannot be created. */
+  /** Calls `ready` whenever the set has events. Throws if the set cannot be created. */
   constructor(system: System, pipes: Pipes, ready: () => void) {
     this.#system = system;
     this.#fd = system.createPoll();
     const pipe = new pipes.Pipe(pipes.socketKind);
     this.#pipe = pipe;
     if (this.#fd < 0 || pipe.open(this.#fd) !== 0) throw new Error('epoll is not available');
-    // The view must have an address, or Node ignores the buffer.
+    // The empty view needs a non-empty buffer behind it, as Node ignores a view with no address.
     pipe.useUserBuffer(new Uint8Array(new ArrayBuffer(1), 0, 0));
     pipe.onread = () => {
       ready();
@@ -73,8 +76,8 @@ export class Poller<Item extends Watched> {
   }
 
   /**
-   * Removes an item without a system call. The caller must then close its descriptor, which must
-   * have no duplicates.
+   * Removes an item without a system call. The caller must then close the item's descriptor, which
+   * must have no duplicates.
    */
   closing(item: Item): void {
     if (item.interest !== 0) this.#removed(item);
@@ -87,8 +90,8 @@ export class Poller<Item extends Watched> {
   }
 
   /**
-   * Stores the items that have events in `ready`, and returns their number. All items are looked up
-   * before any event is handled, because a handler can close a descriptor and reuse its number.
+   * Fills `ready` with the items that have events, and returns their number. All items are looked
+   * up before any event is handled, because a handler can close a descriptor and reuse its number.
    */
   poll(ready: (Item | undefined)[]): number {
     const system = this.#system;

@@ -1,4 +1,7 @@
-/** Starts direct sockets, and tests them before they are used for clients. */
+/**
+ * Sets up direct sockets, which are served by direct system calls instead of libuv. Also provides
+ * the self-test that runs before they are used for clients.
+ */
 import { Failure } from '../../platform/failure.ts';
 import type { NetworkBackend } from '../../platform/network.ts';
 import { attempt } from '../failures.ts';
@@ -13,7 +16,7 @@ import { openRing } from './io-ring.ts';
 import { findSystem } from './system.ts';
 
 const message = Uint8Array.of(0, 255, 13, 10, 42);
-/** Reached only if nothing arrives; the test normally takes less than 1 ms. */
+/** The self-test's timeout. It expires only if nothing arrives; the test normally takes < 1 ms. */
 const probeTimeoutMs = 2000;
 
 /**

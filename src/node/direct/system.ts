@@ -1,9 +1,9 @@
 /**
- * Linux system calls through `node:ffi`. A wrong address here would crash the process, so only this
- * file and the batches (`batch.ts`) handle addresses. Their callers pass arrays and ranges, which
- * are checked.
+ * Linux system calls through `node:ffi`. A wrong memory address would crash the process, so
+ * addresses are handled only in this file and in the code for batched I/O (`batch.ts` and its
+ * implementations). All other code passes arrays and ranges, which are bounds-checked.
  *
- * (1) The kernel uses memory only during a call, never after it has returned.
+ * (1) The kernel uses the caller's memory only during a call, never after the call has returned.
  * (2) A failed call returns a negative error number, as in libuv.
  */
 import { constants } from 'node:os';
@@ -38,7 +38,10 @@ interface Libc {
   write: Call<[number, Pointer, bigint]>;
 }
 
-/** The result type, then the argument types. No result of `read` or `write` exceeds 31 bits. */
+/**
+ * Each signature lists the result type, then the argument types. `read` and `write` can be declared
+ * as returning int32, because their results never exceed 31 bits.
+ */
 const signatures: Readonly<Record<keyof Libc, string>> = {
   __errno_location: 'pointer',
   accept4: 'int32 int32 pointer pointer int32',
@@ -92,7 +95,7 @@ export function trimCHeap(): void {
 function withFfi<T>(use: (ffi: Ffi) => T): T | undefined {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
   const { emitWarning } = process;
-  // The module announces that it is experimental, which an operator cannot act on.
+  // Suppress Node's warning that `node:ffi` is experimental, since an operator cannot act on it.
   process.emitWarning = () => {};
   try {
     const ffi = process.getBuiltinModule?.('node:ffi') as Ffi | undefined;
@@ -134,7 +137,7 @@ export class System {
     this.#address = this.pin(new Uint8Array(addressBytes));
   }
 
-  /** The address is valid as long as the result is referenced. */
+  /** Looks up the array's address, which stays valid while the returned object is referenced. */
   pin(bytes: Uint8Array): Pinned {
     // A small array lives on V8's heap, where it can move. Reading `buffer` gives it a fixed
     // address.
@@ -156,7 +159,9 @@ export class System {
     return this.#checked(this.#libc.fcntl(fd, duplicateCloseOnExec, 0n));
   }
 
-  /** Reads into into.bytes[start, end). Returns the number of bytes, which is 0 at the end. */
+  /**
+   * Reads into into.bytes[start, end). Returns the number of bytes, or 0 at the end of the input.
+   */
   read(fd: number, into: Pinned, start: number, end: number): number {
     assert(start >= 0 && start < end && end <= into.bytes.length, 'system: a read fits its array');
     const address = start === 0 ? into.address : into.address + BigInt(start);
@@ -166,7 +171,7 @@ export class System {
     return confirmed(result, this.#checked(this.#libc.read(fd, address, length)));
   }
 
-  /** Returns the number of bytes written. Node ignores SIGPIPE. */
+  /** Returns the number of bytes written. Node ignores SIGPIPE, so EPIPE is a plain error. */
   write(fd: number, bytes: Uint8Array): number {
     const length = BigInt(bytes.length);
     const result = this.#checked(this.#libc.write(fd, bytes, length));
@@ -250,14 +255,16 @@ export class System {
     return this.#events.words[i * eventWords + eventDataWord];
   }
 
-  // For the batches. The C library has no wrappers for their calls.
+  // System calls for batched I/O (io_uring and aio), for which the C library has no wrappers.
 
-  /** Makes a system call whose fifth argument, if it has one, is null. Nothing is checked. */
+  /**
+   * Makes a system call with four arguments, which are not validated. A fifth is passed as null.
+   */
   call(number: bigint, a: bigint, b: bigint, c: bigint, d: bigint): number {
     return this.#checked(this.#libc.syscall(number, a, b, c, d, 0n));
   }
 
-  /** Maps a part of a ring for the life of the process. */
+  /** Maps a part of an io_uring instance into memory, for the life of the process. */
   mapRing(fd: number, offset: bigint, length: number): Int32Array | undefined {
     const readWrite = 3;
     const shared = 1;
@@ -268,9 +275,9 @@ export class System {
 }
 
 /**
- * Chooses the result of a failed read or write that was retried. V8 can overwrite `errno` before it
- * is read, for example in a garbage collection. The first `error` therefore counts only if the
- * second result, `again`, confirms that the socket is broken.
+ * Chooses the result of a failed read or write that was retried. V8 can overwrite `errno` before we
+ * read it, for example in a garbage collection. The first attempt's `error` therefore counts only
+ * if the retry's result, `again`, confirms that the socket is broken.
  */
 function confirmed(error: number, again: number): number {
   return again > 0 || again === wouldBlock ? again : error;

@@ -2,15 +2,16 @@
  * Tracks the open connections of an HTTP listener. Limits their number, and runs the requests of
  * each connection one at a time.
  *
- * `node:http` starts all pipelined requests of a read at once and keeps every response in memory.
- * One packet could then ask for thousands of metrics scrapes, so requests are queued here.
+ * When pipelined requests arrive together, `node:http` starts them all and keeps every response
+ * in memory. A single packet could thus start thousands of metrics scrapes, so requests are queued
+ * here.
  */
 import type { Socket } from 'node:net';
 import type { HttpLimits } from './limits.ts';
 
 /** The callbacks through which a request reports its progress to its connection. */
 export interface RequestTurn {
-  /** The request is complete, and the connection no longer counts as idle. */
+  /** The whole request has arrived. Its connection is no longer a preferred choice for eviction. */
   received(): void;
   /** The response has been sent, or the connection is closed. */
   finished(): void;
@@ -46,7 +47,7 @@ export class HttpConnections {
     return entry;
   }
 
-  /** Calls `start` once the earlier requests of the connection have their responses. */
+  /** Calls `start` once the connection's earlier requests have been answered. */
   enqueue(socket: Socket, start: Start): void {
     if (socket.destroyed) return;
     const entry = this.#entries.get(keyOf(socket)) ?? this.add(socket);
@@ -100,8 +101,8 @@ export class HttpConnections {
 }
 
 /**
- * Identifies a connection by its addresses, because with TLS a request's socket object is not the
- * one that was accepted.
+ * Identifies a connection by its addresses. The socket object cannot serve as the key, because with
+ * TLS a request's socket is a different object from the accepted socket.
  */
 function keyOf({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`;

@@ -1,6 +1,6 @@
 /**
- * One HTTP request and its response. Reads the body within the limits, then passes the request to
- * its handler, the `HttpSite`.
+ * One HTTP request and its response. Reads the body, enforcing the size limits, then passes the
+ * request to the listener's request handler (`HttpSite`).
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type {
@@ -61,7 +61,7 @@ export class HttpExchange implements HttpReply {
       const body = Buffer.concat(this.#pieces);
       this.#dropBody();
       turn.received();
-      // The site decides how long a response may take, and a stream may be silent.
+      // No idle timeout: the handler decides how long a response takes, and a stream can pause.
       request.socket.setTimeout(0);
       site.handle({ ...head, body }, this);
     });
@@ -154,7 +154,7 @@ export class HttpExchange implements HttpReply {
 function headOf({ headers, method = 'GET', socket, url = '/' }: IncomingMessage): HttpHead {
   const [, authority, path, query] = targetPattern.exec(url) ?? [];
   const named = new Map(Object.entries(headers).map(([name, value]) => [name, String(value)]));
-  // RFC 9112, section 3.2.2: the target's authority takes precedence over the header.
+  // RFC 9112, section 3.2.2: a host in the request target takes precedence over the Host header.
   if (authority !== undefined) named.set('host', authority);
   return {
     method: method === 'HEAD' ? 'GET' : method,

@@ -4,14 +4,20 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 export const httpLimits = {
-  /** Covers the request line and headers. Browsers send all of a host's cookies to every port. */
+  /**
+   * Limits the request line and headers. It is generous, because browsers send all of a host's
+   * cookies to every port of that host.
+   */
   headBytesMax: 64 * kib,
   connectionsMax: 1024,
-  /** Applies between requests, to receiving a request, and to a response that is not read. */
+  /**
+   * The timeout for an idle connection, for receiving a request, and for a client that does not
+   * read its response.
+   */
   idleMsMax: 75_000,
-  /** Pipelined requests that wait for their turn, on all connections together. */
+  /** Pipelined requests that wait for an earlier request, summed over all connections. */
   waitingRequestsMax: 1024,
-  /** Request bodies that are still being received, on all connections together. */
+  /** Bytes of request bodies that are still being received, summed over all connections. */
   bufferedBytesMax: 256 * mib,
   /** Unsent bytes of one streamed response. */
   streamBacklogBytesMax: 8 * mib,

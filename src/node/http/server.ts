@@ -1,6 +1,6 @@
 /**
- * The HTTP server of `platform/http.ts` on `node:http`, which is loaded on first use because most
- * servers never open an HTTP port.
+ * Implements the HTTP server interface of `platform/http.ts` with `node:http`. That module is
+ * loaded on first use, because most servers never open an HTTP port.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -27,7 +27,7 @@ const backlog = 1024;
 export function nodeHttp(options: HttpOptions): Http {
   return {
     listen(at, site, done) {
-      // Deferred, because one CONFIG SET may change the port and the certificate in either order.
+      // Deferred, because one CONFIG SET may set the port first and the certificate afterwards.
       setImmediate(() => {
         createServer(at, options).then(
           (server) => serve(server, { at, site, options }, done),
@@ -50,7 +50,7 @@ async function createServer(
     // Hand-written health checks often omit the Host header.
     requireHostHeader: false,
   };
-  // `getBuiltinModule` needs Node 20.16, and `import` is not available in every test runner.
+  // Try both: `getBuiltinModule` needs Node 20.16, and some test runners lack `import()`.
   if (!isTls) {
     const http = process.getBuiltinModule?.('node:http') ?? (await import('node:http'));
     return http.createServer(settings);

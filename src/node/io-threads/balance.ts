@@ -1,11 +1,11 @@
 /**
  * Moves connections between the main thread and the I/O threads as the load changes. Under light
- * load the main thread serves them itself, which has lower latency. When the main thread is busy, a
- * few connections move to I/O threads at each check. They move back after the main thread has been
- * idle for a while.
+ * load the main thread serves the connections itself, which gives lower latency. When the main
+ * thread is busy, a few connections move to I/O threads at each periodic load check. They move back
+ * after the main thread has been idle for a while.
  *
- * (1) The check runs at the end of an event loop turn, so it does not wake an idle server. A timer
- *     is used only until the threads are started.
+ * (1) The load check runs at the end of an event loop iteration, so it does not wake an idle
+ *     server. A timer is used only until the I/O threads are started.
  */
 import { performance } from 'node:perf_hooks';
 import { clearInterval, setInterval } from '../timers.ts';
@@ -20,7 +20,7 @@ const busyShare = 0.7;
 const idleShare = 0.2;
 /** Connections move back after this many consecutive idle checks. */
 const idleChecks = 40;
-/** I/O threads bring no gain with fewer connections. */
+/** With fewer connections than this, I/O threads bring no gain. */
 const connectionsMin = 8;
 /** Each move takes up to 1 ms. */
 const movesPerCheck = 16;
@@ -56,7 +56,7 @@ export class Balance {
     timer.unref();
   }
 
-  /** Checks the load and moves connections. Called at the end of a turn. */
+  /** Checks the load and moves connections. Called at the end of each event loop iteration. */
   check(nowMs: number, ioThreads: readonly IoThread[]): void {
     if (nowMs - this.#checkedMs < checkIntervalMs) return;
     this.#checkedMs = nowMs;
@@ -78,7 +78,7 @@ export class Balance {
     return share > busyShare && this.#connections.size >= connectionsMin;
   }
 
-  /** Moves up to `movesMax` connections to the threads that have the fewest. */
+  /** Moves up to `movesMax` connections, each to the I/O thread that has the fewest connections. */
   spread(ioThreads: readonly IoThread[], movesMax = movesPerCheck): void {
     let moves = 0;
     for (const connection of this.#connections) {

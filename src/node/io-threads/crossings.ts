@@ -8,7 +8,10 @@
 import type { Handle } from '../network/socket-internals.ts';
 import type { HandlePipe } from './handle-pipe.ts';
 
-/** Per I/O thread. `filesPerThread` in `server/open-files.ts` reserves descriptors for them. */
+/**
+ * The most sockets in transit to one I/O thread. `filesPerThread` in `server/open-files.ts`
+ * reserves descriptors for these sockets.
+ */
 const crossingsMax = 2;
 
 interface Crossing {
@@ -27,7 +30,9 @@ export class Crossings {
     this.#pipe = pipe;
   }
 
-  /** Sends or queues the handle, which also stays open here. Calls `lost` if sending fails. */
+  /**
+   * Sends or queues a socket's handle, which stays open in this thread. Calls `lost` on failure.
+   */
   send(handle: Handle, id: number, lost: () => void): void {
     this.#waiting.push({ handle, id, lost });
     this.#sendNext();

@@ -1,17 +1,18 @@
 /**
- * An IPC pipe that passes sockets between threads, as Node passes them to a child process. The
- * receiver gets its own descriptor, and unread data stays in the kernel.
+ * An IPC pipe that passes sockets between threads, in the same way as Node passes them to a child
+ * process. The receiver gets its own descriptor, and unread data stays in the kernel.
  *
  *   1. The sender listens on a Unix socket in a private directory, and the receiver connects. The
  *      directory is then removed.
- *   2. Each message is a connection ID and a newline, and carries one handle.
+ *   2. Each message is a connection ID and a newline, and carries one handle, which is Node's
+ *      internal object for a socket.
  *
  * This uses undocumented parts of Node (`docs/decisions/io-threads.md`). `findPipes` checks that
- * they exist; otherwise I/O threads are not available.
+ * they exist. If they do not, I/O threads are not available.
  *
  * (1) Node creates accepted pipes without IPC support, so a second pipe is opened on the same
- *     descriptor. Both are kept until the process exits, because closing either would close the
- *     descriptor that they share.
+ *     descriptor. Both pipes are kept until the process exits, because closing either would close
+ *     the descriptor that they share.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -86,7 +87,8 @@ export class HandlePipe {
   }
 
   /**
-   * Sends a handle, which also stays open here. `sent` is called asynchronously with the result.
+   * Sends a handle, which also stays open in this thread. `sent` is called asynchronously with the
+   * result.
    */
   send(handle: Handle, id: number, sent: (isSent: boolean) => void): void {
     const request = new this.#pipes.WriteRequest();
@@ -145,7 +147,7 @@ export function meetThread(pipes: Pipes, met: (pipe: HandlePipe) => void): Meeti
   return failureOfNumber(error);
 }
 
-/** Never closed: see (1). */
+/** The pipes that Node accepted without IPC support. They are never closed; see (1). */
 const accepted: PipeHandle[] = [];
 
 function openAgain(pipes: Pipes, plain: PipeHandle): PipeHandle {

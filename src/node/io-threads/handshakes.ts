@@ -2,8 +2,9 @@
  * TLS handshakes in an I/O thread. They use Node's TLS server, as on the main thread
  * (`src/node/network/tls.ts`).
  *
- * (1) A client that was accepted under new settings waits until this thread has received them.
- * (2) Each client is reported exactly once as either secured or lost.
+ * (1) The main thread can accept a client under new TLS settings that have not reached this thread
+ *     yet. That client's handshake waits until the settings arrive.
+ * (2) For each client, exactly one of the owner's methods `secured` and `lost` is called, once.
  */
 import type { Socket } from 'node:net';
 import type { Server, TLSSocket } from 'node:tls';

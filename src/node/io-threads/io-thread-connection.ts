@@ -1,13 +1,15 @@
 /**
- * The main thread's side of a connection whose socket is served by an I/O thread.
+ * The main thread's side of a connection whose socket is served by an I/O thread. Output reaches
+ * the I/O thread through a ring buffer in shared memory.
  *
  *     write ──▶ ring ──▶ I/O thread ──▶ kernel
  *       └──▶ #left: the caller's ranges, queued while the window or the ring is full
  *
  * (1) The ring copies the bytes that it accepts, so the caller may reuse that range. At most
  *     `windowBytes` (the window) may have entered the ring without having reached the kernel. When
- *     the window is full, the I/O thread is asked to report once it has written everything.
- * (2) Data that the I/O thread reported before it learned of a pause is kept until `resume`.
+ *     the window is full, the I/O thread is asked to report back after it has written everything.
+ * (2) After `pause`, input can still arrive until the I/O thread learns of the pause. That input is
+ *     buffered in `#kept` until `resume`.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type {
@@ -53,13 +55,15 @@ export class IoThreadConnection implements Connection {
   descriptor: number;
   readonly #ioThread: IoThread;
   readonly id: number;
-  /** Kept until the I/O thread has its own descriptor. */
+  /**
+   * The main thread's handle for the socket. It stays open until the I/O thread has its own copy.
+   */
   #handle: Handle | undefined;
   #left: Left[] = [];
   #leftBytes = 0;
   /** Bytes written to the ring, modulo 2^32. */
   #sentBytes = 0;
-  /** True while `#left` waits for the I/O thread to report that all output was written. */
+  /** True from the time the window is full until the I/O thread reports all output as written. */
   #isAsking = false;
   /** Whether incoming data is delivered. */
   #isOpen = true;
@@ -74,10 +78,11 @@ export class IoThreadConnection implements Connection {
   #isFinished = false;
   #kept: Uint8Array[] = [];
   /**
-   * Receives the handle when it returns from the I/O thread. Writes are queued while this is set.
+   * The callback that receives the socket's handle when the I/O thread returns it to the main
+   * thread. Writes are queued while this callback is set.
    */
   #home: ((rest: CarriedState) => void) | undefined;
-  /** The close reason, if the connection was closed while paused. */
+  /** The close reason, if the connection closed while input was paused. It is reported later. */
   #keptReason: string | undefined;
   #take: TakeShortRead | undefined;
   #token = 0;
@@ -120,7 +125,10 @@ export class IoThreadConnection implements Connection {
     this.sendLeft();
   }
 
-  /** The handle has returned. It is undefined if the process has run out of descriptors. */
+  /**
+   * Called when the I/O thread has returned the socket to the main thread. `handle` is undefined if
+   * the process has run out of descriptors.
+   */
   left(handle: Handle | undefined): void {
     const home = this.#home;
     this.#home = undefined;
@@ -131,7 +139,7 @@ export class IoThreadConnection implements Connection {
     else home?.({ handle, ranges: this.#left, kept: this.#kept, isEnding: this.#isEnding });
   }
 
-  /** The I/O thread keeps the connection, because it still has output to send. */
+  /** Called when the I/O thread declines to return the socket, because it has output to send. */
   stays(): void {
     this.#home = undefined;
     if (this.#leftBytes > 0) this.sendLeft();
@@ -215,7 +223,7 @@ export class IoThreadConnection implements Connection {
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (!this.#mayWrite || start === end) {
-      // The peer has already closed. A socket would detect that through an error on this write.
+      // The peer has already closed. Close too, as a plain socket would when this write failed.
       if (this.#keptReason !== undefined) this.#shut();
       return true;
     }
@@ -312,8 +320,8 @@ export class IoThreadConnection implements Connection {
   }
 
   /**
-   * Asks the I/O thread to return the socket's handle, and passes it to `home`. `home` is not
-   * called if output is pending or the socket closes.
+   * Asks the I/O thread to return the socket's handle, and passes the handle to `home`. `home` is
+   * not called if output is pending or the socket closes.
    */
   leave(home: (rest: CarriedState) => void): void {
     if (!this.#isOpen || this.#isGone || this.#leftBytes > 0 || this.#home !== undefined) return;

@@ -1,8 +1,9 @@
 /**
  * The code of an I/O thread. It reads and writes sockets and leaves everything else to the main
- * thread. In each turn it writes received data to the report ring, and carries out the main
- * thread's instructions from the order ring (see `port.ts`). It then sleeps until a socket or the
- * main thread wakes it.
+ * thread. The two threads communicate through two ring buffers (see `port.ts`). The order ring
+ * carries the main thread's instructions, and the report ring carries received data and events
+ * back. In each event loop iteration, the I/O thread reports its input and carries out the orders.
+ * It then sleeps until a socket or the main thread wakes it.
  *
  * (1) While the report ring is full, each socket is paused after its next read.
  */
@@ -27,15 +28,18 @@ import { order, Port, report } from './port.ts';
 import { Served } from './served.ts';
 
 export interface IoThreadStart extends IoThreadMemory {
-  /** The path of the pipe that delivers its handles. */
+  /** The path of the pipe through which this thread receives socket handles. */
   readonly path: string;
-  /** The main thread has already tested this backend. */
+  /** The network backend to use. The main thread has already checked that it works. */
   readonly backend: NetworkBackend;
 }
 
 const nothing: Uint8Array = new Uint8Array(0);
 
-/** The size of the buffer that collects output. A slow reader may retain one such buffer. */
+/**
+ * The size of the buffer that collects output. A pending write to a slow client can keep one such
+ * buffer alive.
+ */
 const outboxBytes = 16 * 1024;
 
 export function serveSockets(start: IoThreadStart): void {
@@ -141,7 +145,7 @@ export class IoThread implements Exchange, HandshakeOwner {
     this.closed(id, nothing);
   }
 
-  // Called in each turn.
+  // Called in each event loop iteration.
 
   awake(): void {
     this.#port.reader.awake();
@@ -260,7 +264,7 @@ export class IoThread implements Exchange, HandshakeOwner {
     Atomics.store(this.#taken, id, bytes);
   }
 
-  /** A pending write still references this range, so its buffer must not be reused. */
+  /** Called when a pending write references `range`. Stops reusing the buffer that holds it. */
   lose(range: Uint8Array): void {
     if (range.buffer !== this.#outbox.buffer) return;
     this.#outbox = new Uint8Array(outboxBytes);

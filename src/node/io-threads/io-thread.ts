@@ -1,9 +1,10 @@
 /**
- * The main thread's side of an I/O thread and the connections that it serves. The main thread sends
- * records called orders, and the I/O thread sends records called reports (see `port.ts`).
+ * The main thread's side of an I/O thread and the connections that it serves. The threads exchange
+ * records through two ring buffers in shared memory (see `port.ts`). The main thread's records are
+ * called orders, and the I/O thread's records are called reports.
  *
- * (1) An ID identifies one connection from its `open` order until the I/O thread reports it closed.
- *     All other records for that connection come between the two, in order.
+ * (1) An ID identifies one connection from its `open` order until its `closed` or `left` report.
+ *     All other records for that connection come between those two records, in order.
  * (2) If an I/O thread exits, only its own connections are closed.
  */
 import type { Worker } from 'node:worker_threads';
@@ -19,17 +20,23 @@ import { IoThreadConnection, type IoThreadSocket } from './io-thread-connection.
 import { order, Port, report } from './port.ts';
 import { idsMax, recordBytesMax } from './ring.ts';
 
-/** Limits the bytes received from one thread per turn, so that the others are not starved. */
+/**
+ * Limits the bytes taken from one I/O thread in each event loop iteration, so that the other I/O
+ * threads are not starved.
+ */
 const receivedBytesMax = 2 * recordBytesMax;
 /** Each record counts this many bytes towards `receivedBytesMax`, in addition to its payload. */
 const readBytes = 64;
 
-/** Marks a connection whose short reads go to its handler like all other reads. */
+/**
+ * The token of a connection that has no fast path for short reads (under 4 KiB). All its reads go
+ * to its handler.
+ */
 const noToken = -1;
 
 const noOwner: TakeShortRead = () => {};
 
-/** TLS settings for the I/O thread. All other messages to it are wake-ups. */
+/** A message with TLS settings for the I/O thread. All other posted messages are wake-ups. */
 export interface TlsMessage {
   /** The version, incremented for each change of the settings. */
   readonly number: number;
@@ -60,7 +67,7 @@ export interface IoThreadParts {
   readonly worker: Worker;
   readonly pipe: HandlePipe;
   readonly turn: Turn;
-  /** Long reads are copied here, so that they start at offset 0. */
+  /** A buffer that input is copied into, so that a connection's handler finds it at offset 0. */
   readonly inbox: Uint8Array;
 }
 
@@ -83,8 +90,8 @@ export class IoThread {
   readonly #takes: TakeShortRead[] = [];
   readonly #securing = new Map<number, Securing>();
   /**
-   * For each connection that is returning to the main thread: its handle if that arrived before the
-   * `left` report, or 'awaited' if the report came first.
+   * An entry for each connection that is returning to the main thread. The value is the socket's
+   * handle if the handle arrived before the `left` report, or 'awaited' if the report came first.
    */
   readonly #handles = new Map<number, Handle | 'awaited' | undefined>();
   /** Connections with output that did not fit into the ring. */
@@ -103,7 +110,7 @@ export class IoThread {
     this.#taken = new Int32Array(memory.taken);
   }
 
-  // Called in each turn.
+  // Called in each event loop iteration.
 
   awake(): void {
     this.#port.reader.awake();
@@ -156,7 +163,7 @@ export class IoThread {
     }
   }
 
-  /** The report and the handle use different channels and may arrive in either order. */
+  /** Handles a `left` report. The socket's handle uses another channel, and may arrive earlier. */
   #left(id: number): void {
     if (this.#handles.has(id)) this.#giveBack(id);
     else this.#handles.set(id, 'awaited');
@@ -196,7 +203,7 @@ export class IoThread {
     return connection !== undefined;
   }
 
-  /** Like `open` for a TLS client, which is announced after its handshake. */
+  /** Like `open`, for a TLS client. `securing.announce` is called after the handshake. */
   openTls(socket: IoThreadSocket, securing: Securing): boolean {
     const connection = this.#open(socket, order.openTls, securing.settings);
     if (connection !== undefined) this.#securing.set(connection.id, securing);
@@ -230,7 +237,7 @@ export class IoThread {
     this.#worker.terminate();
   }
 
-  /** Closes all connections after the I/O thread has exited. */
+  /** Called after the I/O thread has exited. Closes all of that thread's connections. */
   died(): void {
     this.#crossings.cancel();
     for (const [id, connection] of this.#known.entries()) {
@@ -256,7 +263,7 @@ export class IoThread {
     this.#tokens[id] = noToken;
   }
 
-  /** Copies bytes[start, end) to the start of the inbox, which no other thread writes. */
+  /** Copies bytes[start, end) to the start of `#inbox`, a buffer that no other thread writes to. */
   copied(bytes: Uint8Array, start: number, end: number): Uint8Array {
     copyBytes(bytes, start, end, this.#inbox, 0);
     return this.#inbox;

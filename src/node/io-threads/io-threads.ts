@@ -1,6 +1,6 @@
 /**
- * The pool of I/O threads that serve accepted connections. Each has a ring to and from the main
- * thread. See `docs/internals/network.md`.
+ * The pool of I/O threads that serve accepted connections. Each thread communicates with the main
+ * thread through two ring buffers, one in each direction. See `docs/internals/network.md`.
  */
 import type { Worker } from 'node:worker_threads';
 import { type Done, Failure } from '../../platform/failure.ts';
@@ -57,7 +57,10 @@ export class IoThreadPool implements Exchange {
     }
   }
 
-  /** Like `start`, but deferred until the main thread is busy. Connections then move by load. */
+  /**
+   * Like `start`, but waits until the main thread is busy. Connections then move between the main
+   * thread and the I/O threads as the load changes.
+   */
   startWhenBusy(count: number, done: Done<undefined>): void {
     this.#isByLoad = true;
     this.#balance.whenBusy(() => this.start(count, done));

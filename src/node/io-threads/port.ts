@@ -1,19 +1,20 @@
 /**
- * One thread's end of the channel between the main thread and an I/O thread, which consists of one
- * ring in each direction.
+ * One thread's end of the channel between the main thread and an I/O thread. The channel consists
+ * of one ring buffer in each direction. Sockets travel separately, through a pipe, as handles
+ * (Node's internal socket objects).
  */
 import { RingReader, RingWriter } from './ring.ts';
 
 /** The records that the main thread sends for a connection. */
 export const order = {
-  /** The connection's handle is in transit. */
+  /** Start serving a connection. Its handle is being sent through the pipe. */
   open: 1,
   send: 2,
-  /** Report `taken` once all earlier output has been written to the kernel. */
+  /** Send a `taken` report once all earlier output has been written to the kernel. */
   ask: 3,
   pause: 4,
   resume: 5,
-  /** Payload: the interval in seconds (4 bytes). */
+  /** Payload: the TCP keepalive time in seconds (4 bytes). */
   keepAlive: 6,
   end: 7,
   destroy: 8,
@@ -21,7 +22,7 @@ export const order = {
   lost: 9,
   /** Return the handle to the main thread. */
   giveBack: 10,
-  /** Like `open`, with a TLS handshake. Payload: the minimum settings version (4 bytes). */
+  /** Like `open`, with a TLS handshake. Payload: the minimum TLS settings version (4 bytes). */
   openTls: 11,
 } as const;
 
@@ -33,7 +34,7 @@ export const report = {
   taken: 3,
   /** Payload: the reason in Latin-1. No record follows for this ID until the next `open`. */
   closed: 4,
-  /** The handle is being returned, and all received data has been reported. */
+  /** The handle is being returned to the main thread. All received data has been reported. */
   left: 5,
   /** The handle is not returned, because output is pending. */
   stays: 6,
@@ -56,7 +57,10 @@ export class Port {
     this.#wakeOther = wakeOther;
   }
 
-  /** Called at the end of a turn. Returns true if more work is ready immediately. */
+  /**
+   * Called at the end of an event loop iteration. Frees the records that were read, publishes those
+   * that were written, and wakes the other thread if needed. Returns true if more work is ready.
+   */
   settle(): boolean {
     const { reader, writer } = this;
     const isWaitedFor = reader.free();

@@ -3,8 +3,9 @@
  *
  *     header │ ...free... │ read next ─▶ record │ record │ record ◀─ written next │ ...free...
  *
- * A record consists of a word with the connection ID and kind, a length, and the payload. Records
- * never wrap around; a record of kind 0 pads the end of the buffer.
+ * A record has three parts: a word that holds the connection ID and the record's kind, the
+ * payload's length, and the payload. Records never wrap around; a record of kind 0 pads the end of
+ * the buffer.
  *
  * (1) Positions only increase, modulo 2^32. Published data does not change until the reader has
  *     freed it.
@@ -68,7 +69,10 @@ export class RingWriter {
     this.#bytes = new Uint8Array(memory, headerBytes);
   }
 
-  /** Writes a record of bytes[start, end), at most `recordBytesMax`. Returns false if refused. */
+  /**
+   * Writes a record whose payload is bytes[start, end), which must not exceed `recordBytesMax`
+   * bytes. Returns false if the ring is full.
+   */
   write(kind: number, id: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#waiting.length === 0 && this.#put(kind, id, bytes, start, end)) return true;
     this.#wasRefused = true;
@@ -139,8 +143,8 @@ export class RingWriter {
   }
 
   /**
-   * Called after `publish`. If the writer needs space, requests a wake-up for when the reader frees
-   * some. Returns true if the reader has already done so.
+   * Called after `publish`. If the writer needs space, this asks the reader for a wake-up when
+   * space is freed. Returns true if the reader has already freed some space.
    */
   waitsForRoom(): boolean {
     if (!this.#wasRefused && this.#waiting.length === 0) return false;
@@ -151,7 +155,9 @@ export class RingWriter {
     return true;
   }
 
-  /** Returns true if a write was refused since the last call, and can be retried. */
+  /**
+   * Returns true if a write was refused since the last call, so that the caller should retry it.
+   */
   mayRetry(): boolean {
     const wasRefused = this.#wasRefused;
     this.#wasRefused = false;
