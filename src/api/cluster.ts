@@ -15,7 +15,10 @@ import { checkNumber, portMax, randomId, startGroup, Topology } from './topology
 
 const host = '127.0.0.1';
 const primariesMin = 3;
-/** The bus is a full mesh, so a larger count is almost certainly a mistake. */
+/**
+ * Every node connects to every other over the cluster bus, so a larger cluster is almost certainly
+ * a mistake.
+ */
 const nodesMax = 100;
 const busPortDistance = 10_000;
 
@@ -54,7 +57,10 @@ function placesOf(ports: readonly number[]): readonly InitialNode[] {
   }));
 }
 
-/** Divides the slots among the first nodes and assigns the others to them as replicas. */
+/**
+ * Makes the first nodes primaries and divides the slots among them. The remaining nodes become
+ * their replicas.
+ */
 export function initialNodesOf(
   places: readonly InitialNode[],
   replicas: number,
@@ -104,12 +110,16 @@ class EmbeddedCluster extends Topology implements RunningCluster {
     return password === undefined ? { rootNodes } : { rootNodes, defaults: { password } };
   }
 
-  /** Waits until all slots are served and every node reports all replicas to its clients. */
+  /**
+   * Waits until all slots are served and every node lists all replicas when a client asks for the
+   * cluster's topology.
+   */
   async becomeReady(): Promise<void> {
     const servers = this.nodes.map(({ server }) => server);
     const what = 'the cluster is not ready';
     await this.until(() => servers.every(isLinkInSync), what);
-    // A replica is reported to clients once its offset is above 0. The next ping may be 10 s away.
+    // Nodes list a replica to clients only once its replication offset is above 0. A PING from the
+    // primary advances the offset, but the next periodic PING may be 10 s away, so send one now.
     for (const server of servers) server.event(() => server.replication.ping());
     await this.until(() => servers.every(isReady), what);
   }

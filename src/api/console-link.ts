@@ -1,4 +1,7 @@
-/** The console of an in-process node. It has its own port, and its URL contains a login token. */
+/**
+ * The web console of an in-process node. The console listens on its own port, and its URL contains
+ * a login token.
+ */
 import { randomBytes } from 'node:crypto';
 import type { Runtime } from '../server/runtime.ts';
 
@@ -6,7 +9,7 @@ const host = '127.0.0.1';
 
 export class ConsoleLink {
   readonly #port: number;
-  /** Stays the same across restarts. */
+  /** The login token. It stays the same when the node restarts. */
   readonly #token = randomBytes(18).toString('base64url');
 
   constructor(port: number) {
@@ -18,8 +21,8 @@ export class ConsoleLink {
   }
 
   /**
-   * The settings made here do not count as a test's changes: `reset` keeps them, and a fork does
-   * not inherit them.
+   * Configures the node to serve the console, and opens the port. These settings do not count as
+   * changes made by a test, so the server's `reset` keeps them and its `fork` does not copy them.
    */
   async open({ config, http }: Runtime): Promise<void> {
     if (http === undefined) return;

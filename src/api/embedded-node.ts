@@ -1,9 +1,9 @@
 /**
  * An in-process node (server or Sentinel) and the faults that a test can inject into it.
  *
- * (1) Its own properties are only those that client constructors read from a spread object.
- *     Everything else is on the prototype.
- * (2) Its port, files and network faults survive a kill and apply to its next start.
+ * (1) The node object's own properties are only those that a Redis client's constructor reads when
+ *     the object is spread into its options. Everything else is on the prototype.
+ * (2) The node's port, files and network faults survive a kill and apply to its next start.
  * (3) Kills, restarts and the final close run in the order in which they were called.
  */
 
@@ -30,8 +30,8 @@ const wildcards = new Map([
 ]);
 
 /**
- * Which files a restarted node has: all of them, only its configuration, or those of its first
- * start.
+ * The files that a node restarts with: all of its files ('whole'), only its configuration ('new'),
+ * or the files that it had at its first start ('original').
  */
 export type Disk = 'whole' | 'new' | 'original';
 
@@ -47,7 +47,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   readonly #world: World;
   readonly #faults: Fault[] = [];
   #life: Life<Node>;
-  /** The last operation queued under (3). */
+  /** The most recently queued kill, restart or close. The next one waits for it; see (3). */
   #change: Promise<void> = Promise.resolve();
   #isClosed = false;
   /** Releases the port, which is reserved while the node is killed. */
@@ -72,7 +72,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   /** Called before the node stops, to write the files that its next start should find. */
   protected abstract leave(life: Life<Node>, end: End): Promise<void>;
 
-  /** Returns the reason why a required save failed, if one did. */
+  /** If the node had to save its data on close and the save failed, returns the reason. */
   protected lost(_life: Life<Node>): string | undefined {
     return undefined;
   }
@@ -80,7 +80,10 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   /** Called after the node has stopped completely. */
   protected abstract over(life: Life<Node>): void;
 
-  /** The current or most recent runtime. Internal to the API. */
+  /**
+   * The running server or Sentinel, or the last one that ran if the node is stopped. Not part of
+   * the public API.
+   */
   get server(): Node {
     return this.#life.node;
   }
@@ -187,7 +190,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   async #stop(): Promise<void> {
     this.place.isDown = !this.#isClosed;
     await this.#end();
-    // Otherwise the system may assign the port to an outgoing connection.
+    // Reserve the port, or the operating system could assign it to an outgoing connection.
     if (!this.#isClosed) this.#freePort ??= holdPort(this.host, this.port);
   }
 
@@ -255,7 +258,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
     });
   }
 
-  /** Opens the console, also after each restart, and prints its URL. */
+  /** Opens the web console and prints its URL. The console is reopened after each restart. */
   async showConsole(): Promise<void> {
     await onFreePorts(1, async ([port]) => {
       const link = new ConsoleLink(port);
@@ -265,7 +268,10 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
     });
   }
 
-  /** Serves the REST API, also after each restart, on the node's HTTP port if it has one. */
+  /**
+   * Serves the REST API on the node's `http-port`, or on a free port if none is configured. The API
+   * is reopened after each restart.
+   */
   async serveRest(): Promise<void> {
     const { config } = this.server;
     const open = async ([port]: readonly number[]): Promise<void> => {
@@ -308,7 +314,7 @@ export abstract class EmbeddedNode<Node extends Runtime = Runtime>
   }
 
   async clearFaults(): Promise<void> {
-    // A kill or a restart that the test did not await comes first.
+    // First wait for any kill or restart that the test started but did not await.
     await this.#change;
     this.place.resume();
     this.place.endDelay();

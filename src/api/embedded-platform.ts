@@ -1,11 +1,12 @@
 /**
- * The platform of a guest: a server that runs inside an application's process. It is the real
- * platform without process-wide effects. A guest does not change the working directory or title,
- * and does not handle signals. `exit` stops only the guest.
+ * A guest is a server that runs inside an application's process. This file provides its platform,
+ * the interface through which a server uses the clock, disk, network and threads. It wraps the real
+ * platform and removes all process-wide effects. A guest does not change the working directory or
+ * the process title, and does not handle signals. `exit` stops only the guest.
  *
  * (1) After the guest has stopped, none of its timers, jobs or callbacks run and no connection is
- *     accepted. The server must close its existing connections first.
- * (2) An internal error in the guest is thrown in the application's process like any other.
+ *     accepted. The server must close its existing connections before the guest stops.
+ * (2) An internal error in the guest is thrown in the application's process like any other error.
  */
 import { unicodeText } from '../base/byte-text.ts';
 import { nodePlatform } from '../node/platform.ts';
@@ -26,32 +27,41 @@ import type { World } from './world.ts';
 export interface GuestOptions {
   /** Provides the shared clock and network. */
   readonly world: World;
-  /** Default: a new host without faults. */
+  /** The guest's connections and injected network faults. Default: a new host without faults. */
   readonly place?: NetworkHost;
   /**
-   * If true, its time of day advances steadily, even when a test changes the time of day of the
-   * other nodes.
+   * If true, the guest's time of day advances steadily, even when a test changes the time of day of
+   * the other nodes.
    */
   readonly hasEvenDay?: boolean;
-  /** Its existing files. Default: a new, empty directory. */
+  /** A temporary directory with the guest's existing files. Default: a new, empty directory. */
   readonly scratch?: ScratchDirectory | undefined;
-  /** Whether its files persist. If so, relative paths start at the process's working directory. */
+  /**
+   * True if the guest's files persist instead of going to a temporary directory. Relative paths are
+   * then resolved against the process's working directory.
+   */
   readonly keepsFiles: boolean;
-  /** Whether its timers, sockets and threads keep the process alive. */
+  /** True if the guest's timers, sockets and threads keep the process alive. */
   readonly keepsProcess: boolean;
   readonly log: (line: string) => void;
   /** Called when the guest exits or fails to start. */
   readonly exited: (code: number) => void;
 }
 
-/** Jobs that write files from their own threads. */
+/**
+ * Background jobs that write files from their own threads. They fail while a full disk is
+ * simulated.
+ */
 const fileJobs: ReadonlySet<string> = new Set(['persistence/save-job']);
 
 /** Minimum interval between garbage collections. All guests share one heap. */
 const releasePauseMs = 1000;
 let releasedMs = Number.NEGATIVE_INFINITY;
 
-/** Returns true if the last collection was long enough ago. The caller must then collect. */
+/**
+ * Returns true if at least `releasePauseMs` has passed since the last garbage collection. If it
+ * returns true, the caller must start a collection.
+ */
 function mayRelease(): boolean {
   const nowMs = monotonicMs();
   if (nowMs - releasedMs < releasePauseMs) return false;
@@ -59,7 +69,10 @@ function mayRelease(): boolean {
   return true;
 }
 
-/** Distinguishes guests, which share a PID and may share a directory. See `fileMark`. */
+/**
+ * Counts the guests. They share a PID and can share a directory, so `fileMark` includes this number
+ * to make the names of their temporary files unique.
+ */
 let guests = 0;
 
 export class Guest {
@@ -72,9 +85,9 @@ export class Guest {
   readonly #timers = new Set<Timer>();
   readonly #listening = new Set<Listening>();
   readonly #jobs = new Set<RunningJob>();
-  /** Undefined if the guest's files persist. */
+  /** The temporary directory for the guest's files. Undefined if its files persist. */
   readonly scratch: ScratchDirectory | undefined;
-  /** If true, the guest's owner removes the scratch directory. */
+  /** If true, the guest does not remove `scratch` when it stops, and its owner must do so. */
   keepsScratch = false;
   #left: () => void = () => {};
   /** The first address that the guest listened on. */

@@ -1,6 +1,6 @@
 /**
- * Simulates a full disk. A server without persistence would not notice one, so it is given a save
- * point and made to save. The save fails, and the server then refuses writes.
+ * Simulates a full disk. A server without persistence would never notice that its disk is full, so
+ * it is given a save point and made to save. The save fails, and the server then refuses writes.
  */
 
 import type { Server } from '../server/server.ts';

@@ -21,9 +21,9 @@ import type { World } from './world.ts';
 const portTriesMax = 10;
 /** Defaults that suit tests. */
 const usualDirectives = { bind: '127.0.0.1', save: '', 'repl-diskless-sync-delay': 0 };
-/** Directives that need a separate process. */
+/** Directives that work only if the server has a process of its own. */
 const processDirectives = new Set(['daemonize', 'supervised']);
-/** Any of these makes the server load existing files. */
+/** Setting any of these directives makes the server load existing files and keep its files. */
 export const fileDirectives: ReadonlySet<string> = new Set([
   'dir',
   'dbfilename',
@@ -57,15 +57,18 @@ export interface Plan {
   readonly hasOwnPersistence: boolean;
   readonly keepsProcess: boolean;
   readonly log: (line: string) => void;
-  /** Files written to its disk before the first start. */
+  /** Files to write to the server's disk before its first start, as a map from name to content. */
   readonly files?: Readonly<Record<string, string>>;
-  /** The name of its configuration file, if CONFIG REWRITE has to work. */
+  /** The name of the server's configuration file. Needed only if CONFIG REWRITE has to work. */
   readonly configFile?: string;
   /** The replication ID, shared by a primary and its replicas to avoid a full sync. */
   readonly historyId?: string;
 }
 
-/** One run of a node, from start to stop. */
+/**
+ * One lifetime of a node, from start to stop. `guest` provides the node's clock, disk and network
+ * inside the application's process.
+ */
 export interface Life<Node extends Runtime = Server> {
   readonly guest: Guest;
   readonly node: Node;
@@ -125,7 +128,10 @@ function textOf(name: string, value: unknown): string {
   throw new TypeError(`directives: invalid value for ${name}: ${value}`);
 }
 
-/** Where a node starts: its shared clock and network, its files and its port. */
+/**
+ * The environment that a node starts in: the clock and network that it shares with its group, its
+ * files and its port.
+ */
 export interface Site {
   readonly world: World;
   readonly place?: NetworkHost;
@@ -134,7 +140,7 @@ export interface Site {
   readonly port: number;
 }
 
-/** Starts a server. With `isAgain`, it keeps the files of its previous run. */
+/** Starts a server. If `isAgain` is true, this is a restart and the server keeps its files. */
 export function attempt(plan: Plan, site: Site, isAgain = false): Promise<Life> {
   const { configFile, files, historyId, keepsFiles } = plan;
   const args = [`--port ${site.port}`, ...plan.args];
@@ -215,7 +221,10 @@ export function end({ guest, node }: Life<Runtime>): void {
   if (node instanceof Server) node.saving.abandon();
 }
 
-/** Shuts down like SHUTDOWN, so acknowledged writes reach the files. Does not wait for replicas. */
+/**
+ * Shuts the server down as SHUTDOWN does, so that acknowledged writes reach its files. Does not
+ * wait for replicas.
+ */
 export function shutDown(node: Server, failed: () => void): void {
   node.event(() => {
     node.shutdown.abort();
@@ -223,7 +232,10 @@ export function shutDown(node: Server, failed: () => void): void {
   });
 }
 
-/** SHUTDOWN exits inside a command, so connections are closed after the command returns. */
+/**
+ * SHUTDOWN calls `exit` while the command is still running, so closing the connections is deferred
+ * until the command has returned.
+ */
 function closeAfterwards(node: Runtime): void {
   setImmediate(() => closeConnections(node));
 }
@@ -239,14 +251,19 @@ function closeConnections(node: Runtime): void {
   });
 }
 
-/** Waits for a full event loop turn, after which destroyed sockets are closed. */
+/**
+ * Waits for a full iteration of the event loop, so that destroyed sockets have finished closing.
+ */
 export function turn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(() => setImmediate(resolve));
   });
 }
 
-/** Holds every port until all are allocated, so that none is returned twice. */
+/**
+ * Finds `count` free ports. Each port stays open until all have been found, so that no port is
+ * returned twice.
+ */
 async function freePorts(count: number): Promise<readonly number[]> {
   const probes = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
   await Promise.all(probes.map((probe) => once(probe, 'listening')));

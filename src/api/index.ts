@@ -8,10 +8,10 @@
  * Each server has its own data, configuration and clients. By default it runs on the caller's
  * thread, so the caller and the server can block each other.
  *
- * (1) A server has no process-wide effects: it installs no signal handlers, never exits, and does
- *     not change the working directory or title.
- * (2) A closed server never keeps the process alive. By default a running one does not either, so
- *     calling `close` is optional.
+ * (1) A server has no process-wide effects: it installs no signal handlers, never exits the
+ *     process, and does not change the working directory or the process title.
+ * (2) A closed server never keeps the process alive. By default a running server does not either,
+ *     so calling `close` is optional.
  * (3) By default a server leaves no files.
  */
 import { bootstrapCluster } from './cluster.ts';
@@ -46,8 +46,8 @@ export interface StartServerOptions {
   /** A function that receives each log line, or `'silent'` (the default). */
   readonly log?: 'silent' | ((line: string) => void);
   /**
-   * Whether the running server keeps the process alive. Default: true if a nonzero `port` is given,
-   * because other programs may connect to it.
+   * Whether the running server keeps the process alive. The default is true if a nonzero `port` is
+   * given, because other programs may connect to that port, and false otherwise.
    */
   readonly keepsProcess?: boolean;
   /** Starts the web console and prints a link that logs you in, so you can inspect the data. */
@@ -59,9 +59,9 @@ export interface StartServerOptions {
 /** Options for `new Redis()` of `@upstash/redis` and `createClient()` of `@vercel/kv`. */
 export interface RestOptions {
   readonly url: string;
-  /** Has the permissions of the default user. */
+  /** A token with the permissions of the default user. */
   readonly token: string;
-  /** Permits only read commands. */
+  /** A token that permits only read commands. */
   readonly readOnlyToken: string;
 }
 
@@ -77,7 +77,7 @@ export interface ThreadedServer
     Pick<RunningServer, 'kill' | 'restart' | 'pause' | 'resume' | 'delay' | 'dropConnections'>,
     Pick<RunningServer, 'failNext' | 'loseNextReply' | 'fillDisk' | 'freeDisk'> {
   readonly clock: ThreadedClock;
-  /** Returns the command log; see `RunningServer.commands`. */
+  /** Returns the commands that clients have sent; see `RunningServer.commands`. */
   commands(): Promise<string[][]>;
   clearCommands(): Promise<void>;
   journal(): Promise<string>;
@@ -126,7 +126,7 @@ export interface RunningNode {
   delay(duration: number | string): Promise<void>;
   /** Closes all client connections. Clients can reconnect immediately. */
   dropConnections(): Promise<void>;
-  /** Stops the node permanently. May be called more than once. */
+  /** Stops the node permanently. It is safe to call this more than once. */
   close(): Promise<void>;
   /** Calls `close`; supports `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
@@ -139,7 +139,7 @@ export interface TestClock {
   /**
    * Advances the clock without waiting: `advance('30 days')`, or `advance(500)` in milliseconds.
    * Keys expire, blocking commands time out and nodes detect failures. The time of day moves one
-   * extra millisecond, so a key whose TTL equals the duration has expired.
+   * extra millisecond, so that a key whose TTL equals the duration also expires.
    */
   advance(duration: number | string): Promise<void>;
   /**
@@ -149,7 +149,7 @@ export interface TestClock {
   travel(duration: number | string): Promise<void>;
   /** Sets the time of day. This can expire keys, but does not make any timer fire sooner. */
   set(time: Date | number | string): void;
-  /** Stops the clock until `resume`. `advance` still moves it. */
+  /** Stops the clock until `resume` is called. `advance` still moves a frozen clock. */
   freeze(): void;
   /** Restarts a frozen clock from its current time. */
   resume(): void;
@@ -160,8 +160,10 @@ export interface TestClock {
 export interface RestartOptions {
   /**
    * Whether the node keeps its files. Default: true. If you configured persistence, the server
-   * restarts with what it had written to disk; otherwise it restarts with all its data. With
-   * `false`, the node starts with an empty disk and keeps only its group configuration.
+   * restarts with what it had written to disk. If you did not, it restarts with all its data.
+   *
+   * With `false`, the node starts with an empty disk, except for the configuration that makes it a
+   * member of its group.
    */
   readonly disk?: boolean;
 }
@@ -175,7 +177,8 @@ export interface RunningServer extends RunningNode {
   /**
    * The last 10,000 commands that clients sent, as `[['SET', 'key', 'value'], ...]`. Handshake and
    * discovery commands of client libraries are left out. Nothing is recorded if `keepsProcess` is
-   * true, as it is by default with a fixed `port`, because such a server may run for a long time.
+   * true, because such a server may run for a long time. Note that `keepsProcess` is true by
+   * default if you give a fixed `port`.
    */
   readonly commands: string[][];
   /** Clears `commands`. */
@@ -198,8 +201,8 @@ export interface RunningServer extends RunningNode {
   freeDisk(): Promise<void>;
   /**
    * Starts an independent server with a copy of this server's data, functions, scripts, users and
-   * settings. The fork has its own port and does not inherit this server's files. `options` are
-   * those of `startServer`; `directives` and `log` default to this server's.
+   * settings. The fork has its own port and does not inherit this server's files. It takes the same
+   * options as `startServer`. The defaults for `directives` and `log` come from this server.
    */
   fork(options?: StartServerOptions): Promise<RunningServer>;
   /** Captures the data, functions, scripts, users and settings for `restore`. */
@@ -207,9 +210,11 @@ export interface RunningServer extends RunningNode {
   /** Restores a snapshot. Clients stay connected, and the snapshot can be restored again. */
   restore(snapshot: Snapshot): Promise<void>;
   /**
-   * Returns the server to its initial state. Data, functions, faults and the command log are
-   * removed; settings, users and the clock are restored; a killed server is restarted. Clients stay
-   * connected and subscribed. Cached scripts stay, because clients remember what they have loaded.
+   * Returns the server to its initial state. Removes data, functions and faults, and clears
+   * `commands`. Restores the settings, users and clock, and restarts the server if it was killed.
+   *
+   * Clients stay connected and subscribed. The script cache is kept, because clients remember which
+   * scripts they have loaded.
    */
   reset(): Promise<void>;
   /**
@@ -225,10 +230,10 @@ export interface RunningServer extends RunningNode {
   load(source: LoadSource, options?: LoadOptions): Promise<void>;
   load<Source extends DataOf<Source>>(source: Source, options?: LoadOptions): Promise<void>;
   /**
-   * Stops the server, closes all connections and listeners, and discards the data in memory. A
-   * server with persistent files first saves as SHUTDOWN does, if `save` is configured. If that
-   * fails, the server is still closed and the promise rejects. May be called more than once, and
-   * after a client has sent SHUTDOWN.
+   * Stops the server, closes all connections and listeners, and discards the data in memory. If the
+   * server has persistent files and `save` is configured, it first saves as SHUTDOWN does. If the
+   * save fails, the server is closed anyway and the promise rejects. It is safe to call this more
+   * than once, or after a client has sent SHUTDOWN.
    */
   close(): Promise<void>;
 }
@@ -243,8 +248,8 @@ export type LoadSource = Data | string | URL | Uint8Array;
 
 export interface LoadOptions {
   /**
-   * If the source is an object of values, the database to load them into (default: 0). If it is a
-   * file or a server, the only database to load (default: all).
+   * If the source is an object of values, they are loaded into this database (default: 0). If the
+   * source is a file or a server, only this database is loaded from it (default: all databases).
    */
   readonly database?: number;
 }
@@ -270,7 +275,8 @@ export type Value =
   | TimeSeries;
 
 /**
- * An object whose properties all have one type. Unlike an index signature, it accepts interfaces.
+ * An object whose properties are all of type `Field`. Unlike a type with an index signature, this
+ * type also accepts objects whose types are declared with `interface`.
  */
 export type FieldsOf<Source, Field = Text> = object & { readonly [Name in keyof Source]: Field };
 
@@ -362,7 +368,10 @@ export interface StartReplicasOptions {
   readonly replicas?: number;
   /** Directives for every server, as for `startServer`. Persistent files are not supported. */
   readonly directives?: StartServerOptions['directives'];
-  /** The primary's port; the other nodes use the following ports. Default: 0 (free ports). */
+  /**
+   * The primary's port. The other nodes use consecutive ports after it. The default, 0, selects
+   * free ports.
+   */
   readonly port?: number;
   /** As for `startServer`. The function also receives the node's port. */
   readonly log?: 'silent' | ((line: string, port: number) => void);
@@ -378,13 +387,17 @@ export interface StartReplicasOptions {
 export type Side = RunningNode | 'clients' | readonly (RunningNode | 'clients')[];
 
 export interface WaitOptions {
-  /** Time to wait on the nodes' clock, in milliseconds or as `'5 minutes'`. Default: 1 minute. */
+  /**
+   * How long to wait, measured on the nodes' clock. Give milliseconds or a string such as
+   * `'5 minutes'`. Default: 1 minute.
+   */
   readonly timeout?: number | string;
 }
 
 /**
- * Common to all groups of nodes. The `waitFor` functions speed up the nodes' timeouts without
- * moving the time of day, so they finish in milliseconds. Their errors show each node's state.
+ * The methods that all groups of nodes have. The `waitFor` methods make the nodes' timeouts elapse
+ * faster without moving the time of day, so a wait takes only milliseconds of real time. If a wait
+ * times out, its error shows each node's state.
  */
 export interface RunningGroup {
   readonly clock: TestClock;
@@ -393,11 +406,14 @@ export interface RunningGroup {
    * Without `other`, isolates `one` from all other nodes; clients can still reach it.
    */
   cut(one: Side, other?: Side): Promise<void>;
-  /** Heals all partitions, or only those between the given sides. Held traffic is delivered. */
+  /**
+   * Heals all partitions, or only those between the given sides. Traffic that a partition held back
+   * is then delivered.
+   */
   heal(one?: Side, other?: Side): Promise<void>;
   /**
-   * Returns the group to its initial state: resets every node, heals partitions and restarts
-   * killed nodes. Clients stay connected unless a primary was killed or roles or slots have
+   * Returns the group to its initial state: resets every node, heals partitions and restarts killed
+   * nodes. Clients stay connected, unless a primary was killed or the nodes' roles or slots have
    * changed.
    */
   reset(): Promise<void>;
@@ -490,7 +506,10 @@ export interface StartClusterOptions {
   readonly replicas?: number;
   /** Directives for every node, as for `startServer`. Persistent files are not supported. */
   readonly directives?: StartServerOptions['directives'];
-  /** The first node's port; the other nodes use the following ports. Default: 0 (free ports). */
+  /**
+   * The first node's port. The other nodes use consecutive ports after it. The default, 0, selects
+   * free ports.
+   */
   readonly port?: number;
   /** As for `startServer`. The function also receives the node's port. */
   readonly log?: 'silent' | ((line: string, port: number) => void);
@@ -502,8 +521,8 @@ export interface StartClusterOptions {
 
 export interface RunningCluster extends RunningGroup {
   /**
-   * All nodes, beginning with the original primaries. If one is closed, the others see it as
-   * failed.
+   * All nodes, beginning with the original primaries. If you close a node, the other nodes see it
+   * as failed.
    */
   readonly nodes: RunningServer[];
   /** The current primaries. */

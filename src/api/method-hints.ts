@@ -1,6 +1,7 @@
 /**
- * Helpful errors for method names that users know from Redis, other test libraries or fake timers.
- * Using one throws an error that gives the correct name. The types do not declare these names.
+ * Helpful errors for method names that users know from Redis, other test libraries or fake timers,
+ * but that this API does not have. Calling such a method throws an error that gives the correct
+ * name. The types do not declare these methods.
  */
 type Guesses = Readonly<Record<string, string>>;
 
@@ -50,12 +51,15 @@ const ofClocks: Guesses = {
 const tables = { ofNodes, ofGroups, ofClocks };
 
 /**
- * Property names that users may guess. If these returned undefined, a client would connect to its
- * default address.
+ * Property names that users may guess. Reading them throws, because a client that is given
+ * undefined as its URL would silently connect to its default address.
  */
 const properties: Guesses = { uri: 'url', connectionString: 'url' };
 
-/** Installs the guessed names. Call once for each class whose instances users receive. */
+/**
+ * Adds the throwing methods and properties to a class's prototype. Call this once for each class
+ * whose instances users receive.
+ */
 export function addMethodHints(
   held: { readonly prototype: object },
   of: keyof typeof tables,

@@ -34,7 +34,9 @@ import { forkOptions, loadOptions } from './option-tables.ts';
 import { checkOptions } from './options.ts';
 import { World } from './world.ts';
 
-/** `time` sets the server's initial clock. The default is real time. */
+/**
+ * Starts an in-process server. Its clock starts as a copy of `time`, or at real time by default.
+ */
 export async function startEmbedded(
   options: StartServerOptions,
   time?: Time,
@@ -73,7 +75,10 @@ export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServe
   readonly #recorder: Recorder;
   /** The ACL users at start-up. */
   readonly #users: string;
-  /** Started as a primary on its own, so `reset` may undo REPLICAOF. */
+  /**
+   * True if the server started as a primary outside any group. Only on such a server does `reset`
+   * undo REPLICAOF.
+   */
   readonly #isStandalone: boolean;
   #commandFaults: CommandFaults;
 
@@ -113,8 +118,9 @@ export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServe
   }
 
   /**
-   * A server without persistence directives saves all acknowledged writes, as if each had been
-   * written immediately. Other servers save only what their configuration requires.
+   * Before a kill or restart, a server without persistence directives saves its data, as if every
+   * acknowledged write had gone straight to disk. Other servers save only what their configuration
+   * requires.
    */
   protected async leave(life: Life, end: End): Promise<void> {
     const { keepsFiles, hasOwnPersistence } = this.#plan;
@@ -127,7 +133,8 @@ export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServe
 
   protected override lost({ node }: Life): string | undefined {
     const { disk } = node.platform;
-    // If the test has removed the directory, it does not need the data.
+    // If the test has removed the data directory, it does not need the data, so ignore a failed
+    // save.
     const isWanted = !(disk.statNow(node.config.directory()) instanceof Failure);
     return isWanted ? node.shutdown.lost : undefined;
   }
@@ -188,7 +195,7 @@ export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServe
     saveAgain(this.server);
   }
 
-  // Data: see data/.
+  // Data operations. They are implemented in the data/ directory.
 
   get arenas(): ArenaSource {
     return spareArenas;

@@ -1,4 +1,7 @@
-/** The option tables that `checkOptions` uses for each API function. */
+/**
+ * The options that each API function accepts, with their types. `checkOptions` validates a caller's
+ * options against these tables.
+ */
 import type {
   LoadOptions,
   RestartOptions,

@@ -2,8 +2,8 @@
  * Validates the options of the API functions. A misspelt option would otherwise be silently
  * ignored.
  *
- * Each function has a table with a row for every option of its type. The compiler reports missing
- * rows.
+ * Each API function has a table with one row per option, which says what values the option accepts.
+ * The compiler reports an error if the function's options type has an option that the table lacks.
  */
 import { likelyName } from '../base/likely-name.ts';
 import { likelyDirective } from '../engine/config/likely-directive.ts';
@@ -22,7 +22,9 @@ export interface OptionTable<Options> {
   /** An example call, shown if the argument is not an options object. */
   readonly example: string;
   readonly rows: OptionRows<Options>;
-  /** Replacements for options that users often expect. */
+  /**
+   * Maps options that users often expect, but that do not exist, to the options to suggest instead.
+   */
   readonly instead?: Readonly<Record<string, string>>;
 }
 
@@ -78,7 +80,7 @@ function instead<Options>(table: OptionTable<Options>, name: string): string | u
   const option = likelyName(name, Object.keys(table.rows));
   const directive = likelyDirective(name);
   const lower = name.toLowerCase();
-  // An exact directive name takes precedence over a merely similar option.
+  // If the name is exactly that of a directive, suggest the directive rather than a similar option.
   const isSure = option?.toLowerCase() === lower || directive !== lower;
   if (option !== undefined && isSure) return option;
   if (directive === undefined || !Object.hasOwn(table.rows, 'directives')) return undefined;

@@ -1,10 +1,11 @@
 /**
- * What the presets for Vitest and Jest do: start a server, reset it around every test, and print
- * its event log when a test fails. `scripts/bundle-presets.ts` writes their entry files.
+ * The presets for Vitest and Jest. A preset starts a server, resets it before and after every test,
+ * and prints the server's event log when a test fails. `scripts/bundle-presets.ts` writes the entry
+ * files through which the test runners load the presets.
  *
- * (1) The server is reset after a test as well as before it, so that `afterAll` hooks never meet a
+ * (1) The server is reset after a test as well as before it, so that `afterAll` hooks never see a
  *     server that the last test killed or paused.
- * (2) Concurrent tests share the server. It is reset only while none of them is running.
+ * (2) Concurrent tests share the server. It is reset only while no test is running.
  */
 import type { DateScope } from '../testkit/linked-date.ts';
 import { type EmbeddedServer, startEmbedded } from './node.ts';
@@ -14,12 +15,15 @@ import { groupObserver, type ObservedGroup } from './topology.ts';
 /** The global object of the tests. */
 type TestScope = DateScope & { readonly process: Pick<NodeJS.Process, 'env'> };
 
-/** Where the entry files find the server. A runner may load several copies of them. */
+/**
+ * The global key under which the entry files find the preset and its server. It is global because a
+ * test runner may load several copies of the entry files.
+ */
 const presetKey = Symbol.for('starling.preset');
 
 class Preset {
   readonly server: EmbeddedServer;
-  /** The groups that the running tests have started themselves. */
+  /** The groups of nodes, such as clusters, that the running tests have started themselves. */
   #groups: ObservedGroup[] = [];
   #running = 0;
   #resetting: Promise<void> = Promise.resolve();
@@ -54,7 +58,7 @@ class Preset {
     this.#resetting = this.#resetting.then(reset, reset);
   }
 
-  /** Empty if the test did not use Redis. */
+  /** The event logs to print when a test fails. Empty if the test did not use Redis. */
   get report(): string {
     const logs = [
       [`Redis event log (${this.server.url})`, this.server.journal()],
@@ -70,7 +74,10 @@ interface VitestContext {
   onTestFinished(hook: () => Promise<void>): void;
 }
 
-/** Runs before each test file. Without isolation, the files of a worker share one server. */
+/**
+ * Runs before each test file. If Vitest's isolation is off, all test files that run in the same
+ * worker share one server.
+ */
 export async function setUpVitest(
   beforeEach: (hook: (context: VitestContext) => Promise<void>) => void,
 ): Promise<EmbeddedServer> {
@@ -106,7 +113,10 @@ type JestEnvironmentClass = new (...args: unknown[]) => JestEnvironment;
 export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvironmentClass {
   return class extends NodeEnvironment {
     #preset: Preset | undefined;
-    /** Jest also sends `test_start` for tests that it skips, but no `test_done`. */
+    /**
+     * The tests that have actually started. For a skipped test, Jest sends `test_start` but no
+     * `test_done`, so `test_started` is used instead.
+     */
     readonly #started = new Set<JestEvent['test']>();
 
     override async setup(): Promise<void> {

@@ -34,7 +34,10 @@ export function logOf({ log }: StartReplicasOptions, port: number): (line: strin
   return typeof log === 'function' ? (line) => log(line, port) : () => {};
 }
 
-/** Returns the members' directives. They share a password, so `masterauth` defaults to it. */
+/**
+ * Returns the directives for the servers of a group. All servers have the same `requirepass`, so
+ * `masterauth` defaults to that password.
+ */
 export function ofMembers({ directives = {} }: StartReplicasOptions): Directives {
   const names = Object.entries(directives);
   const password = names.find(([name]) => name.toLowerCase() === 'requirepass')?.[1];
@@ -93,7 +96,7 @@ export class EmbeddedReplicas extends Topology implements RunningReplicas {
     return this.primary;
   }
 
-  /** Whether clients can find a primary that accepts writes. */
+  /** True if clients can find a primary that accepts writes. */
   protected get hasPrimary(): boolean {
     return isWritablePrimary(this.primary);
   }

@@ -19,8 +19,8 @@ export class RestEndpoint {
   }
 
   /**
-   * The settings made here do not count as a test's changes: `reset` keeps them, and a fork does
-   * not inherit them.
+   * Configures the node to serve the REST API, and opens the port. These settings do not count as
+   * changes made by a test, so the server's `reset` keeps them and its `fork` does not copy them.
    */
   async open({ config, http }: Runtime): Promise<void> {
     const lists = [
@@ -28,7 +28,7 @@ export class RestEndpoint {
       ['http-rest-readonly-tokens', this.options.readOnlyToken],
     ] as const;
     for (const [name, token] of lists) {
-      // A configuration file that the node has rewritten already has the token.
+      // The token is already in the list if the node restarted from a rewritten configuration file.
       const others = config.text(name);
       if (!others.includes(token)) config.decide(name, `${others} ${token}`.trim());
     }

@@ -22,7 +22,7 @@ const configFile = 'sentinel.conf';
 const countMax = 99;
 /** Redis's default of 30 s is meant for real networks. */
 const downAfterMsDefault = 1000;
-/** After a split vote, Sentinels retry after twice this time. */
+/** The Sentinels' `failover-timeout`. After a split vote, they wait twice this long to retry. */
 const failoverMsMax = 5000;
 
 export async function bootstrapSentinels(options: StartSentinelOptions): Promise<EmbeddedGroup> {
@@ -103,7 +103,10 @@ class EmbeddedGroup extends EmbeddedReplicas implements RunningSentinelGroup {
     );
   }
 
-  /** Returns the configuration file of a Sentinel that has already discovered the group. */
+  /**
+   * Returns the configuration file for the Sentinel on `port`, written as if that Sentinel had
+   * already discovered the other nodes.
+   */
   #fileOf(port: number, peers: readonly { readonly port: number; readonly id: string }[]): string {
     const { name } = this;
     const { password, port: primaryPort } = this.primary;

@@ -33,7 +33,10 @@ export function milliseconds(name: string, duration: number | string): number {
   throw new TypeError(`${name} must be given ${example}, got ${given}`);
 }
 
-/** Parses the argument of `delay`, which must not exceed the limit of a timer. */
+/**
+ * Parses the argument of a node's `delay` method. The duration must not exceed the longest delay
+ * that a timer supports.
+ */
 export function delayMs(duration: number | string): number {
   const ms = milliseconds('delay', duration);
   if (ms > delayMsMax) throw new TypeError(`delay must be at most ${delayMsMax} ms, got ${ms}`);

@@ -155,11 +155,15 @@ class Remote {
       close,
       [Symbol.asyncDispose]: close,
     };
-    // Copying or printing the object must not call a getter that throws.
+    // The `rest` getter can throw. Make it non-enumerable, so that copying or printing the object
+    // does not call it.
     return Object.defineProperty(server, 'rest', { enumerable: false });
   }
 
-  /** `Date` cannot read a clock in another thread, so it gets a fixed offset instead. */
+  /**
+   * The application's `Date` cannot read the server's clock, which is in another thread. `Date` is
+   * therefore set to real time plus a fixed offset.
+   */
   async #travel(duration: number | string): Promise<void> {
     const ms = milliseconds('travel', duration);
     const now = (await this.#call('clock.now')) as Date;
@@ -168,7 +172,10 @@ class Remote {
     await this.#call('clock.advance', ms);
   }
 
-  /** Values are converted to RDB here, because cloning would drop their symbol tags. */
+  /**
+   * An object of values is converted to RDB on the caller's thread. Cloning it for the worker would
+   * drop the symbols with which helpers such as `sortedSet` and `json` tag their results.
+   */
   async #load(source: LoadSource, options: LoadOptions = {}): Promise<void> {
     if (typeof source === 'string' || source instanceof URL) {
       await this.#call('load', String(source), options);

@@ -27,7 +27,7 @@ import { World } from './world.ts';
 
 const waitMsDefault = 60_000;
 
-/** One end of a partitioned link. */
+/** One side of a network partition: a node's network host, or all clients. */
 type End = NetworkHost | 'clients';
 
 export abstract class Topology implements RunningGroup {
@@ -36,7 +36,7 @@ export abstract class Topology implements RunningGroup {
   /** All nodes, including those that are still starting. */
   readonly #starting: Promise<EmbeddedNode>[] = [];
   readonly #members = new Map<RunningNode, EmbeddedNode>();
-  /** The roles at start, which `reset` restores. */
+  /** A description of the nodes' initial roles and slots. `reset` restores them if they differ. */
   #layout = '';
 
   constructor(keepsProcess: boolean) {
@@ -74,7 +74,7 @@ export abstract class Topology implements RunningGroup {
 
   // Data.
 
-  /** Waits until clients can use nodes that have just started. */
+  /** Waits until the nodes, which have just started, are ready for clients. */
   abstract becomeReady(): Promise<void>;
 
   /** Makes the current roles the ones that `reset` restores. */
@@ -189,7 +189,10 @@ export abstract class Topology implements RunningGroup {
 
   abstract waitForReplicas(options?: WaitOptions): Promise<void>;
 
-  /** Advances time until the condition holds. `what` begins the error message on timeout. */
+  /**
+   * Advances time until `isTrue` returns true. On timeout, throws an error whose message begins
+   * with `what`.
+   */
   async until(isTrue: () => boolean, what: string, options: WaitOptions = {}): Promise<void> {
     checkOptions(waitOptions, options);
     const ms = milliseconds('timeout', options.timeout ?? waitMsDefault);
@@ -218,7 +221,8 @@ export abstract class Topology implements RunningGroup {
 }
 
 /**
- * A test preset puts a function under this global key to learn of the groups that a test starts.
+ * A test runner's preset stores a callback under this global key. The callback is called with each
+ * group that a test starts.
  */
 export const groupObserver = Symbol.for('starling.groupObserver');
 export type ObservedGroup = Pick<RunningGroup, 'journal'>;
@@ -236,14 +240,14 @@ export function checkNumber(name: string, value: number, least: number, most: nu
   throw new TypeError(`${name} must be an integer from ${least} to ${most}, got ${value}`);
 }
 
-/** Runs `work` to start a group, and closes all of its nodes if that fails. */
+/** Runs `work` to start a group. If `work` fails, closes all of the group's nodes. */
 export async function startGroup<Group extends Topology>(
   group: Group,
   work: () => Promise<void>,
 ): Promise<Group> {
   try {
     await work();
-    // Hide the time that was skipped during start-up from clients.
+    // Start-up skipped some time. Return to the real time of day, so that clients do not notice.
     group.world.setDay(group.world.time.realMs);
     group.markStart();
     Reflect.get(globalThis, groupObserver)?.(group);

@@ -5,9 +5,10 @@
  *
  * (1) No timer runs until all messages between nodes have arrived. A reply therefore takes no
  *     virtual time, and a healthy node never appears to have failed.
- * (2) Time advances timer by timer for at most `steppedMs`, which is enough for any automatic
- *     action. The rest of a longer duration is a jump in the time of day. The jump expires keys and
- *     blocking commands, but does not trigger failure detection.
+ * (2) Time advances timer by timer for at most `steppedMs`, which is long enough for anything that
+ *     the nodes do automatically. If the duration is longer, the time of day jumps over the
+ *     remainder. The jump expires keys and times out blocking commands, but does not trigger
+ *     failure detection.
  * (3) `passUntil` moves only the monotonic clock, which failure detection uses. The time of day
  *     does not change, so keys do not expire early.
  */
@@ -23,19 +24,28 @@ import { Wires } from '../testkit/wires.ts';
 import { WorldClock } from './test-clock.ts';
 
 const steppedMs = 60_000;
-/** How long timers run after a jump, so that the servers can delete expired keys. */
+/**
+ * After a jump, time advances timer by timer for this long, so that the servers can delete expired
+ * keys.
+ */
 const steppedAfterMs = 1000;
 /** Clients are considered idle after this many event loop turns without traffic. */
 const quietTurns = 2;
-/** Limits the wait for clients that never become idle. */
+/** The most event loop turns to wait for clients that never become idle. */
 const exchangeTurnsMax = 50;
-/** After this many turns, sleep instead of spinning, so that other threads can run. */
+/** After this many event loop turns, a wait sleeps between turns so that other threads can run. */
 const busyTurnsMax = 100;
 /** How often a condition is checked while there is no traffic. */
 const checkIntervalUs = 50_000;
-/** The longest real-time wait for a background job. After that, time advances while it runs. */
+/**
+ * The longest real time to wait for a background job. After that, virtual time advances even though
+ * the job is still running.
+ */
 const settleMsMax = 10_000;
-/** A replica normally reconnects within a second. */
+/**
+ * A replica normally reconnects within a second. If it takes longer than this limit, `passUntil`
+ * lets the time of day advance too.
+ */
 const reconnectUsMax = 2_000_000;
 
 export class World {
@@ -44,7 +54,7 @@ export class World {
   readonly clock = new WorldClock(this);
   readonly date = new LinkedDate();
   readonly events = new EventLog();
-  /** Servers that record changes of the clock in their logs. */
+  /** Callbacks through which servers record changes of the clock in their event logs. */
   readonly clockListeners = new Set<(event: string) => void>();
   /** The running nodes. */
   readonly nodes = new Set<Runtime>();
@@ -85,11 +95,12 @@ export class World {
   }
 
   /**
-   * Advances time until the condition holds. Returns false if it does not within `msMax`. See (3).
+   * Advances time until `isTrue` returns true. Returns false if that does not happen within
+   * `msMax`. See (3).
    *
-   * The delay before a full sync and the backoff after a failed one are measured by the time of
-   * day. While a replica waits for either, the time of day must advance too. It is set back
-   * afterwards.
+   * The delay before a full sync and the backoff after a failed sync are measured by the time of
+   * day. While a replica waits for either, the time of day must therefore advance too. The time of
+   * day is set back before this method returns.
    */
   passUntil(isTrue: () => boolean, msMax: number, isSyncPending: () => boolean): Promise<boolean> {
     return this.#alone(async () => {
@@ -115,7 +126,7 @@ export class World {
     });
   }
 
-  /** Resolves when earlier calls that pass time have ended, and no data is in flight. */
+  /** Resolves when all earlier calls that advance time have finished and no data is in flight. */
   async idle(): Promise<void> {
     await this.#passing;
     await this.#settle();
@@ -150,7 +161,10 @@ export class World {
     }
   }
 
-  /** Runs timers until the condition holds or `ms` has passed. Returns whether it holds. */
+  /**
+   * Runs timers until `isTrue` returns true or `ms` has passed. Returns the last result of
+   * `isTrue`.
+   */
   async #step(
     ms: number,
     isTrue: () => boolean = () => false,

@@ -2,18 +2,19 @@
  * Syntax hints for the arguments that may follow the words typed so far, such as
  * `[NX|XX] value [value ...]`.
  *
- * The words are first matched against the argument tree, and then the unmatched rest is described.
- * Adjacent optional arguments may come in any order; one that was started is described first.
+ * The words are first matched against the command's argument tree. The hint then describes the
+ * arguments that remain unmatched. Adjacent optional arguments may come in any order. If the user
+ * has started typing one of them, the hint describes that argument first.
  *
- * In the tree, a *block* requires all its parts in order, a *oneof* requires exactly one of them,
- * and a leaf is a single word. Any of them may be preceded by a *token*, be optional, or be
- * repeated.
+ * In the tree, a *block* requires all its parts in order, a *oneof* requires exactly one of its
+ * parts, and a leaf is a single word. Any argument can be optional, can be repeated, and can be
+ * preceded by a *token* (a keyword such as EX).
  *
- * A slot holds the match state of one argument. `count` is the number of words matched, `hasToken`
- * and `hasWord` record which parts are present, and `isComplete` means that nothing more can
- * follow.
+ * A `Slot` holds the match state of one argument. `count` is the number of words matched.
+ * `hasToken` and `hasWord` record whether the token and the value have been typed. `isComplete`
+ * means that the argument can take no more words.
  *
- * (1) If a word matches nothing, there is no hint, which is better than a wrong one.
+ * (1) If a word matches nothing, the hint is omitted rather than risk showing a wrong one.
  * (2) A repeatable argument is never complete.
  */
 import { asciiLower } from './ascii.ts';
@@ -38,7 +39,10 @@ export function describeArguments(parts: readonly DocArgument[]): string {
   return description.text;
 }
 
-/** Returns the syntax of what may follow the complete `words`, or '' if they do not match (1). */
+/**
+ * Returns the syntax of the arguments that may follow `words`, which are the fully typed words.
+ * Returns '' if the words do not match; see (1).
+ */
 export function describeRest(parts: readonly DocArgument[], words: readonly string[]): string {
   const slots = parts.map(newSlot);
   if (matchAll(words, slots) !== words.length) return '';
@@ -146,7 +150,10 @@ function matchOnce(words: readonly string[], slot: Slot): number {
   return matchBody(words.slice(1), slot);
 }
 
-/** Matches what follows the token. The result includes the token, if there was one. */
+/**
+ * Matches the part of an argument that follows its token. Returns the number of words matched,
+ * counting the token if there was one.
+ */
 function matchBody(words: readonly string[], slot: Slot): number {
   switch (slot.argument.type) {
     case 'block':
@@ -208,7 +215,7 @@ class Description {
       const end = at + optional.length;
       const begun = optional.filter((slot) => slot.count > 0 && !slot.isComplete);
       for (const slot of begun) add(slot, at === slots.length - 1);
-      // Optional arguments cannot follow once the required argument after them was typed.
+      // Optional arguments are no longer offered once the next required argument has been typed.
       const canCome = end === slots.length || slots[end].count === 0;
       const rest = canCome ? optional.filter((slot) => slot !== begun.at(-1)) : [];
       for (const slot of rest) add(slot, slot === slots.at(-1));

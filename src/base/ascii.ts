@@ -1,12 +1,13 @@
 /**
- * ASCII-only case conversion and white space handling for byte strings (byte-text.ts). JavaScript's
- * `toLowerCase`, `trim` and `\s` treat bytes as Latin-1: they change É, and strip the byte A0,
- * which ends à, Š and Р in UTF-8. Redis uses the C functions, which handle only ASCII.
+ * ASCII-only case conversion and white space handling for byte strings, which have one character
+ * per byte. JavaScript's `toLowerCase`, `trim` and `\s` would treat the bytes as Latin-1. For
+ * example, they change É to é, and they strip the byte 0xA0, which is the last byte of à, Š and Р
+ * in UTF-8. Redis uses the C functions, which handle only ASCII.
  */
 
 const whitespace = ' \t\n\v\f\r';
 
-/** For pure ASCII, JavaScript's faster built-in functions give the same result. */
+/** True if the text is pure ASCII, for which JavaScript's faster built-in functions are correct. */
 const isPlain = (text: string): boolean => !/[^\0-\x7f]/.test(text);
 
 export function asciiLower(text: string): string {

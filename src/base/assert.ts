@@ -5,8 +5,8 @@
  */
 
 /**
- * Thrown when an invariant is violated. Only the top-level handler may catch it, to report it and
- * stop.
+ * Thrown when an invariant is violated. Only the top-level handler is allowed to catch it. That
+ * handler reports the bug and stops the server.
  */
 export class Bug extends Error {
   override readonly name = 'Bug';

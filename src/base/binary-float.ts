@@ -1,7 +1,7 @@
 /**
- * Exact binary fractions m × 2^e on BigInt, the intermediate form between text and a floating-point
- * format when doubles are not enough. They serve rare paths: hexadecimal notation, and the 64-bit
- * mantissas of `long-double.ts`.
+ * Exact binary fractions m × 2^e, where m is a BigInt. They are the intermediate form between text
+ * and a floating-point format when a double is not precise enough. Only rare code paths use them:
+ * hexadecimal notation, and the 64-bit mantissas of `long-double.ts`.
  */
 
 /** mantissa × 2^exponent; the mantissa is not negative. */
@@ -10,7 +10,10 @@ export interface BinaryFloat {
   readonly exponent: number;
 }
 
-/** A floating-point format: the mantissa's width, and the exponent range of its last bit. */
+/**
+ * A floating-point format. `precision` is the width of the mantissa in bits. The exponent limits
+ * apply to the mantissa's least significant bit.
+ */
 export interface FloatFormat {
   readonly precision: number;
   /** The exponent of subnormal numbers. */
@@ -45,7 +48,7 @@ export function shiftRounding(value: bigint, shift: number): bigint {
   return isUp ? quotient + 1n : quotient;
 }
 
-/** The nearest value of the format, ties to even; undefined when that is infinite. */
+/** Rounds to the nearest value of the format, with ties to even. Returns undefined on overflow. */
 export function roundToFormat(value: BinaryFloat, format: FloatFormat): BinaryFloat | undefined {
   if (value.mantissa === 0n) return { mantissa: 0n, exponent: 0 };
   const length = bitLength(value.mantissa);
@@ -64,10 +67,16 @@ export function toDouble(value: BinaryFloat): number {
   return Number(value.mantissa) * 2 ** value.exponent;
 }
 
-/** More hex digits than any format holds. Further digits only affect the sticky bit. */
+/**
+ * The number of hex digits kept when parsing, which is more than any format holds. Further digits
+ * only affect the sticky bit, which records whether any dropped digit was nonzero.
+ */
 const hexDigitsMax = 40;
 
-/** Beyond the range of any format, but small enough for exact addition. */
+/**
+ * Parsed exponents are clamped to this bound. It is beyond the range of any format, but small
+ * enough that adding exponents stays exact.
+ */
 const exponentBound = 1_000_000_000;
 
 export function hexDigit(byte: number): number {

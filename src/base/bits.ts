@@ -1,9 +1,13 @@
 /**
  * Bit operations on byte ranges. Bit 0 is the most significant bit of the first byte, as in Redis
- * bitmaps. Bit positions are safe integers, because a 512 MiB range has 2^32 bits.
+ * bitmaps. Bit positions are safe integers rather than int32 values, because a 512 MiB range has
+ * 2^32 bits.
  */
 
-/** Ranges of at least this size are read by words. For shorter ones a view is not worthwhile. */
+/**
+ * Ranges of at least this many bytes are read as 32-bit words. For shorter ranges, creating an
+ * Int32Array view is not worthwhile.
+ */
 const wordBytesMin = 128;
 
 const onesOfByte = Uint8Array.from({ length: 256 }, (_, byte) => onesOfWord(byte));
@@ -39,8 +43,8 @@ function countOnesByByte(bytes: Uint8Array, start: number, end: number): number 
 }
 
 /**
- * Combines four words before summing their bytes. This takes 0.28 ns per byte, against 2.2 with a
- * lookup table (bench/bits.ts).
+ * Counts the set bits of four words at a time, adding their per-byte counts before the final sum.
+ * This takes 0.28 ns per byte, compared with 2.2 ns for a lookup table (bench/bits.ts).
  */
 function countOnesOfWords(words: Int32Array): number {
   const quadsEnd = words.length & ~3;
@@ -120,7 +124,7 @@ export function readBits(
   return value;
 }
 
-/** target AND source, for the first `length` words. */
+/** Sets each of the first `length` words of `target` to `target` AND `source`. */
 export function andWords(target: Int32Array, source: Int32Array, length: number): void {
   for (let i = 0; i < length; i++) target[i] &= source[i];
 }

@@ -50,8 +50,9 @@ export function isUnicode(bytes: string): boolean {
 }
 
 /**
- * Normalises a hand-edited text file: removes a byte order mark, converts UTF-16 if the mark
- * indicates it, and replaces carriage returns with line feeds if the file has no line feed.
+ * Normalises a hand-edited text file. Removes a byte order mark, and converts the text to UTF-8 if
+ * that mark indicates UTF-16. If the file has no line feed, replaces carriage returns with line
+ * feeds.
  */
 export function fileLines(bytes: string): string {
   let text = bytes;
@@ -71,9 +72,10 @@ function utf16(bytes: string, low: 0 | 1): string {
 }
 
 /**
- * Returns the bytes of the program's last arguments, which Node has decoded into `words`. If any of
- * them was not valid UTF-8, decoding has lost bytes, so all are taken from `commandLine` instead.
- * That function returns the kernel's NUL-terminated arguments, or '' if they are unavailable.
+ * Returns the program's last arguments as byte strings. `words` holds those arguments as Node
+ * decoded them. If any of them was not valid UTF-8, decoding has lost bytes, so all of them are
+ * taken from `commandLine` instead. `commandLine` returns the NUL-terminated arguments as the
+ * kernel has them, or '' if they are unavailable.
  */
 export function argumentBytes(words: readonly string[], commandLine: () => string): string[] {
   if (words.some((word) => word.includes(replacement))) {
@@ -105,7 +107,10 @@ function decoded(bytes: string, at: number, length: number): string {
   return String.fromCodePoint(code);
 }
 
-/** The length of the UTF-8 character at `at`, or minus the number of invalid bytes there. */
+/**
+ * Returns the length of the UTF-8 character at `at`. If the sequence there is invalid, returns the
+ * number of invalid bytes as a negative number.
+ */
 export function sequenceLength(bytes: string, at: number): number {
   const first = bytes.charCodeAt(at);
   if (first < 0x80) return 1;

@@ -89,17 +89,18 @@ function copyWords(
 export const blockBytes = 32;
 
 /**
- * Longer ranges are copied natively. That has a fixed cost of 100 ns, and a higher cost per byte if
- * one side is shared memory (bench/bytes.ts).
+ * Longer ranges are copied with the native `set`. It has a fixed cost of 100 ns, and its cost per
+ * byte rises if the source or the target is shared memory (bench/bytes.ts).
  */
 export const blockCopyBytesMax = 1536;
 
 /**
- * Copies a range of at least `blockBytes`: 64 bytes take 18 ns, against 27 ns by 32-bit words.
+ * Copies a range of at least `blockBytes`. Copying 64 bytes takes 18 ns, compared with 27 ns by
+ * 32-bit words.
  *
- * It copies 8 bytes at a time as doubles, because BigInts would be allocated. A double may not
- * preserve the bit pattern of a NaN, so a block that contains a NaN is copied by words. Source and
- * target may overlap if the target starts before the source.
+ * It copies 8 bytes at a time as doubles, because reading them as BigInts would allocate. The bit
+ * pattern of a NaN can change when it is copied as a double, so a block that contains a NaN is
+ * copied by words. Source and target may overlap if the target starts before the source.
  * @hot bench/bytes.ts
  */
 export function copyBlocks(
@@ -111,7 +112,8 @@ export function copyBlocks(
 ): void {
   const shift = at - start;
   const lastAt = end - blockBytes;
-  // The last block overlaps the previous one. Read it first, because the copy may overwrite it.
+  // The last block can overlap the previous block. Read the last block first, because the copy
+  // could overwrite it.
   const e = source.getFloat64(lastAt, true);
   const f = source.getFloat64(lastAt + 8, true);
   const g = source.getFloat64(lastAt + 16, true);
@@ -235,7 +237,10 @@ export const textBytesMax = 1024 * 1024;
 /** The maximum string length in V8, rounded down. */
 export const stringBytesMax: number = 2 ** 29 - 64;
 
-/** Up to these lengths a loop is faster than Node's native functions (bench/bytes.ts). */
+/**
+ * Up to these lengths, a loop converts between bytes and strings faster than Node's native
+ * functions (bench/bytes.ts).
+ */
 const loopReadMax = 8;
 const loopWriteMax = 31;
 

@@ -1,10 +1,10 @@
 /**
- * Civil calendar arithmetic for layers that may not use `Date`, based on Hinnant's algorithms. Days
- * and milliseconds are counted from 1970-01-01.
+ * Civil calendar arithmetic, based on Hinnant's algorithms, for the layers of the code that are not
+ * allowed to use `Date`. Days and milliseconds are counted from 1970-01-01.
  */
 export const dayMs = 86_400_000;
 
-/** `month` from 0, `day` from 1. */
+/** `month` counts from 0, and `day` counts from 1. */
 export interface CivilDate {
   readonly year: number;
   readonly month: number;
@@ -40,12 +40,12 @@ export function daysOf({ day, month, year }: CivilDate): number {
   return era * 146_097 + dayOfEra - 719_468;
 }
 
-/** 0 is Sunday. */
+/** Returns the day of the week, where 0 is Sunday. */
 export function weekdayOf(days: number): number {
   return (((days + 4) % 7) + 7) % 7;
 }
 
-/** `2026-12-21T14:02:59.123Z`. */
+/** Formats a time as in `2026-12-21T14:02:59.123Z`. */
 export function isoText(ms: number): string {
   const days = Math.floor(ms / dayMs);
   const { day, month, year } = dateOf(days);

@@ -48,7 +48,10 @@ export function keySlot(bytes: Uint8Array, start: number, end: number): number {
 /** The special characters of glob patterns: * ? [ \\ */
 const globSigns: ReadonlySet<number> = new Set([0x2a, 0x3f, 0x5b, 0x5c]);
 
-/** Returns the slot of all keys that a glob pattern can match, or -1 if there may be several. */
+/**
+ * Returns the slot shared by all keys that a glob pattern can match, or -1 if those keys could be
+ * in different slots.
+ */
 export function patternSlot(bytes: Uint8Array, start: number, end: number): number {
   const tag = find(open, bytes, start, end) + 1;
   const tagEnd = find(close, bytes, tag, end);

@@ -5,11 +5,11 @@
  *   @hourly  @daily  @midnight  @weekly  @monthly  @yearly
  *   15 3 * * MON-FRI           minute, hour, day of the month, month, day of the week: local time
  *
- * (1) The next time depends only on the last backup. If any number of backups were missed, exactly
- *     one is due immediately.
- * (2) When the clocks go back, a schedule with a wildcard as its minute or hour runs in both passes
- *     of the repeated hour, and a schedule with fixed times runs only in the first pass. When the
- *     clocks go forward, the skipped times run after the change.
+ * (1) The time of the next backup depends only on the time of the last one. However many backups
+ *     were missed, exactly one is due immediately.
+ * (2) When the clocks go back, one hour occurs twice. A schedule with a wildcard as its minute or
+ *     hour runs in both occurrences, and a schedule with fixed times runs only in the first. When
+ *     the clocks go forward, backups scheduled for the skipped hour run after the change.
  */
 import { asciiLower, trimEnds } from './ascii.ts';
 import { dateOf, dayMs, weekdayOf } from './calendar.ts';
@@ -137,7 +137,10 @@ export function nextTime(
   return undefined;
 }
 
-/** Returns the instants that have this local time: one, or two in a repeated hour. See (2). */
+/**
+ * Returns the UTC times that correspond to a local time. There is normally one, but there are two
+ * in an hour that repeats because the clocks go back. See (2).
+ */
 function instantsOf(
   localMs: number,
   [before, after]: readonly number[],
@@ -161,7 +164,10 @@ function isDay({ fields, isEither }: Schedule & { is: 'calendar' }, days: number
 export interface SnapshotTimes {
   /** The start time of the last successful backup, at most `nowMs`. Undefined if there is none. */
   readonly lastMs: number | undefined;
-  /** The number of failed attempts since then, and the monotonic time of the last failure. */
+  /**
+   * `failures` counts the failed attempts since the last successful backup. `failedUs` is the
+   * monotonic time of the last failure.
+   */
   readonly failures: number;
   readonly failedUs: number;
   readonly nowMs: number;

@@ -28,7 +28,7 @@ function exactDecimal(value: number): Decimal {
   return { digits, exponent: digits.length - 1 + exponent };
 }
 
-/** The first `count` digits, rounded; `count` may be 0 or less. */
+/** Rounds to `count` significant digits. `count` can be 0 or negative. */
 function round({ digits, exponent }: Decimal, count: number): Decimal {
   if (digits.length <= count) return { digits: digits.padEnd(count, '0'), exponent };
   if (count < 0) return { digits: '', exponent };
@@ -52,7 +52,10 @@ function withPoint(whole: string, fraction: string, keepsPoint: boolean): string
   return fraction === '' && !keepsPoint ? whole : `${whole}.${fraction}`;
 }
 
-/** Formats a non-negative number like %e. `keepsPoint` is the flag #, which keeps the point. */
+/**
+ * Formats a non-negative number like %e. `keepsPoint` is printf's # flag, which keeps the decimal
+ * point even if no digits follow it.
+ */
 export function formatExponent(value: number, precision: number, keepsPoint: boolean): string {
   if (value === 0) {
     return `${withPoint('0', '0'.repeat(precision), keepsPoint)}e+00`;
@@ -61,7 +64,7 @@ export function formatExponent(value: number, precision: number, keepsPoint: boo
   return withPoint(digits[0], digits.slice(1), keepsPoint) + exponentText(exponent);
 }
 
-/** %f of a number that is not negative. */
+/** Formats a non-negative number like %f. */
 export function formatFixed(value: number, precision: number, keepsPoint: boolean): string {
   if (value === 0) return withPoint('0', '0'.repeat(precision), keepsPoint);
   const exact = exactDecimal(value);
@@ -75,7 +78,10 @@ export function formatFixed(value: number, precision: number, keepsPoint: boolea
   return withPoint('0', fraction.padEnd(precision, '0'), keepsPoint);
 }
 
-/** %g of a non-negative number. `keepsZeros` is the flag #, which keeps trailing zeros. */
+/**
+ * Formats a non-negative number like %g. `keepsZeros` is printf's # flag, which keeps trailing
+ * zeros.
+ */
 export function formatGeneral(value: number, precision: number, keepsZeros: boolean): string {
   const count = precision === 0 ? 1 : precision;
   if (value === 0) return keepsZeros ? withPoint('0', '0'.repeat(count - 1), true) : '0';

@@ -1,6 +1,6 @@
 /**
- * A SHA-1 accumulator, as Redis uses for DEBUG DIGEST. `xor` adds data whose order does not matter,
- * and `mix` adds data whose order does.
+ * A SHA-1 accumulator like the one that Redis uses for DEBUG DIGEST. Use `xor` to add data whose
+ * order does not matter, and `mix` to add data whose order matters.
  */
 import { latin1, latin1Bytes } from './bytes.ts';
 import { Sha1, sha1Bytes } from './sha1.ts';

@@ -1,7 +1,8 @@
 /**
- * Formats a double like C's `%.17g`: 17 significant digits, no trailing zeros, and an exponent of
- * at least two digits if it is below -4 or above 16. Redis uses this format for scores that pass
- * through `long double` (ZSCAN of large sorted sets).
+ * Formats a double like C's `%.17g`, with 17 significant digits and no trailing zeros. It uses
+ * exponential notation if the decimal exponent is below -4 or above 16, and pads the exponent to
+ * two digits. Redis uses this format for scores that pass through `long double` (ZSCAN of large
+ * sorted sets).
  */
 
 const digits = 17;

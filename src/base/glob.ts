@@ -93,8 +93,8 @@ function matchBracket(
 }
 
 /**
- * Matches one byte against the token at `at`, which is not a star. The result has the same form as
- * that of `matchBracket`.
+ * Matches one byte against the token at `at`, which is not a star. Returns the position after the
+ * token, or `~position` if the byte does not match.
  */
 function matchToken(
   pattern: Uint8Array,
@@ -128,7 +128,8 @@ export function globMatch(
   if (tStart === tEnd) return pStart === pEnd;
   let p = pStart;
   let t = tStart;
-  // The pattern position after the latest star, and the text position where it was last tried.
+  // For backtracking: `retryP` is the pattern position after the latest star, and `retryT` is the
+  // text position at which matching from `retryP` was last tried.
   let retryP = -1;
   let retryT = -1;
   let stars = 0;

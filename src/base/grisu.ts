@@ -30,17 +30,17 @@ const powerCount = 87;
 
 // Registers, by the index of their high word.
 const exact = 0; // The value itself.
-const upper = 2; // The upper end of its interval.
+const upper = 2; // The upper end of the interval that rounds to the value.
 const lower = 4;
 const delta = 6; // upper - lower
 const distance = 8; // upper - exact
 const rest = 10; // `upper` minus the digits generated so far.
 const unit = 12; // The weight of the last digit.
-const room = 14; // What may still be added to `rest`.
-const next = 16; // `rest` with the last digit one lower.
+const room = 14; // How much can still be added to `rest`.
+const next = 16; // What `rest` would be if the last digit were one lower.
 const before = 18; // How far `rest` and `next` are from `distance`.
 const beyond = 20;
-const step = 22; // An operand.
+const step = 22; // A temporary operand.
 const registers = new Float64Array(24);
 
 function isLess(a: number, b: number): boolean {
@@ -86,7 +86,8 @@ function productLow(a: number, b: number): number {
 }
 
 /**
- * Multiplies the register by the power. Keeps the upper 64 bits of the product, rounded half up.
+ * Multiplies the register by a cached power of ten. Keeps the upper 64 bits of the product, rounded
+ * half up.
  */
 function scale(register: number, powerHigh: number, powerLow: number): void {
   const high = registers[register];
@@ -114,7 +115,8 @@ interface CachedPower {
 }
 
 /**
- * Computes 10^power to 64 bits. No cached power is a tie, so the tie-breaking rule is irrelevant.
+ * Computes 10^power, rounded to 64 bits. No cached power lies exactly halfway between two 64-bit
+ * values, so the tie-breaking rule is irrelevant.
  */
 function computePower(power: number): CachedPower {
   const whole = 10n ** BigInt(Math.abs(power));
@@ -133,7 +135,10 @@ function computePower(power: number): CachedPower {
 
 let cachedPowers: readonly CachedPower[] = [];
 
-/** Returns the cached power that scales this binary exponent into -60 … -32. */
+/**
+ * Returns the cached power of ten that, when multiplied by a value with this binary exponent, gives
+ * a product whose binary exponent is in -60 … -32.
+ */
 function cachedPowerFor(exponent: number): CachedPower {
   if (cachedPowers.length === 0) {
     const places = Array.from({ length: powerCount }, (_, i) => firstPower + i * powerStep);
@@ -171,7 +176,7 @@ function loadBounds(value: number): number {
   return (biased === 0 ? 1 : biased) - 1075 - shift - 11;
 }
 
-/** (3): lowers the last digit while that brings the digits nearer to the exact value. */
+/** Lowers the last digit while that brings the digits nearer to the exact value; see (3). */
 function roundLast(digits: Uint8Array, last: number): void {
   while (isLess(rest, distance)) {
     subtract(room, delta, rest);
@@ -190,8 +195,9 @@ function roundLast(digits: Uint8Array, last: number): void {
 const tens = [1, 10, 100, 1000, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
 /**
- * Writes digits of `upper` until the number that they form lies within the interval. `one` is the
- * value of the high word that represents 1, that is, 2^(number of fraction bits - 32).
+ * Writes digits of `upper` until the number that they form lies within the interval. The registers
+ * hold fixed-point numbers here. `one` is the high word of the number 1 in that representation,
+ * which is 2^(number of fraction bits - 32).
  */
 function generate(digits: Uint8Array, one: number): number {
   let whole = Math.floor(registers[upper] / one);

@@ -1,4 +1,6 @@
-/** Exact integers of any size, represented as numbers if they are safe and as bigints otherwise. */
+/**
+ * Exact integers of any size. A safe integer is represented as a number, and any other as a bigint.
+ */
 import { indexOfByte, latin1 } from './bytes.ts';
 import { parseSafeInteger } from './number.ts';
 
@@ -21,8 +23,9 @@ export function addIntegers(one: Integer, other: Integer): Integer {
 }
 
 /**
- * Parses an unsigned 64-bit integer as leniently as Redis's `string2ull`. Anything that is not a
- * canonical int64 is read as by `strtoull`, which accepts leading white space, signs and zeros.
+ * Parses an unsigned 64-bit integer as leniently as Redis's `string2ull`. Text that is not a
+ * canonical int64 follows the rules of C's `strtoull`, which accepts leading white space, a sign
+ * and leading zeros.
  */
 export function readUint64(bytes: Uint8Array, start: number, end: number): Integer | undefined {
   const quick = parseSafeInteger(bytes, start, end);

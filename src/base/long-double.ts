@@ -32,7 +32,7 @@ export interface LongDouble {
 /** Longer input is rejected, because Redis copies it into a NUL-terminated 5 KiB buffer. */
 export const longDoubleTextMax = 5 * 1024 - 1;
 
-/** Digits after the point of printed values, before trailing zeros are cut. */
+/** The number of digits printed after the decimal point, before trailing zeros are removed. */
 const fractionDigits = 17;
 
 /** The decimal exponent of every representable value is well within this bound. */
@@ -73,7 +73,10 @@ function parseDecimal(bytes: Uint8Array, start: number, end: number): Decimal | 
   return { digits: BigInt(whole + fraction), power: power - fraction.length };
 }
 
-/** Converts to a binary fraction with enough precision to round exactly as the decimal would. */
+/**
+ * Converts a decimal to a binary fraction. The fraction has enough precision that rounding it gives
+ * the same result as rounding the exact decimal.
+ */
 function toBinary(decimal: Decimal): BinaryFloat {
   const { digits, power } = decimal;
   if (power >= 0) return { mantissa: digits * 10n ** BigInt(power), exponent: 0 };
@@ -81,7 +84,7 @@ function toBinary(decimal: Decimal): BinaryFloat {
   const shift = Math.max(0, bitLength(divisor) - bitLength(digits) + 70);
   const scaled = digits << BigInt(shift);
   const quotient = scaled / divisor;
-  // A sticky bit represents the remainder.
+  // Append a sticky bit, which is 1 if the division left a remainder, so that rounding is correct.
   const sticky = quotient * divisor === scaled ? 0n : 1n;
   return { mantissa: (quotient << 1n) | sticky, exponent: -shift - 1 };
 }
@@ -165,7 +168,7 @@ function infiniteSign({ infinite, negative }: LongDouble): number {
   return negative ? -1 : 1;
 }
 
-/** a + b; undefined when that is infinite or not a number. */
+/** Returns a + b, or undefined if the sum is infinite or NaN. */
 export function addLongDouble(a: LongDouble, b: LongDouble): LongDouble | undefined {
   if (a.infinite || b.infinite) return undefined;
   if (a.mantissa === 0n) return b;

@@ -16,9 +16,10 @@ const copyMax = 264;
 const hashSlots = 0x1_0000;
 
 /**
- * The last position of each 3-byte sequence, plus the call's epoch. The epoch is a base that
- * exceeds every value stored by earlier calls. Stale entries can therefore be recognised, and the
- * 256 KiB table need not be cleared for each short string.
+ * The last position of each 3-byte sequence, stored as the sum of its offset in the input and the
+ * epoch of the current call. The epoch is a number that exceeds every value stored by earlier
+ * calls. Stale entries can therefore be recognised, and the 256 KiB table need not be cleared for
+ * each short string.
  */
 const seen = new Int32Array(hashSlots);
 let nextEpoch = 1;
@@ -37,15 +38,16 @@ function threeAt(source: Uint8Array, at: number): number {
   return (source[at] << 16) | (source[at + 1] << 8) | source[at + 2];
 }
 
-/** The slot of three bytes, which are given as one number. */
+/** Returns the index in `seen` for three bytes, which are packed into one number. */
 function slotOf(three: number): number {
   return ((three >>> 8) - three * 5) & (hashSlots - 1);
 }
 
 /**
- * Returns the length of the match between `a` and the later position `b`, which is at least 3. It
- * is limited by `room`, the remaining input without its last two bytes. Redis compares blocks of 16
- * bytes when it can, which lets a match extend into those last two bytes.
+ * Returns the length of the match between position `a` and the later position `b`. The length is at
+ * least 3, and is normally limited by `room`, the remaining input without its last two bytes. As in
+ * Redis, which compares blocks of 16 bytes when it can, a match can sometimes extend into those
+ * last two bytes.
  */
 function commonLength(source: Uint8Array, a: number, b: number, room: number): number {
   const limit = room > 16 ? Math.max(room, 19) : room;
@@ -113,7 +115,7 @@ export function lzfCompress(
     const slot = slotOf(three);
     const entry = seen[slot];
     seen[slot] = from + shift;
-    // The very first byte is never referred to, as in Redis.
+    // As in Redis, a back-reference never points to the first byte of the input.
     if (entry <= epoch || threeAt(source, entry - shift) !== three) {
       from++;
       continue;
@@ -136,7 +138,7 @@ export function lzfCompress(
     three = ((three << 8) | source[from + 1]) & 0xffffff;
     seen[slotOf(three)] = from - 1 + shift;
   }
-  // At most two bytes are left. Redis requires room for three, plus the header of a run.
+  // At most two input bytes are left. Redis requires output space for three, plus a run's header.
   const literals = from - literalsAt;
   if (out + literals + Math.floor(literals / literalMax) + 4 > targetEnd) return -1;
   return writeLiterals(source, literalsAt, end, target, out);
@@ -200,7 +202,8 @@ function decompress(
 ): boolean {
   const from4 = sourceView;
   const to4 = targetView;
-  // Up to these positions literals can be copied by words. Later output overwrites any excess.
+  // Up to these positions, literals can be copied as whole words. That can write a few bytes too
+  // many, but later output overwrites them.
   const wordsInEnd = source.length - literalMax - wordBytes;
   const wordsOutEnd = targetEnd - literalMax - wordBytes;
   let from = start;

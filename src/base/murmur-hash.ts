@@ -11,7 +11,8 @@ const factorHi = 0xc6a4a793 | 0;
 export const murmurHalves = new Int32Array(2);
 
 /**
- * Stores the hash of bytes[start, end) in `murmurHalves`. The seed is given as halves.
+ * Stores the hash of bytes[start, end) in `murmurHalves`. The 64-bit seed is passed as two 32-bit
+ * halves.
  * @hot (bench/murmur-hash.ts)
  */
 export function murmurHash(
@@ -53,7 +54,7 @@ export function murmurHash(
   murmurHalves[1] = hi;
 }
 
-/** The high half of (hi, lo) times the multiplier, modulo 2^64. */
+/** Multiplies the 64-bit number (hi, lo) by the multiplier, modulo 2^64. Returns the high half. */
 function productHi(lo: number, hi: number): number {
   return (carryOf(lo) + Math.imul(hi, factorLo) + Math.imul(lo, factorHi)) | 0;
 }

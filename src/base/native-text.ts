@@ -3,7 +3,10 @@
  * regardless of length, whereas a JavaScript loop takes 1 to 4 ns per byte.
  */
 
-/** The parts of the global that are used. They accept any byte array, even in shared memory. */
+/**
+ * The methods of Node's global `Buffer` that this file uses. They accept any byte array, even one
+ * in shared memory.
+ */
 declare const Buffer: {
   readonly prototype: {
     readonly latin1Slice: (this: Uint8Array, start: number, end: number) => string;

@@ -6,7 +6,10 @@ import { monotonicMs, setImmediate } from '../../node/timers.ts';
 import type { Server } from '../../server/server.ts';
 import type { ArenaSource } from './spare-memory.ts';
 
-/** How a data operation yields to the server, which may be running in the simulator. */
+/**
+ * Lets a data operation yield to the server while it waits. This is an interface because the server
+ * can run either on Node's event loop or in the simulator.
+ */
 export interface Turns {
   /** Resolves after other pending work has had a chance to run. */
   next(): Promise<void>;
@@ -46,11 +49,11 @@ export function keyspaceFor(
 export async function settled({ server, turns }: Holder): Promise<void> {
   const { engine } = server;
   while (engine.isLoading || engine.gates.busy !== undefined) await turns.next();
-  // Run the requests that have already arrived.
+  // An empty event makes the server run the requests that have already arrived.
   server.event(() => {});
 }
 
-/** Applies the change as a separate event, then waits for the replicas to acknowledge it. */
+/** Runs `change` as a separate server event, then waits for the replicas to acknowledge it. */
 export async function changed(holder: Holder, change: () => void): Promise<void> {
   const { server, turns } = holder;
   const { replication } = server;
@@ -72,7 +75,10 @@ export function refuseReplica({ replication }: Server): void {
   }
 }
 
-/** Runs `work` as a server event. An exception is rethrown after the event has ended. */
+/**
+ * Runs `work` as a server event. If `work` throws, the exception is rethrown after the event has
+ * ended.
+ */
 export function inEvent(server: Server, work: () => void): void {
   const thrown: unknown[] = [];
   server.event(() => {

@@ -72,7 +72,7 @@ export async function restoreTo(holder: Holder, snapshot: Snapshot): Promise<voi
   await changed(holder, () => takeImage(server, image));
 }
 
-/** `users` holds the ACL users as they were when the server started. */
+/** Resets the server to its initial state. `users` holds the ACL users that it started with. */
 export async function resetServer(holder: Holder, users: string): Promise<void> {
   const { server } = holder;
   if (server.replication.isReplica) {
@@ -92,7 +92,7 @@ export async function resetServer(holder: Holder, users: string): Promise<void> 
   });
 }
 
-/** A replica receives its data from the primary, but it has its own settings and statistics. */
+/** Resets a replica's settings and statistics, but not its data, which comes from the primary. */
 function resetReplica(server: Server): void {
   const { config } = server;
   const changes = [...config.changes].filter(([name, value]) => config.textOf(name) !== value);
@@ -118,8 +118,8 @@ export function promote(server: Server): void {
 }
 
 /**
- * Shared by all servers of the process. The seed is fixed so that one server's random numbers do
- * not depend on the others.
+ * The empty keyspaces that a reset copies, shared by all servers of the process. They use a fixed
+ * seed, so that one server's random numbers do not depend on the other servers.
  */
 const emptyKeyspaces = new Map<string, Keyspace>();
 const emptySeed = 1;

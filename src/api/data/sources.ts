@@ -1,4 +1,7 @@
-/** The sources of `load`: a file or a running server. Both yield an RDB file in chunks. */
+/**
+ * Reads the data for `load` from a file or from a running server. Either source yields an RDB file
+ * in chunks.
+ */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { Transfer } from '../../replication/transfer.ts';
 import { Connection, ConnectionLost } from '../../tools/cli/connection.ts';
@@ -13,7 +16,9 @@ export function isServer(source: string | URL): boolean {
   return /^rediss?:\/\//i.test(String(source));
 }
 
-/** Reads synchronously, because the simulator cannot wait for real I/O. */
+/**
+ * Yields a file in chunks. It reads synchronously, because the simulator cannot wait for real I/O.
+ */
 export function* fileBytes(path: string | URL): Iterable<Uint8Array> {
   const file = openSync(path, 'r');
   try {
@@ -44,7 +49,7 @@ export async function* serverBytes(address: string | URL): AsyncIterable<Uint8Ar
     if (password !== undefined) {
       await ask(connection, user ? ['AUTH', user, password] : ['AUTH', password]);
     }
-    // Servers that lack these options send the same data set, so errors are ignored.
+    // Errors are ignored, because a server that lacks these options still sends the same data set.
     await ask(connection, ['REPLCONF', 'capa', 'eof'], false);
     await ask(connection, ['REPLCONF', 'rdb-only', '1'], false);
     connection.stopParsing();

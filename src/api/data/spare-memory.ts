@@ -1,6 +1,7 @@
 /**
  * Keeps the memory of closed servers for reuse, so that starting or forking a server does not wait
- * for the operating system to allocate it.
+ * for the operating system to allocate memory. Each server stores its data in an arena, which is a
+ * set of memory chunks outside the JavaScript heap.
  */
 import { Arena } from '../../memory/arena.ts';
 import { SpareChunks } from '../../memory/spare-chunks.ts';
@@ -21,7 +22,10 @@ export interface ArenaSource {
 
 export const spareArenas: ArenaSource = { take: () => new Arena(spareMemory), giveBack };
 
-/** For the simulator, in which a run must not depend on earlier runs. */
+/**
+ * Never reuses memory. The simulator uses this source, because a simulation must not depend on
+ * earlier ones.
+ */
 export const newArenas: ArenaSource = { take: () => new Arena(), giveBack: () => {} };
 
 function giveBack(arena: Arena): void {

@@ -1,6 +1,6 @@
 /**
- * Converts a time series for `load` to the items of an RDB value. It uses version 1 of the format,
- * which lists single samples, so that the chunk encoder is not needed here.
+ * Writes a time series that was passed to `load` as an RDB module value. It uses version 1 of the
+ * time series format, which lists the samples one by one, so the chunk encoder is not needed here.
  */
 import { isDate } from 'node:util/types';
 import type { ModuleOutput } from '../../persistence/rdb/module-codec.ts';
@@ -11,7 +11,10 @@ const encoding = { name: 'TSDB-TYPE', version: 1 };
 const chunkUnits = 256;
 const compressed = 2;
 
-/** Writes the series. `refuse` is called with the description of an invalid part, and throws. */
+/**
+ * Writes the series. If part of it is invalid, calls `refuse` with a description of that part.
+ * `refuse` must throw.
+ */
 export function writeTimeSeries(
   output: ModuleOutput,
   { labels = {}, retention = 0, samples }: TimeSeries,

@@ -24,7 +24,10 @@ import { milliseconds } from '../test-clock.ts';
 import { writeTimeSeries } from './time-series.ts';
 
 const header = 'REDIS0011';
-/** A global symbol, because a test runner may load several copies of this module. */
+/**
+ * The key that tags the results of `sortedSet`, `json`, `timeSeries` and `expiring`. It is a global
+ * symbol, because a test runner may load several copies of this module.
+ */
 const kind = Symbol.for('starling.value');
 
 interface Tagged {
@@ -214,7 +217,7 @@ function isTagged(value: unknown, as: Tagged[typeof kind]): boolean {
   return typeof value === 'object' && value !== null && (value as Tagged)[kind] === as;
 }
 
-/** Also accepts objects from another realm, such as a Jest sandbox. */
+/** Returns true for a plain object, even one from another realm such as a Jest sandbox. */
 function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
