@@ -2,8 +2,9 @@
  * Slot ownership and migration state.
  *
  * (1) `owners[slot]` is the only node whose `slots` contain the slot.
- * (2) A slot that its owner no longer claims stays assigned to it until another node claims it, so
- *     clients get an extra redirect instead of an error. UPDATE packets omit such slots.
+ * (2) When an owner stops claiming a slot, the slot is marked as unclaimed but keeps that owner
+ *     until another node claims it. Clients therefore get an extra redirect instead of an error.
+ *     UPDATE packets omit unclaimed slots.
  */
 import { slotCount } from '../base/crc16.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
@@ -11,12 +12,12 @@ import { hasSlot, SlotSet } from './slot-set.ts';
 
 export class SlotMap {
   readonly owners: (ClusterNode | undefined)[] = new Array(slotCount).fill(undefined);
-  /** Open slots, with the node at the other end of each migration. */
+  /** Slots in the MIGRATING or IMPORTING state, each with the other node of its migration. */
   readonly migratingTo = new Map<number, ClusterNode>();
   readonly importingFrom = new Map<number, ClusterNode>();
-  /** Slots assigned to this node by a command, with the previous owner and the time. */
+  /** Slots that this node has imported, each with its previous owner and the time of the change. */
   readonly taken = new Map<number, { readonly from: ClusterNode; readonly atMs: number }>();
-  /** See (2). */
+  /** Slots whose recorded owner no longer claims them. See (2). */
   readonly unclaimed = new SlotSet();
   /** Slots that have lost an owner since the last `takeReleased`. */
   #released = new SlotSet();
@@ -26,7 +27,8 @@ export class SlotMap {
     const isFirst = node.slots.size === 0;
     this.owners[slot] = node;
     node.slots.add(slot);
-    // If other primaries have replicas, a new primary is eligible for replica migration.
+    // A primary that gets its first slot becomes a possible target of replica migration, provided
+    // that some slot owner has replicas.
     if (isFirst && this.#hasReplicas()) node.set(nodeFlags.migrationTarget, true);
   }
 
@@ -95,7 +97,7 @@ export class SlotMap {
     this.taken.clear();
   }
 
-  /** Returns true if a claim with this epoch wins the slot. */
+  /** Returns true if a node that claims the slot with this config epoch becomes its owner. */
   yields(slot: number, epoch: number): boolean {
     const owner = this.owners[slot];
     return owner === undefined || this.unclaimed.has(slot) || owner.configEpoch < epoch;

@@ -1,24 +1,24 @@
 /**
  * Chooses the replica that takes over when a primary shuts down with the option `failover`.
  *
- * The request is Valkey's CLUSTER FAILOVER FORCE REPLICAID, sent in the replication stream after
- * writes are paused. A replica that executes it has therefore applied every write.
+ * The primary pauses writes and then sends Valkey's CLUSTER FAILOVER FORCE REPLICAID in the
+ * replication stream. A replica that executes this request has therefore applied every write.
  */
 import type { Cluster } from './cluster.ts';
 import { nodeFlags } from './node.ts';
 
 /** A connected replica, as reported by the replication layer. */
 export interface ConnectedReplica {
-  /** Empty if the replica did not send its ID. */
+  /** The replica's cluster node ID, or empty if the replica did not send it. */
   readonly nodeId: string;
-  /** It understands the request: it is Starling, or Valkey 9 or later. */
+  /** True if the replica understands the failover request, as Starling and Valkey 9 or later do. */
   readonly isCapable: boolean;
   readonly isOnline: boolean;
   readonly ackOffset: number;
   readonly lagSeconds: number;
 }
 
-/** Replicas acknowledge once a second, so one with more lag than this may be dead. */
+/** Replicas acknowledge once a second, so a replica that lags by more than this may be dead. */
 const lagSecondsMax = 2;
 
 /** Returns the successor's node ID, or a log line that explains why there is none. */
@@ -26,8 +26,8 @@ export function chooseSuccessor(
   { myself }: Cluster,
   replicas: readonly ConnectedReplica[],
 ): { readonly id: string } | { readonly refusal: string } {
-  // Every replica receives the request in the stream. One that does not understand it gets an
-  // error, which may stop its replication.
+  // Every replica receives the request in the replication stream. On a replica that does not
+  // understand it, the request causes an error that can stop replication.
   if (replicas.some(({ isCapable }) => !isCapable)) {
     return {
       refusal: 'Unable to perform auto failover on shutdown since there are legacy replicas.',

@@ -1,9 +1,11 @@
 /**
  * Runs several cluster state machines in one process, without servers, for the text scenarios
- * (scenarios.test.ts). Packets arrive instantly and in order, and the test advances the clock.
+ * (scenarios.test.ts). Packets arrive instantly and in order, and the test advances the clock. An
+ * effect is an action that a state machine asks its server to perform, such as opening a
+ * connection.
  *
- * (1) Log messages, effects and all packets except PING, PONG and MEET become lines of output. IDs
- *     are shown as names: node `a` has the ID `aaaa…`.
+ * (1) The output has one line for each log message, effect and packet, except for PING, PONG and
+ *     MEET packets. Node IDs are shown as names: node `a` has the ID `aaaa…`.
  */
 import { assert } from '../base/assert.ts';
 import { Prng } from '../base/prng.ts';
@@ -28,15 +30,17 @@ export interface LabNode {
   cluster: Cluster;
   isAlive: boolean;
   offset: number;
-  /** Whether it has stopped applying its primary's stream. */
+  /** True if the node has stopped applying its primary's replication stream. */
   isStalled: boolean;
   /** Key count per slot. */
   readonly keys: Map<number, number>;
-  /** The name of its primary, and the time of its last contact with it. */
+  /**
+   * The name of the node's primary. `heardMs` is the time of the last contact with that primary.
+   */
   follows: string;
   heardMs: number;
   file: string;
-  /** The steps that its slot migrations have requested. */
+  /** The actions that the node's slot migrations have asked the server to perform. */
   readonly steps: MigrationStep[];
 }
 
@@ -65,10 +69,13 @@ export const settingsAtFirst: Omit<LabSettings, 'port' | 'busPort'> = {
 export class Lab {
   readonly nodes = new Map<string, LabNode>();
   readonly lines: string[] = [];
-  /** Partitions: `ab` drops packets from a to b. */
+  /** Network partitions. The entry `ab` means that packets from node a to node b are dropped. */
   readonly cuts = new Set<string>();
   nowMs = startMs;
-  /** `ab` delays the next PING, PONG or MEET on a's outbound link to b until `arrive`. */
+  /**
+   * If set to `ab`, the next PING, PONG or MEET on the outbound link from node a to node b is
+   * delayed until `arrive` is called.
+   */
   slow = '';
   #late: () => void = () => {};
   readonly #random = new Prng(1);
@@ -181,7 +188,7 @@ export class Lab {
     this.#held = [];
   }
 
-  /** Models replication: a replica that can reach its primary has all of its data. */
+  /** Models replication: a replica that can reach its primary has all of the primary's data. */
   #replicate(node: LabNode): void {
     const primary = this.nodes.get(node.follows);
     if (node.isStalled || primary?.isAlive !== true || !this.reaches(primary, node)) return;

@@ -2,12 +2,12 @@
  * The cluster tick, which runs ten times a second: it opens links, pings nodes and marks
  * unresponsive nodes as PFAIL.
  *
- * (1) Each node is pinged at least every half node timeout, so a failure is detected within 1.5
- *     timeouts. Any packet from a node counts as a sign of life, not only a pong.
- * (2) Reconnecting does not restart the timer of an unanswered ping. Neither does a stall of this
- *     process, unless it was long enough for other nodes to replace us.
- * (3) A replica announces immediately when it gains or loses its data, because only replicas with
- *     data are listed for clients.
+ * (1) Each node is pinged at least once per half node timeout, so a failure is detected within 1.5
+ *     node timeouts. Any packet from a node counts as a sign of life, not only a pong.
+ * (2) Reconnecting does not restart the timer of an unanswered ping. A stall of this process
+ *     restarts the timer only if the stall was long enough for other nodes to replace us.
+ * (3) A replica notifies the other nodes immediately when it gains or loses its data, because
+ *     CLUSTER SLOTS lists only replicas that have data.
  */
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, Link, nodeFlags } from './node.ts';
@@ -15,14 +15,14 @@ import { parseViews } from './views.ts';
 
 const ticksPerSecond = 10;
 const tickMs = 1000 / ticksPerSecond;
-/** A gap between ticks that is shorter than this never counts as a suspension. */
+/** A gap between ticks must be longer than this to count as a suspension of the process. */
 const sleepMsMin = 500;
-/** Once a second, sample this many nodes and ping the one with the oldest pong. */
+/** Once a second, we pick this many nodes at random and ping the one whose last pong is oldest. */
 const drawsPerSecond = 5;
 
 /**
- * Flags of the nodes that are not monitored. A node without an address is still monitored, so that
- * it is found to be unreachable.
+ * Nodes with any of these flags are not monitored. A node without an address is still monitored, so
+ * that it is eventually marked as unreachable.
  */
 const unasked = nodeFlags.myself | nodeFlags.handshake;
 
@@ -30,10 +30,10 @@ export class Ticks {
   readonly #cluster: Cluster;
   #count = 0;
   #latestMs: number;
-  /** The time at which this tick was due. The timeouts of its pings count from that time. */
+  /** When the current tick was due. The timeouts of pings sent in this tick start at that time. */
   #dueMs: number;
   #hadData = false;
-  /** Since when our primary has been known to be a replica itself. */
+  /** When we first noticed that our primary is itself a replica, or 0 if it is not. */
   #chainedMs = 0;
 
   constructor(cluster: Cluster) {
@@ -78,8 +78,9 @@ export class Ticks {
   }
 
   /**
-   * Switches primaries if ours has itself been a replica for longer than the node timeout. Stale
-   * packets can cause such a chain, and a slot claim does not always correct it.
+   * If our primary has itself been a replica for longer than the node timeout, starts replicating
+   * from our primary's primary instead. Stale packets can cause such a chain of replicas, and the
+   * slot claims that we receive later do not always correct the chain.
    */
   #unchain(): void {
     const { myself, nowMs, roles, settings } = this.#cluster;
@@ -202,7 +203,7 @@ export class Ticks {
     if (silentMs > nodeTimeoutMs) failures.suspect(node);
   }
 
-  /** Returns true if the link should be reopened: the node may be up and only the link broken. */
+  /** Returns true if the link looks broken and should be reopened. The node itself may be up. */
   #isStuck({ dataReceivedMs, pingSentMs }: ClusterNode, { createdMs, isOpen }: Link): boolean {
     const { nowMs, settings } = this.#cluster;
     const { nodeTimeoutMs } = settings;
@@ -211,7 +212,7 @@ export class Ticks {
     if (!isOpen) return true;
     if (pingSentMs === 0) return false;
     const waitedMs = nowMs - pingSentMs;
-    // The node may reach us over its own link while ours silently drops what we send.
+    // Even if the node still reaches us over its own link, our link may be dropping what we send.
     if (waitedMs > nodeTimeoutMs) return true;
     return waitedMs > nodeTimeoutMs / 2 && nowMs - dataReceivedMs > nodeTimeoutMs / 2;
   }

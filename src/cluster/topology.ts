@@ -1,7 +1,8 @@
 /**
  * Formats the replies of CLUSTER NODES, SLOTS, SHARDS, LINKS and INFO.
  *
- * (1) A client gets the address at which it can reach each node, as determined by `ClientView`.
+ * (1) A node can have different addresses for different clients. Each reply contains the addresses
+ *     that the requesting client can reach, which `ClientView` provides.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
@@ -105,7 +106,7 @@ export function replyShards(cluster: Cluster, reply: ReplyWriter, view: ClientVi
   const ids = [...shards.keys()].sort();
   for (const id of ids) {
     const nodes = (shards.get(id) ?? []).sort(byRole);
-    // A failed primary has no slots, but is listed in the same shard as its successor.
+    // A primary that was replaced in a failover has no slots, but stays in its successor's shard.
     const owner = nodes.find(({ slots }) => slots.size > 0) ?? nodes[0].head;
     const ranges = owner.slots.ranges();
     reply.map(2);

@@ -1,13 +1,14 @@
 /**
- * Address views: a node can announce different addresses to clients in specific networks. This lets
- * a cluster in containers serve both internal clients and, through published ports, external ones.
+ * Address views: a node can announce different addresses to clients in specific networks. A view
+ * maps one client network to the address that its clients should use. This lets a cluster in
+ * containers serve internal clients directly and external clients through published ports.
  *
  *   cluster-announce-views "172.18.0.1/32=127.0.0.1:7001 10.0.0.0/8=10.1.2.3"
  *
- * (1) Each node announces its own views. A client that matches no view gets the address at which
- *     the other nodes reach that node.
- * (2) A view takes precedence over the node's announced host name, which may not resolve in the
- *     client's network.
+ * (1) Each node announces its own views. A client that matches none of a node's views gets the
+ *     address that the other nodes use for that node.
+ * (2) A view takes precedence over the node's announced host name, because that name might not
+ *     resolve in the client's network.
  */
 import { addressBytes } from './host-address.ts';
 import type { NodeAddress } from './node.ts';

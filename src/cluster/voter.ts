@@ -3,10 +3,12 @@
  * replicas of the same primary.
  *
  * (1) A voter grants one vote per epoch, and fsyncs its state before it sends the vote.
- * (2) After voting for a replica, it refuses all replicas of the same primary for two node
- *     timeouts. A request that arrives during this pause is answered when the pause ends.
- *     Otherwise, if two siblings stood in turn, each would be refused by the nodes that had just
- *     voted for the other, and neither would win a majority.
+ * (2) After voting for a replica, the voter pauses: it refuses all replicas of the same primary for
+ *     two node timeouts.
+ *
+ * A request that arrives during the pause is saved and reconsidered when the pause ends. If it
+ * were discarded, two siblings could keep requesting votes in turn without either winning a
+ * majority. Each would be refused by the nodes that had just voted for the other.
  */
 import { slotCount } from '../base/crc16.ts';
 import { type Header, marks } from './bus/packet.ts';
@@ -36,7 +38,7 @@ interface EarlyRequest {
 
 export class Voter {
   readonly #cluster: Cluster;
-  /** Only the latest is kept, because only its epoch is still current. */
+  /** Only the latest deferred request is saved, because the epochs of earlier ones are outdated. */
   #early: EarlyRequest | undefined;
 
   constructor(cluster: Cluster) {
@@ -79,7 +81,8 @@ export class Voter {
     this.#early = undefined;
     const isOpen = candidate.primary === primary && nowMs - atMs < electionMs(this.#cluster);
     if (!isOpen || candidate.isPfailOrFail || !myself.isVoter) return;
-    // A sibling that is ahead will also stand, and has writes that this candidate would lose.
+    // Do not vote if a sibling has a higher replication offset. That sibling will also request
+    // votes, and it has writes that would be lost if this candidate won.
     const isAhead = (sibling: ClusterNode): boolean =>
       sibling.offset > candidate.offset &&
       !sibling.isPfailOrFail &&
@@ -101,8 +104,8 @@ export class Voter {
     cluster.changedDurably();
     cluster.log('notice', `Failover auth granted to ${candidate.shown} for epoch ${currentEpoch}`);
     cluster.note('vote-granted', candidate, `offset=${request.offset}`);
-    // Reply on the inbound link, which has just delivered the request. Our outbound link may
-    // predate a crash of the candidate, and a lost vote costs a whole election.
+    // Reply on the inbound link, which has just delivered the request. Our outbound link may be
+    // dead if the candidate has crashed since we opened it, and a lost vote can fail the election.
     const { inboundLink, link } = candidate;
     cluster.send(inboundLink?.isOpen === true ? inboundLink : link, { is: 'auth-ack' });
   }
@@ -122,7 +125,10 @@ export class Voter {
     return this.#staleClaim(candidate, request);
   }
 
-  /** Refuses a candidate that claims a slot with a stale epoch, and sends it an UPDATE. */
+  /**
+   * If the candidate claims a slot with a stale epoch, sends the candidate an UPDATE and returns
+   * the reason for refusing the vote.
+   */
   #staleClaim(candidate: ClusterNode, request: Header): string | undefined {
     const { reception, slots } = this.#cluster;
     for (let slot = 0; slot < slotCount; slot++) {

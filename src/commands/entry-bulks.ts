@@ -4,8 +4,8 @@
  *
  * WebAssembly can copy 16 bytes per instruction, so an element takes 4 to 9 ns instead of 17 to 50
  * ns in JavaScript. The module can access only its own memory, so a piece of the listpack is copied
- * in and the reply is copied out. Each of these native copies costs about as much as a few elements
- * (docs/decisions/replies-by-webassembly.md).
+ * in and the reply is copied out. Each of these two copies takes about as long as writing a few
+ * elements (docs/decisions/replies-by-webassembly.md).
  */
 import type { Arena } from '../memory/arena.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
@@ -13,7 +13,9 @@ import { startOf } from '../structures/floating-listpack.ts';
 import { byteLength } from '../structures/listpack.ts';
 import { moduleBytes } from './entry-bulks-module.ts';
 
-/** The part of the WebAssembly global that is used. It is missing if Node runs without a JIT. */
+/**
+ * The part of the WebAssembly API that we use. The global is missing if Node runs without a JIT.
+ */
 declare const WebAssembly:
   | {
       readonly Module: new (bytes: Uint8Array) => object;
@@ -35,7 +37,7 @@ interface Exports {
   ) => number;
 }
 
-/** The minimum number of entries for which the extra copies pay off. */
+/** The minimum number of entries for which WebAssembly is faster despite the two extra copies. */
 export const manyEntries = 20;
 
 // The module's memory layout, as defined in entry-bulks.wat.
@@ -48,7 +50,10 @@ const secondAt = fromAt + 24_576;
 const firstBytesMax = 24_576 - 32;
 const secondBytesMax = 40_960;
 
-/** Room for any string that the module writes. If less is left, the reply starts a new buffer. */
+/**
+ * Enough space for the longest bulk string that the module writes. If the reply buffer has less
+ * space left, a new buffer is started.
+ */
 const roomBytesMin = 4096 + 16;
 
 /** The module is instantiated on first use, which saves a few milliseconds at start-up. */
@@ -102,7 +107,8 @@ export function writeMany(
   let left = most;
   while (left > 0) {
     const to = reply.roomFor(roomBytesMin);
-    // Shared memory is copied word by word only if source and target have the same alignment.
+    // Give the copy the same alignment as its source. Only then is shared memory copied a word at a
+    // time instead of a byte at a time.
     const piece = fromAt + ((source.byteOffset + from) & 7);
     const length = Math.min(end - from, pieceBytesMax);
     bytes.set(source.subarray(from, from + length), piece);
@@ -154,7 +160,7 @@ export function writeManyPairs(
   return most - left;
 }
 
-/** How many bytes `pieceOf` has copied. */
+/** The number of bytes that the latest call of `pieceOf` copied. */
 let pieceBytes = 0;
 
 /** Copies up to `most` bytes from offset `at` into the module's memory. Returns the address. */
@@ -168,7 +174,8 @@ function pieceOf(
 ): number {
   const source = arena.bytes(listpack);
   const from = arena.base(listpack) + at;
-  // Shared memory is copied word by word only if source and target have the same alignment.
+  // Give the copy the same alignment as its source. Only then is shared memory copied a word at a
+  // time instead of a byte at a time.
   const piece = place + ((source.byteOffset + from) & 7);
   pieceBytes = Math.min(byteLength(arena, listpack) - 1 - at, most);
   bytes.set(source.subarray(from, from + pieceBytes), piece);

@@ -6,12 +6,13 @@ import { fail } from '../engine/reply-error.ts';
 const int64Min = -(2n ** 63n);
 
 /**
- * If more than 1/3 of the members are wanted, they are sampled in one scan. Otherwise they are
- * drawn at random until enough are distinct (HRANDFIELD_SUB_STRATEGY_MUL).
+ * If more than 1/3 of the members are wanted, they are sampled in one scan. Otherwise members are
+ * drawn at random until enough distinct ones are found. Redis calls this constant
+ * HRANDFIELD_SUB_STRATEGY_MUL.
  */
 const walkShare = 3;
 
-/** Parses a signed count, rounding beyond 2^53. */
+/** Parses a signed 64-bit count. A count whose magnitude exceeds 2^53 is rounded. */
 export function randomCount(args: Args, index: number): number {
   const count = args.safeInteger(index);
   if (!Number.isNaN(count)) return count;
@@ -22,14 +23,14 @@ export function randomCount(args: Args, index: number): number {
   return Number(exact);
 }
 
-/** Returns true if a scan is the faster way to choose `count` distinct members of `size`. */
+/** Returns true if a scan is the faster way to choose `count` distinct members out of `size`. */
 export function isWorthWalk(count: number, size: number): boolean {
   return count * walkShare > size;
 }
 
 /**
- * Selection sampling: every subset of `wanted` out of `left` members is equally likely. Call
- * `takes` once per member, in scan order.
+ * Chooses `wanted` out of `left` members by selection sampling, which makes every subset of that
+ * size equally likely. Call `takes` once per member, in scan order.
  */
 export class Sampling {
   #wanted: number;

@@ -1,7 +1,8 @@
 /**
- * Writes many elements of a collection to a reply without a call and a cursor per element. Most
- * elements are short strings or small integers, and runs of these are copied directly from the
- * listpack or records into the reply buffer.
+ * Writes many elements of a collection to a reply, avoiding the cost of a function call and a
+ * cursor step for each element. Most elements are short strings or small integers. Consecutive
+ * elements of these kinds are copied into the reply buffer directly from the listpack, or, for key
+ * names, from the records that store the keys.
  */
 import { blockBytes, copyBlocks } from '../base/bytes.ts';
 import { integerLength, writeInteger } from '../base/number.ts';
@@ -60,7 +61,10 @@ export function replyEntries(
   }
 }
 
-/** Writes all `fields` name-value pairs of a hash that shares its field names (values/form.ts). */
+/**
+ * Writes the name-value pairs of a hash that stores only its values and shares its list of field
+ * names with other hashes (values/form.ts). `fields` is the number of pairs.
+ */
 export function replyFilled(
   reply: ReplyWriter,
   arena: Arena,
@@ -86,7 +90,10 @@ function replyOne(reply: ReplyWriter, arena: Arena, listpack: number, at: number
   return at + entryBytes(arena.bytes(listpack), arena.base(listpack) + at);
 }
 
-/** Like `writeManyPairs`, but in JavaScript. Stops at a pair with an entry that fails `isShort`. */
+/**
+ * Like `writeManyPairs`, but in JavaScript. Stops at the first pair whose name or value is a long
+ * string or a large integer (see `isShort`).
+ */
 function writePairs(
   reply: ReplyWriter,
   arena: Arena,
@@ -110,7 +117,7 @@ function writePairs(
       const nameHead = nameBytes[name];
       const valueHead = valueBytes[value];
       if (!isShort(nameHead) || !isShort(valueHead)) break;
-      // Most are strings of up to 63 bytes.
+      // Most entries are strings of up to 63 bytes.
       if ((nameHead & 0xc0) === 0x80) {
         const end = name + 1 + (nameHead & 0x3f);
         to = writeString(nameWords, name + 1, end, targetWords, to);
@@ -209,7 +216,7 @@ export function writeRun(
   return most - left;
 }
 
-/** Like `writeRun`, but backwards. Sets `run.end` to 0 once it has written the first entry. */
+/** Like `writeRun`, but backwards. Sets `run.end` to 0 after writing the listpack's first entry. */
 export function writeRunBack(
   reply: ReplyWriter,
   arena: Arena,

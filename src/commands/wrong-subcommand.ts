@@ -10,7 +10,7 @@ const quotedBytesMax = 128;
 export function wrongSubcommand(args: Args): never {
   const start = args.start(1);
   const sub = untilNul(latin1(args.bytes, start, Math.min(args.end(1), start + quotedBytesMax)));
-  // Use the name that the client sent, because the container may have been renamed.
+  // Use the name that the client sent, because the command may have been renamed.
   const name = asciiUpper(args.text(0));
   return fail(
     `ERR unknown subcommand or wrong number of arguments for '${sub}'. Try ${name} HELP.`,

@@ -91,8 +91,8 @@ export function decodePacket(bytes: Uint8Array): Packet | Unread {
 }
 
 /**
- * Reads the header without the generic loop of `readFields`, for speed. A node in a large cluster
- * reads a thousand headers per second.
+ * Reads the header field by field, which is faster than the generic loop of `readFields`. A node in
+ * a large cluster reads a thousand headers per second.
  */
 export function readHeader(bytes: Uint8Array): Header | undefined {
   const fields = headerFields;
@@ -177,8 +177,8 @@ function decodeHeartbeat(
 }
 
 /**
- * An unrolled version of `readFields` that takes a third of the time. A packet in a large cluster
- * has a hundred gossip entries.
+ * Reads one gossip entry. This unrolled code takes a third of the time of `readFields`, which
+ * matters because a packet in a large cluster has a hundred gossip entries.
  */
 function readGossip(bytes: Uint8Array, at: number): Gossip | undefined {
   const id = nodeIds.read(bytes, at + gossipFields.id.at);
@@ -307,7 +307,7 @@ function encodeHeartbeat({ extensions, gossip }: Heartbeat, begin: PacketAllocat
   return bytes;
 }
 
-/** Unrolled `writeFields`, for speed. */
+/** Writes one gossip entry. This unrolled code is faster than `writeFields`. */
 function writeGossip(entry: Gossip, bytes: Uint8Array, at: number): void {
   writeLatin1(entry.id, bytes, at + gossipFields.id.at);
   writeNumber(bytes, at + gossipFields.pingSentSeconds.at, 4, entry.pingSentSeconds);

@@ -1,6 +1,6 @@
 /**
- * Packet fields at fixed offsets. One table declares them and drives both reading and writing. All
- * numbers are big-endian.
+ * Reads and writes packet fields at fixed offsets. The fields are declared in a table, which is
+ * used for both reading and writing. All numbers are big-endian.
  *
  * (1) 64-bit numbers must be safe integers. A packet with a larger value is rejected.
  */
@@ -31,9 +31,9 @@ export const u8 = (at: number): Field<'u8'> => ({ kind: 'u8', at, bytes: 1 });
 export const u16 = (at: number): Field<'u16'> => ({ kind: 'u16', at, bytes: 2 });
 export const u32 = (at: number): Field<'u32'> => ({ kind: 'u32', at, bytes: 4 });
 export const u64 = (at: number): Field<'u64'> => ({ kind: 'u64', at, bytes: 8 });
-/** One character per byte, zero-padded. */
+/** A string field with one character per byte, padded with zeros. */
 export const text = (at: number, bytes: number): Field<'text'> => ({ kind: 'text', at, bytes });
-/** One bit per slot, lowest slot first. */
+/** A slot bitmap field with one bit per slot, lowest slot first. */
 export const slots = (at: number): Field<'slots'> => ({ kind: 'slots', at, bytes: slotBytes });
 
 /** `slots` fields are views of the packet. The caller must copy them to keep them. */

@@ -21,7 +21,7 @@ export const packetTypes = [
 
 export type PacketType = (typeof packetTypes)[number];
 
-/** Identifies a sender that supports Starling's protocol extensions. */
+/** The header value that identifies a sender as supporting Starling's protocol extensions. */
 export const dialect = 'starling';
 export const idLength = 40;
 export const hostBytes = 46;
@@ -45,15 +45,15 @@ export const headerFields = {
   /** Replication offset. */
   offset: u64(32),
   sender: text(40, idLength),
-  /** A replica sends its primary's slots and `configEpoch`. */
+  /** The sender's slots. A replica sends the slots and the `configEpoch` of its primary. */
   slots: slots(80),
-  /** Empty for a primary. */
+  /** The ID of the sender's primary, or empty if the sender is a primary. */
   primary: text(2128, idLength),
   /** If empty, the receiver uses the packet's source address. */
   host: text(2168, hostBytes),
   /** `starling` for Starling nodes. Redis writes zeros here and ignores the field. */
   dialect: text(2216, 8),
-  /** The TLS port, or the plain port if the bus uses TLS. */
+  /** The sender's TLS port. If the bus uses TLS, this is the non-TLS port instead. */
   otherPort: u16(2246),
   busPort: u16(2248),
   flags: u16(2250),
@@ -86,7 +86,7 @@ export type Header = RecordOf<typeof headerFields>;
 export type Gossip = RecordOf<typeof gossipFields>;
 export type Update = RecordOf<typeof updateFields>;
 
-/** Bits of `marks`. */
+/** Message flags: the bits of the header field `marks`. */
 export const marks = {
   /** The sender is a primary that has paused writes, so its offset is final. */
   paused: 1,
@@ -105,7 +105,10 @@ export interface Extensions {
   readonly hostname: string;
   readonly humanName: string;
   readonly shardId: string;
-  /** Address views (../views.ts). Sent only between Starling nodes. */
+  /**
+   * The addresses that the sender announces to clients in specific networks (../views.ts). Sent
+   * only between Starling nodes.
+   */
   readonly views: string;
   /**
    * The slots that a primary is migrating or importing, sent to its replicas (../open-slots.ts).
@@ -145,12 +148,14 @@ export function isHeartbeatType(type: PacketType): type is HeartbeatType {
   return type === 'ping' || type === 'pong' || type === 'meet';
 }
 
-/** 40 hexadecimal digits. */
+/** Returns true if `id` consists of 40 lowercase hexadecimal digits. */
 export function isNodeId(id: string): boolean {
   return /^[0-9a-f]{40}$/.test(id);
 }
 
-/** Accepts an address or host name that has no character with a special meaning in nodes.conf. */
+/**
+ * Returns true if the address or host name is free of characters that are special in nodes.conf.
+ */
 export function isHostText(text: string): boolean {
   return /^[0-9A-Za-z.:%_\x80-\xff-]*$/.test(text);
 }

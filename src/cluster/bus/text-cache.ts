@@ -3,8 +3,8 @@
  * read ten thousand times per second. A cache hit avoids allocating and validating the string
  * again.
  *
- * (1) The cache is direct-mapped: a colliding string replaces the entry. Its size is therefore
- *     bounded for any input.
+ * (1) The cache is direct-mapped: on a hash collision, the new string replaces the old one. The
+ *     size of the cache is therefore bounded for any input.
  */
 import { latin1 } from '../../base/bytes.ts';
 
@@ -47,7 +47,7 @@ export class TextCache {
   }
 }
 
-/** Hashes the whole 32-bit words of the range to an index below `places`. */
+/** Hashes the range to an index below `places`, ignoring bytes after the last full 32-bit word. */
 function hashOf(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0;
   for (let i = start; i + 4 <= end; i += 4) {

@@ -1,13 +1,14 @@
 /**
- * Runs one query over all shards. Each shard returns a partial result, called a part.
+ * Runs one query over all shards. Each shard returns a partial result, called a part. A part covers
+ * the slots and keys that the shard has searched.
  *
  *   ask the owners ──▶ ask the targets of migrating slots, if any ──▶ merge
  *        ▲────── backoff ◀── a slot is covered twice or not at all
  *
  * (1) The parts cover every slot exactly once, or the query fails.
- * (2) A key that is being migrated is covered by the source if it was there when the source
- *     answered, and otherwise by the target, which is asked afterwards. MIGRATE creates a key on
- *     the target before it deletes it on the source, so no key is missed.
+ * (2) In a migrating slot, the source's part covers the keys that the source still had when it
+ *     answered. The target is asked afterwards, and its part covers the other keys. MIGRATE creates
+ *     a key on the target before deleting it on the source, so no key is missed.
  */
 import { slotCount } from '../../base/crc16.ts';
 import { type BackOff, backOffMs } from '../../link/back-off.ts';
@@ -16,21 +17,21 @@ import type { ClusterNode } from '../node.ts';
 import { type OpenSlot, type ShardResult, slotsMoving } from './shard.ts';
 import type { LinkHost } from './shard-links.ts';
 
-/** A string is an error reply. */
+/** A result, or a string with the text of an error reply. */
 export type Outcome<T> = T | string;
 
 export interface CoordinatorOptions<Part> {
   readonly cluster: Cluster;
   readonly host: LinkHost;
-  /** Asks one node, which may be this one. */
+  /** Requests a part from `node`, which can be this node itself. */
   ask(
     node: ClusterNode,
     imports: readonly OpenSlot[] | undefined,
     answered: (result: Outcome<ShardResult<Part>>) => void,
   ): void;
-  /** False if the query must wait and run again. */
+  /** Returns false if the parts cannot be merged yet, so that the query must run again later. */
   isReady(parts: readonly Part[]): Outcome<boolean>;
-  /** Whether the client still waits. */
+  /** Returns true if the client is still waiting for the reply. */
   isWanted(): boolean;
   done(parts: Outcome<readonly Part[]>): void;
 }
@@ -81,7 +82,10 @@ export class Coordinator<Part> {
     });
   }
 
-  /** The results are in slot order, so that a merged reply does not depend on timing. */
+  /**
+   * Asks all `nodes`, then passes their results to `next`. The results are sorted by slot, so that
+   * the merged reply does not depend on which node answered first.
+   */
   #askAll(
     nodes: ReadonlyMap<ClusterNode, readonly OpenSlot[] | undefined>,
     next: (results: readonly ShardResult<Part>[]) => void,

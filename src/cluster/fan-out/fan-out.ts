@@ -1,7 +1,9 @@
 /**
  * Runs a session's query over all shards. If the session is a normal client, this node coordinates
- * the query. If the session has sent SHARDSCOPE, another node is the coordinator, and this node
- * replies with the encoded result of its own shard.
+ * the query: it collects a partial result (a part) from each shard and merges the parts.
+ *
+ * If the session has sent the internal command SHARDSCOPE, it belongs to another node that is
+ * coordinating the query. This node then replies only with the encoded result of its own shard.
  */
 import { access } from '../../engine/acl/selector.ts';
 import type { Context } from '../../engine/context.ts';
@@ -30,7 +32,9 @@ export class FanOut {
   readonly #host: FanOutHost;
   readonly #node: { readonly cluster: Cluster; readonly engine: Engine };
   readonly #links: ShardLinks;
-  /** The sessions of other nodes, each with the request for its next query. */
+  /**
+   * The sessions of other nodes, each with the SHARDSCOPE request that applies to its next query.
+   */
   readonly #requests = new WeakMap<Session, ShardRequest | undefined>();
 
   constructor(host: FanOutHost, cluster: Cluster) {
@@ -47,7 +51,7 @@ export class FanOut {
     if (args.count > 3 || !args.is(1, String(protocolVersion))) {
       fail('ERR unsupported version of SHARDSCOPE');
     }
-    // If this connection could not read some keys, its results would silently omit them.
+    // Require read access to all keys. Otherwise the results would silently omit unreadable keys.
     if (session.user?.selectors.some((one) => one.hasFullAccess(access.read)) === false) {
       fail('NOPERM SHARDSCOPE requires read access to all keys');
     }
@@ -131,7 +135,10 @@ function resultOf<Part>(reply: Reply): Outcome<ShardResult<Part>> {
   return result ?? 'ERR A shard sent an invalid result';
 }
 
-/** A TypeError means that a shard's part does not have the form that the query expects. */
+/**
+ * Runs `work` and returns its result or the text of an error reply. A TypeError means that a
+ * shard's part does not have the structure that the query expects.
+ */
 function attempt<T>(work: () => T): Outcome<T> {
   try {
     return work();

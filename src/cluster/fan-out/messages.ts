@@ -1,4 +1,7 @@
-/** Decodes and validates the requests and results of other nodes. Undefined means invalid. */
+/**
+ * Decodes and validates the requests and results that nodes exchange for a query over all shards.
+ * The decoders return undefined for invalid input.
+ */
 import { slotCount } from '../../base/crc16.ts';
 import { decodePlain } from './plain-data.ts';
 import type { OpenSlot, ShardRequest, ShardResult } from './shard.ts';

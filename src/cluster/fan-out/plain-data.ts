@@ -1,8 +1,10 @@
 /**
- * A binary encoding of plain data, in which nodes exchange partial results. Unlike JSON it keeps
- * bytes, NaN and 64-bit integers. Each value starts with a tag byte. A number continues with a
- * double. A value of variable size continues with a 32-bit count and that many items. The byte
- * order is little-endian.
+ * A binary encoding of plain data, in which nodes exchange partial query results. Unlike JSON, it
+ * preserves byte arrays, NaN and 64-bit integers.
+ *
+ * Each value starts with a tag byte. For a number, the tag is followed by a double. For a value of
+ * variable size, the tag is followed by a 32-bit count and that many items. The byte order is
+ * little-endian.
  */
 import { assert } from '../../base/assert.ts';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';

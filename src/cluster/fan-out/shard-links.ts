@@ -1,11 +1,13 @@
 /**
- * The connections on which this node sends commands to other shards, one per node, opened on first
- * use. They go to the client port, because the cluster bus has no authentication and a large reply
- * would delay its heartbeats.
+ * The connections on which this node sends commands to other shards. There is one connection per
+ * node, opened on first use. It goes to the client port, because the cluster bus has no
+ * authentication and a large reply on the bus would delay heartbeats.
  *
- * (1) Each command is preceded by SHARDSCOPE, which restricts it to the other node's own keys.
- * (2) No command is sent before the node has accepted SHARDSCOPE once. Otherwise a node that
- *     refuses it would run the command as a client's, and fan it out again.
+ * (1) Each command is preceded by the internal command SHARDSCOPE, which tells the receiving node
+ *     to run the command on its own keys only.
+ * (2) No command is sent until the receiving node has accepted a first SHARDSCOPE. A node that
+ *     refused SHARDSCOPE would treat the command as a normal client's and send it to all shards
+ *     again.
  */
 import type { Config } from '../../engine/config/config.ts';
 import { Link, type Words } from '../../link/link.ts';
@@ -36,13 +38,16 @@ interface Message {
 
 interface ShardLink {
   readonly link: Link;
-  /** The commands that wait for the node to accept SHARDSCOPE (2), or undefined once it has. */
+  /**
+   * The commands that are waiting for the node to accept SHARDSCOPE, or undefined once the node has
+   * replied. See (2).
+   */
   waiting: ((refusal: Reply | undefined) => void)[] | undefined;
 }
 
 export class ShardLinks {
   readonly #host: LinkHost;
-  /** By address. */
+  /** The links, keyed by `host:port`. */
   readonly #links = new Map<string, ShardLink>();
 
   constructor(host: LinkHost) {
@@ -89,8 +94,8 @@ export class ShardLinks {
   }
 
   /**
-   * Falls back to the loopback address, because this node does not know its own address until
-   * another node has connected to it.
+   * Returns the host and port to connect to. An empty host is replaced by the loopback address,
+   * because this node does not know its own address until another node has connected to it.
    */
   #endpointOf({ address }: ClusterNode): { host: string; port: number; isTls: boolean } {
     const isTls = this.#host.config.bool('tls-cluster') && address.tlsPort !== 0;

@@ -1,6 +1,7 @@
 /**
- * A shard's part in a query over the whole cluster: it decides which keys this node answers for,
- * and reports them with the result so that the coordinator can check the coverage.
+ * Runs a cluster-wide query on this node's shard. This file decides which keys the node's result
+ * covers. It reports that coverage along with the result, so that the node coordinating the query
+ * can check that no key is missed.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
@@ -13,9 +14,12 @@ import type { SlotRanges } from '../slot-migration/slot-ranges.ts';
 
 export interface ShardRequest {
   readonly database: number;
-  /** The name of the client's user, or undefined if it is unrestricted. */
+  /** The name of the client's ACL user, or undefined if that user has no restrictions. */
   readonly user: string | undefined;
-  /** If present, the node answers for the keys that it has imported instead of its own slots. */
+  /**
+   * If present, the query runs on the keys that the node has imported in these migrating slots,
+   * instead of on the slots that the node owns.
+   */
   readonly imports?: readonly OpenSlot[] | undefined;
 }
 
@@ -37,7 +41,7 @@ export interface ShardResult<Part> {
 
 export const slotsMoving = 'TRYAGAIN The query could not cover all slots, because some are moving';
 
-/** Limits the list of keys in migrating slots, which is sent with every result. */
+/** The maximum number of keys in migrating slots. Their names are sent with every result. */
 const openKeysMax = 200_000;
 
 /** Throws a reply error if this node cannot answer. */
@@ -105,7 +109,7 @@ function migratingSlots(cluster: Cluster, { keyspace }: Engine, database: Databa
     });
 }
 
-/** Returns a test for the keys in these slots that were not in the source's result. */
+/** Returns a predicate that accepts the keys in these slots that the source no longer had. */
 function importedKeys({ myself, slots }: Cluster, imports: readonly OpenSlot[]): KeyTest {
   const covered = new Map<number, ReadonlySet<string>>();
   for (const { keys, slot, sourceId } of imports) {

@@ -1,4 +1,7 @@
-/** Lets commands send requests to the primaries, over the links of the fan-out. */
+/**
+ * Lets a command handler send requests to the cluster's primaries. The requests use the same
+ * connections as queries over all shards (shard-links.ts).
+ */
 import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
@@ -11,7 +14,7 @@ interface ShardsOptions {
   readonly cluster: Cluster;
   readonly host: LinkHost & { readonly engine: Engine };
   readonly links: ShardLinks;
-  /** Whether the session has sent SHARDSCOPE. */
+  /** True if the session has sent SHARDSCOPE, which marks it as a connection from another node. */
   isShard(session: Session): boolean;
 }
 
@@ -35,8 +38,8 @@ export class ClusterShards implements Shards {
   }
 
   /**
-   * Even this node is reached through a link, so that a write passes the same checks before it runs
-   * on every node.
+   * Returns the primaries. Even requests to this node itself go through a connection, so that a
+   * write goes through the same checks on every node before it runs.
    */
   primaries(): Primary[] {
     const { cluster, links } = this.#options;

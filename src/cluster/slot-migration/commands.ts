@@ -1,6 +1,6 @@
 /**
- * Valkey 9's atomic slot migration commands: those for operators, and the protocol between source
- * and target.
+ * Valkey 9's atomic slot migration commands: the commands that operators use, and CLUSTER
+ * SYNCSLOTS, which the source and the target of a migration send to each other.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
 import { slotCount } from '../../base/crc16.ts';
@@ -21,17 +21,23 @@ const noSlot = 'ERR Invalid or out of range slot';
 
 export interface ImportEnd {
   readonly job: SlotJob;
-  /** Echoes the marker that the source sends to measure how far this node lags behind. */
+  /** Echoes a marker message back to the source, which uses the round trip to measure our lag. */
   sendMarkBack(): void;
 }
 
-/** The server's side of migrations: their connections and sessions. */
+/** Gives the commands access to the connections and sessions that the server has for migrations. */
 export interface MigrationEnds {
-  /** Makes the session that ran ESTABLISH the job's connection to the source. */
+  /** Registers the session that sent ESTABLISH as the job's connection to the source. */
   attach(job: SlotJob, session: Session): void;
-  /** Returns undefined if the session is not the source of a migration. */
+  /**
+   * Returns the import whose data arrives on this session, or undefined if the session does not
+   * belong to the source of a migration.
+   */
   endOf(session: Session): ImportEnd | undefined;
-  /** Asks the owner to migrate the slots here, and blocks the client until that starts. */
+  /**
+   * Asks `source` to migrate the slots to this node, and blocks the client until the migration
+   * starts.
+   */
   fetch(ctx: Context, source: ClusterNode, ranges: SlotRanges): void;
   /** Returns the number of bytes not yet sent to the other end. */
   pendingBytes(job: SlotJob): number;
@@ -41,7 +47,7 @@ interface ReadRanges {
   readonly ranges: SlotRanges;
   /** Index of the first argument after the ranges. */
   readonly next: number;
-  /** Undefined if ownership was not checked. */
+  /** The node that owns the slots, or undefined if ownership was not checked. */
   readonly owner?: ClusterNode;
 }
 
@@ -82,7 +88,10 @@ function targetAt({ args }: Context, { members, myself }: Cluster, index: number
   return target;
 }
 
-/** Redis 8.4 migrates slots over a protocol of its own, which only its nodes may use. */
+/**
+ * Fails if the node runs Redis. Redis 8.4 migrates slots over its own protocol, which is restricted
+ * to Redis nodes.
+ */
 export function refuseRedis({ id, isRedis }: ClusterNode): void {
   if (!isRedis) return;
   fail(
@@ -91,7 +100,10 @@ export function refuseRedis({ id, isRedis }: ClusterNode): void {
   );
 }
 
-/** Parses slot ranges from `from` up to the first non-number. They must have a single owner. */
+/**
+ * Parses slot ranges, starting at argument `from` and ending before the first argument that is not
+ * a number. All the slots must have the same owner.
+ */
 function readRanges(ctx: Context, { slots }: Cluster, from: number): ReadRanges {
   const { args } = ctx;
   const ranges: [number, number][] = [];
@@ -171,7 +183,7 @@ export function syncSlots(ctx: Context, service: ClusterService): void {
     service.run(() => service.cluster.slotMigrations.heard(end.job, word));
   } else if (word === 'establish') establish(ctx, service);
   else if (word === 'finish') finish(ctx, service);
-  // Valkey forwards some of the other subcommands to its replicas.
+  // A Valkey primary also forwards some other subcommands to its replicas, so ignore those here.
   else if (!session.repeats) {
     const words = `CLUSTER SYNCSLOTS ${asciiUpper(word)}`;
     fail(`ERR ${words} should only be used by slot migration clients`);
@@ -218,7 +230,8 @@ function establish(ctx: Context, service: ClusterService): void {
     fail('ERR Slot is already being imported on the target by a different migration');
   }
   if (others.length > 0) {
-    // We have just given these slots away and are still deleting their keys.
+    // We have just given these slots away and are still deleting their keys, so ESTABLISH must
+    // wait.
     ctx.engine.blocking.postpone(session, ctx.command, args);
     return;
   }

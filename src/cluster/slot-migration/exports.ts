@@ -10,15 +10,17 @@
  * The grant is our FAILOVER-GRANTED message, which allows the target to take the slots.
  *
  * (1) Before the grant, any failure aborts the migration and leaves this node unchanged.
- * (2) After the grant, the target may own the slots without our knowing. We resume serving them in
- *     two cases. Either the target answers a ping sent after the grant expired and still does not
- *     claim them, or it has been silent for so long that the majority would ignore it too. Time
- *     during which this node was suspended does not count as silence, because the target's packets
- *     may still be unread.
- * (3) The target rejects a grant that arrives more than `grantMsMax` after its request.
- * (4) We never claim granted slots with a higher epoch than the one that we had at the grant.
- *     Otherwise the target would yield to our newer claim while we yield to its claim, and the
- *     slots would have no owner.
+ * (2) After the grant, the target may own the slots without our knowing, so we resume serving them
+ *     in only two cases. In the first, the target answers a ping that we sent after the grant
+ *     expired, and still does not claim the slots. In the second, the target has been silent for so
+ *     long that the majority of the cluster would also ignore it. Time during which this node was
+ *     suspended does not count as silence, because packets from the target may be waiting to be
+ *     read.
+ * (3) A grant expires: the target rejects it if it arrives more than `grantMsMax` after the target
+ *     sent REQUEST-FAILOVER.
+ * (4) If our config epoch rises after the grant, we stop claiming the granted slots. Otherwise the
+ *     target would give the slots up because of our newer epoch, while we give them up because of
+ *     the grant, and they would have no owner.
  */
 import type { Cluster } from '../cluster.ts';
 import type { ClusterNode } from '../node.ts';
@@ -40,7 +42,7 @@ export interface ExportOrder {
 export class Exports {
   readonly #cluster: Cluster;
   readonly #jobs: SlotJob[];
-  /** Slots that are being handed over. Commands for them wait. */
+  /** The slots that are being handed over, each with its job. Commands on these slots must wait. */
   readonly #held = new Map<number, SlotJob>();
   #tickedMs = 0;
 
@@ -54,19 +56,21 @@ export class Exports {
     return this.#held.size > 0;
   }
 
-  /** Returns which commands for the slot must wait until the handover is decided. */
+  /**
+   * Returns the kind of commands on this slot that must wait until the handover succeeds or fails.
+   */
   holds(slot: number): 'writes' | 'all' | undefined {
     const job = this.#held.get(slot);
     if (job === undefined) return undefined;
     return job.state === 'failover-granted' ? 'all' : 'writes';
   }
 
-  /** Returns true if we have granted the slot to the given node, whose claim then always wins. */
+  /** Returns true if we granted the slot to the given node, whose claim then wins at any epoch. */
   gives(slot: number, { id }: ClusterNode): boolean {
     return this.#held.get(slot)?.targetId === id && this.holds(slot) === 'all';
   }
 
-  /** Returns the subset of our slots that we advertise. See (4). */
+  /** Returns the bitmap of our slots, without the granted slots that we must not claim. See (4). */
   claimed(bits: Uint8Array): Uint8Array {
     if (!this.isHolding) return bits;
     const { configEpoch } = this.#cluster.myself;
@@ -116,7 +120,7 @@ export class Exports {
     this.#say(job, 'ESTABLISH', ...who, 'SLOTSRANGE', ...slots);
   }
 
-  /** Handles the reply to ESTABLISH, the only request that gets one. */
+  /** Handles the reply to ESTABLISH. The target does not reply to any other request. */
   answered(job: SlotJob, error: string | undefined): void {
     if (job.state !== 'reading-establish-response') return;
     if (error !== undefined) {
@@ -171,7 +175,8 @@ export class Exports {
       this.end(job, 'failed', 'Unpaused before failover completed');
       return;
     }
-    // If we just imported these slots from the target, we must not contest its claim.
+    // Forget any recent import of these slots. If they came from the target, that record would make
+    // us contest the target's claim.
     for (const slot of job.slots) slots.taken.delete(slot);
     job.decidedMs = nowMs;
     job.grantEpoch = cluster.myself.configEpoch;
@@ -180,7 +185,10 @@ export class Exports {
     this.#say(job, 'FAILOVER-GRANTED');
   }
 
-  /** Handles a lost connection. A granted handover may still have taken place (2). */
+  /**
+   * Handles a lost connection by failing the job. A job that has sent the grant keeps running,
+   * because the target may have taken the slots. See (2).
+   */
   lost(job: SlotJob, reason: string): void {
     if (job.isRunning && job.state !== 'failover-granted') this.end(job, 'failed', reason);
   }
@@ -200,7 +208,7 @@ export class Exports {
     }
   }
 
-  /** See (2). */
+  /** How long the target must be silent after the grant before we resume serving. See (2). */
   get #silenceMsMax(): number {
     return 2 * this.#cluster.settings.nodeTimeoutMs + grantMsMax;
   }
@@ -227,7 +235,10 @@ export class Exports {
     for (const job of this.running) if (states.includes(job.state)) this.#say(job, 'ACK');
   }
 
-  /** See (2). */
+  /**
+   * Resumes serving the granted slots once we can conclude that the target did not take them. Pings
+   * the target to find out. See (2).
+   */
   #watchGrant(job: SlotJob): void {
     const cluster = this.#cluster;
     const { gossip, members, nowMs } = cluster;
@@ -238,20 +249,20 @@ export class Exports {
       target.pingSentMs === 0 &&
       target.pongReceivedMs >= job.probedMs;
     if (hasDenied || nowMs > job.deadlineMs) {
-      // A new epoch beats any late claim by the target.
+      // Take a new epoch, so that our claim wins over any late claim by the target.
       cluster.takeNextEpoch();
       gossip.announce();
       this.end(job, 'failed', 'The target did not take the slots');
       return;
     }
-    // A ping that is already outstanding was sent too early to serve as the probe.
+    // The ping must be sent after the grant has expired, so wait until no older ping is pending.
     const mayProbe = nowMs > job.decidedMs + 2 * grantMsMax && target?.pingSentMs === 0;
     if (job.probedMs > 0 || !mayProbe || target.link?.isOpen !== true) return;
     job.probedMs = nowMs;
     gossip.sendHeartbeat(target.link, 'ping');
   }
 
-  /** Cancels a migration. Returns false if it has ended or has already been granted. */
+  /** Cancels a migration. Returns false if it has ended or if the grant has already been sent. */
   cancel(job: SlotJob): boolean {
     if (!job.isRunning || job.state === 'failover-granted') return false;
     this.end(job, 'cancelled', '');

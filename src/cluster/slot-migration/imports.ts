@@ -1,6 +1,7 @@
 /**
- * The target of an atomic slot migration. Also covers the other nodes that hold hidden keys: the
- * target's replicas, and a node that is still deleting the keys of slots that it gave away.
+ * The target of an atomic slot migration. The target hides incomplete slots from clients. This file
+ * also serves two other kinds of node that hide keys: the target's replicas, and a node that is
+ * still deleting the keys of slots that it gave away.
  *
  *   ESTABLISH ─▶ waiting-for-ack ─ ACK ─▶ receiving-snapshot ─ SNAPSHOT-EOF ─▶ waiting-for-paused
  *     PAUSED ──▶ failover-requested ─ FAILOVER-GRANTED ─▶ the slots are ours ─▶ success
@@ -8,9 +9,9 @@
  *   a replica: ESTABLISH ─▶ occurring-on-primary ─ FINISH ─▶ success or failed
  *
  * (1) Imported keys are hidden until we own the slots, and deleted if the migration fails.
- * (2) Replicas and the AOF receive ESTABLISH before the first key and FINISH after the last. If
- *     FINISH is missing after a promotion or restart, the keys in slots that we do not own are
- *     deleted.
+ * (2) Replicas and the AOF receive ESTABLISH before the first key and FINISH after the last. If a
+ *     node is promoted or restarts without having seen FINISH, it deletes the imported keys, except
+ *     in slots that it owns.
  * (3) A replica changes nothing on its own; it applies what its primary sends.
  */
 import type { Cluster } from '../cluster.ts';
@@ -25,7 +26,7 @@ export interface ImportOrder {
   readonly sourceId: string;
 }
 
-/** Up to this many keys are deleted synchronously. */
+/** If the slots that we lost have at most this many keys, the keys are deleted synchronously. */
 const keysAtOnceMax = 1000;
 
 export class Imports {
@@ -86,7 +87,9 @@ export class Imports {
     return this.open.find((job) => job.name === name);
   }
 
-  /** Handles FINISH: the keys are now either valid or already deleted. */
+  /**
+   * Handles FINISH. On success the imported keys are valid; on failure they are already deleted.
+   */
   finish(name: string, state: 'success' | 'failed', message: string): void {
     const job = this.#find(name);
     if (job === undefined) return;
@@ -179,7 +182,7 @@ export class Imports {
     cluster.migrate({ is: 'clean', job });
   }
 
-  /** Called when the keys of the job's unowned slots have all been deleted. */
+  /** Called when cleanup is done: those of the job's slots that we do not own have no keys left. */
   cleaned(job: SlotJob): void {
     if (job.state === 'cleaning-up') this.#close(job, job.endsAs);
   }
@@ -192,7 +195,7 @@ export class Imports {
     for (const job of this.open) {
       if (myself.isReplica) {
         if (job.isTold && job.state !== 'cleaning-up') continue;
-        // Our new primary decides the outcome.
+        // We have become a replica, so our new primary decides the outcome of this import.
         job.sourceId = '';
         this.#become(job, 'occurring-on-primary');
         this.#cluster.migrate({ is: 'close', job });

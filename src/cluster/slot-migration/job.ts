@@ -29,7 +29,10 @@ export interface JobPlan {
   readonly name: string;
   readonly operation: 'import' | 'export';
   readonly ranges: SlotRanges;
-  /** Empty if this node does not know the source, but only that the slots' keys are incomplete. */
+  /**
+   * The source's node ID. It is empty if this node knows only that the slots' keys are incomplete,
+   * and not where they come from.
+   */
   readonly sourceId: string;
   readonly targetId: string;
   readonly state: JobState;
@@ -49,9 +52,12 @@ export class SlotJob {
   message = '';
   /** Deadline of the current state on the monotonic clock, or 0 if there is none. */
   deadlineMs = 0;
-  /** When the handover was requested (target) or granted (source). */
+  /**
+   * On the target, when it requested the handover of the slots. On the source, when it granted the
+   * handover.
+   */
   decidedMs = 0;
-  /** The source's config epoch at the time of the grant. */
+  /** The source's config epoch at the time when it granted the handover. */
   grantEpoch = 0;
   /** When the target was pinged to check whether it took the slots, or 0. */
   probedMs = 0;
@@ -61,7 +67,7 @@ export class SlotJob {
   heldMs = 0;
   /** The final state to enter once the cleanup is done. */
   endsAs: EndState = 'failed';
-  /** The job is not a migration; it only deletes the keys of slots that we lost. */
+  /** True if the job is not a migration, but only deletes the keys of slots that we lost. */
   isCleanupOnly = false;
   #state: JobState;
 
@@ -92,7 +98,7 @@ export class SlotJob {
     return ['success', 'cancelled', 'failed'].includes(this.#state);
   }
 
-  /** Whether the job may still succeed. */
+  /** True if the job can still succeed. */
   get isRunning(): boolean {
     return !this.isFinished && this.#state !== 'cleaning-up';
   }
@@ -105,7 +111,7 @@ export class SlotJob {
     return this.sourceId === '';
   }
 
-  /** Its description in log lines. */
+  /** The job's description for log messages. */
   get shown(): string {
     const [side, id] =
       this.operation === 'export'

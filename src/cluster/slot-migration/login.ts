@@ -5,14 +5,17 @@ export interface MigrationLogin {
   readonly user: string;
   /** If empty, no AUTH is sent. */
   readonly password: string;
-  /** True if the password is this node's `requirepass`. The other node may have no password. */
+  /**
+   * True if the password is only a guess, taken from this node's `requirepass`. The other node
+   * might not require a password at all.
+   */
   readonly isGuess: boolean;
 }
 
 /**
- * Returns `masteruser` and `masterauth`, or else this node's `requirepass`. A cluster without
- * replicas may have no `masterauth`, but its nodes normally share `requirepass`, because clients
- * use one password for all of them.
+ * Returns `masteruser` and `masterauth`. If `masterauth` is not set, returns this node's
+ * `requirepass` instead. A cluster without replicas might not set `masterauth`, but its nodes
+ * normally share `requirepass`, because clients use one password for all nodes.
  */
 export function migrationLogin(config: Config): MigrationLogin {
   const password = config.text('masterauth');

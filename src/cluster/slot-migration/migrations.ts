@@ -13,7 +13,7 @@ const jobsMax = 1000;
 const heartbeatMs = 1000;
 
 export class SlotMigrations {
-  /** Newest first. */
+  /** The running and finished jobs, newest first. */
   readonly jobs: SlotJob[] = [];
   readonly exports: Exports;
   readonly imports: Imports;
@@ -66,7 +66,7 @@ export class SlotMigrations {
     this.imports.failAll('Data was flushed');
   }
 
-  /** Called after the cluster view has changed. */
+  /** Updates the jobs after a change in the cluster, such as a new role or a new slot owner. */
   check(): void {
     if (this.jobs.length === 0) return;
     this.exports.check();

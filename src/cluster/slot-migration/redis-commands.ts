@@ -1,6 +1,7 @@
 /**
- * Redis 8.4's CLUSTER MIGRATION. It is sent to the target, which asks the owner of the slots to
- * send them (MIGRATESLOTS). Both ends use the same migration ID.
+ * Redis 8.4's CLUSTER MIGRATION command. The client sends it to the target of the migration. The
+ * target then sends CLUSTER MIGRATESLOTS to the node that owns the slots. Both nodes use the same
+ * migration ID.
  */
 import { slotCount } from '../../base/crc16.ts';
 import type { Context } from '../../engine/context.ts';

@@ -1,8 +1,9 @@
 /**
- * The change stream for the target of a migration, filtered to the migrating slots.
+ * The stream of write commands that the source of a slot migration sends to the target. It contains
+ * only writes to the migrating slots.
  *
- * (1) The writes of one command, script or transaction (a unit) need not be applied atomically,
- *     because the target hides the keys until all have arrived.
+ * (1) A unit is the set of writes made by one command, script or transaction. The target need not
+ *     apply a unit atomically, because it hides the imported keys until the migration is complete.
  * (2) Commands without a key in these slots are dropped, except SELECT. A command that flushes the
  *     database ends the migration.
  */

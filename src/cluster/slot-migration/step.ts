@@ -1,4 +1,4 @@
-/** The effects of a slot migration, which the server performs in order. */
+/** The actions that a slot migration asks the server to perform. They are performed in order. */
 import type { SlotJob } from './job.ts';
 
 export type MigrationStep =
@@ -8,7 +8,7 @@ export type MigrationStep =
   | { readonly is: 'say'; readonly job: SlotJob; readonly words: readonly string[] }
   /** Sends a snapshot of the slots, then streams their changes. */
   | { readonly is: 'copy'; readonly job: SlotJob }
-  /** Reports when the target has nearly caught up. */
+  /** Waits until the target has nearly caught up, then notifies the migration. */
   | { readonly is: 'await'; readonly job: SlotJob }
   /** Stops streaming changes to the target. */
   | { readonly is: 'cut'; readonly job: SlotJob }

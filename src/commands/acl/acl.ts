@@ -19,7 +19,7 @@ import { replyHelp } from '../help.ts';
 import { wrongSubcommand } from '../wrong-subcommand.ts';
 import { aclRows } from './rows.ts';
 
-/** What ACL needs from the server. */
+/** The server functions that the ACL command depends on. */
 export interface AclMachine {
   /** Returns cryptographically secure random hexadecimal digits. */
   randomHex(digits: number): string;
@@ -200,7 +200,10 @@ function replySelector(reply: ReplyWriter, selector: Selector): void {
   reply.bulkText(text === 'resetdbs' ? '' : text);
 }
 
-/** Returns 1 if the selector restricts databases and so gets Valkey's `databases` field, else 0. */
+/**
+ * Returns the number of extra reply fields for the selector: 1 if it restricts databases, which
+ * adds Valkey's `databases` field, and 0 otherwise.
+ */
 function factsOf({ databasesText }: Selector): number {
   return databasesText === '' ? 0 : 1;
 }

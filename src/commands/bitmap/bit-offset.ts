@@ -7,8 +7,8 @@ import { longestString } from '../string/longest-string.ts';
 const hash = 0x23;
 
 /**
- * Parses an offset within the maximum string length. `#n` means the n-th field of `width` bits, and
- * is not accepted if `width` is 0.
+ * Parses a bit offset, which must lie within the maximum string length. The syntax `#n` means the
+ * offset `n * width`, and is not accepted if `width` is 0.
  */
 export function bitOffset(ctx: Context, index: number, width: number): number {
   const { args } = ctx;

@@ -2,10 +2,11 @@
  * BITFIELD: integers of 1 to 64 bits at arbitrary bit offsets of a string.
  *
  * The arguments are parsed twice: first to validate them and compute the required string length,
- * then to execute them. Fields of up to 48 bits use numbers, and wider ones use bigints.
+ * then to execute them. Fields of up to 48 bits are computed with JavaScript numbers, and wider
+ * fields with bigints.
  *
- * OVERFLOW selects how the following operations handle overflow: wrap around, saturate, or fail
- * with a null reply.
+ * OVERFLOW selects how the operations after it handle overflow: wrap around, saturate, or fail with
+ * a null reply.
  */
 import { readBits } from '../../base/bits.ts';
 import { parseSafeInteger } from '../../base/number.ts';
@@ -35,7 +36,7 @@ const narrowIncrementMax = 2 ** 52;
 
 const int64Max = 2n ** 63n - 1n;
 
-/** A reusable cursor over the operations. */
+/** A reusable cursor over the GET, SET and INCRBY operations in the command's arguments. */
 class Operations {
   kind: 'get' | 'set' | 'incrby' = 'get';
   overflow: Overflow = 'wrap';
@@ -157,7 +158,10 @@ function readNarrow(): number {
   return isSigned && value >= 2 ** (bits - 1) ? value - 2 ** bits : value;
 }
 
-/** Sets or increments the field and replies. Returns whether it changed, or undefined on FAIL. */
+/**
+ * Sets or increments the field and replies. Returns whether the field changed, or undefined if the
+ * result overflows in FAIL mode.
+ */
 function changeNarrow(ctx: Context, ref: number, value: number): boolean | undefined {
   const { bits, kind, offset } = operations;
   const had = readNarrow();
@@ -171,7 +175,7 @@ function changeNarrow(ctx: Context, ref: number, value: number): boolean | undef
   return result !== had;
 }
 
-/** Applies the overflow mode to the value. Returns NaN on FAIL. */
+/** Applies the overflow mode to the value. Returns NaN if the value overflows in FAIL mode. */
 function fittedNarrow(value: number): number {
   const { bits, isSigned, kind, overflow } = operations;
   const span = 2 ** bits;
@@ -201,7 +205,7 @@ function readWide(): bigint {
   return isSigned ? BigInt.asIntN(bits, value) : value;
 }
 
-/** Like `changeNarrow`. */
+/** Like `changeNarrow`, but computes with bigints. */
 function changeWide(ctx: Context, ref: number, value: bigint): boolean | undefined {
   const { bits, kind, offset } = operations;
   const had = readWide();
@@ -219,7 +223,7 @@ function changeWide(ctx: Context, ref: number, value: bigint): boolean | undefin
   return result !== had;
 }
 
-/** Applies the overflow mode to the value. Returns undefined on FAIL. */
+/** Applies the overflow mode to the value. Returns undefined if it overflows in FAIL mode. */
 function fittedWide(value: bigint): bigint | undefined {
   const { bits, isSigned, kind, overflow } = operations;
   const wrapped = isSigned ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value);
@@ -228,13 +232,14 @@ function fittedWide(value: bigint): bigint | undefined {
   if (overflow === 'wrap') return wrapped;
   const span = 1n << BigInt(bits);
   const max = (isSigned ? span / 2n : span) - 1n;
-  // As in Redis, where `max - value` overflows int64, a SET far below the minimum gives `max`.
+  // A SET far below the minimum saturates to `max`. Redis does the same, because its computation of
+  // `max - value` overflows int64.
   const isFarBelow = kind === 'set' && max - value > int64Max;
   if (value > max || isFarBelow || isUnsignedSet(kind, isSigned)) return max;
   return isSigned ? -span / 2n : 0n;
 }
 
-/** Writes the number into the bits [offset, offset + count) of the string, up to 53 of them. */
+/** Writes `value` into the bits [offset, offset + count) of the string. `count` is at most 53. */
 function writeBits(ctx: Context, ref: number, offset: number, count: number, value: number): void {
   const { arena, records } = ctx.keyspace;
   const block = records.stringBlock(ref);

@@ -116,7 +116,7 @@ function bitpos(ctx: Context): void {
   const from = windowStart(first, length) * unit;
   const end = (windowEnd(last, length) + 1) * unit;
   const position = findBetween(element, from, end, wanted);
-  // Without an explicit end, a non-empty range is treated as padded with zeros.
+  // If the client gave no end, a search for 0 treats a non-empty range as followed by zeros.
   const isOpen = wanted === 0 && args.count < 5 && from < end;
   reply.integer(position < 0 && isOpen ? end : position);
 }

@@ -1,8 +1,9 @@
 /**
- * BITOP: bitwise operations on whole strings, with shorter strings padded with zeros.
+ * BITOP: bitwise operations on whole strings. Shorter strings are padded with zeros.
  *
- * The sources are copied one window at a time into two private buffers and combined there word by
- * word. Strings in shared memory can start at any address, but the buffers are aligned.
+ * The sources are processed in chunks, called windows. Each window is copied into one of two
+ * private buffers, and the buffers are combined word by word. The copy is needed because a string
+ * in shared memory can start at any address, whereas the buffers are word-aligned.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { andWords, notWords, orWords, xorWords } from '../../base/bits.ts';
@@ -143,8 +144,8 @@ function combine(
 }
 
 /**
- * For ONE: adds the bits that both the result and the operand have to `gatheredWords`, then ORs the
- * operand into the result.
+ * Implements the operation ONE for one more source. Bits that are set in both the result and the
+ * operand are added to `gatheredWords`. The operand is then ORed into the result.
  */
 function gatherRepeated(words: number): void {
   for (let i = 0; i < words; i++) {

@@ -41,7 +41,7 @@ export function typeOfSession(session: Session): ClientType {
   return session.subscriptions === undefined ? 'normal' : 'pubsub';
 }
 
-/** The single-value options. Each parses its value and returns a predicate. */
+/** The options that take a single value. Each function parses the value and returns a predicate. */
 const filters: Readonly<Record<string, (ctx: Context, at: number) => Test>> = {
   addr: ({ args }, at) => {
     const address = args.text(at);

@@ -77,7 +77,10 @@ function listed(ctx: Context): Iterable<Session> {
   return named;
 }
 
-/** Returns true if filters follow the IDs. A plain ID list is returned in the order given. */
+/**
+ * Returns true if other filters follow the IDs. If none do, CLIENT LIST lists the clients in the
+ * order in which their IDs were given.
+ */
 function hasMoreThanIds({ args }: Context): boolean {
   for (let i = 4; i < args.count; i++) if (isFilterWord(args.word(i))) return true;
   return false;
@@ -97,7 +100,10 @@ function kill(ctx: Context): void {
   reply.ok();
 }
 
-/** Closes the matching clients, the caller only after its reply. Returns their number. */
+/**
+ * Closes the matching clients and returns their number. If the calling client matches, it is closed
+ * only after its reply has been sent.
+ */
 function killMeant({ engine, session }: Context, isMeant: (other: Session) => boolean): number {
   let killed = 0;
   for (const other of [...engine.sessions.values()]) {

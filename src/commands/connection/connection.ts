@@ -40,8 +40,8 @@ function ping(ctx: Context): void {
 }
 
 /**
- * Handles a PING from the primary or the AOF. Starling propagates its own metadata as PING
- * messages, because other servers ignore those.
+ * Handles a PING from the primary or the AOF. Starling propagates its own metadata as the argument
+ * of a PING, because Redis and Valkey ignore that argument.
  */
 function passAnnotations(ctx: Context): void {
   const { args, engine } = ctx;
@@ -83,7 +83,9 @@ function auth(ctx: Context): void {
 }
 
 interface HelloOptions {
-  /** Index of the username argument, which the password follows; 0 if there is none. */
+  /**
+   * The index of the username argument, or 0 if there is none. The password is the next argument.
+   */
   readonly userAt: number;
   readonly name: string | undefined;
 }

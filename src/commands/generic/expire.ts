@@ -2,10 +2,10 @@
  * EXPIRE, TTL and related commands, which set and read a key's expiry in seconds or milliseconds,
  * as a relative or Unix time.
  *
- * (1) A deadline can be any int64 number of milliseconds. Values beyond 2^53 are exact bigints; all
- *     realistic values are numbers.
- * (2) The deadline is propagated as an absolute time (PEXPIREAT), or as a deletion if it has
- *     already passed.
+ * (1) A deadline can be any int64 number of milliseconds. Deadlines beyond 2^53 are represented as
+ *     bigints, so that they stay exact. All realistic deadlines are JavaScript numbers.
+ * (2) The deadline is propagated as an absolute time (PEXPIREAT). If it has already passed, the
+ *     deletion of the key is propagated instead.
  */
 import { hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
@@ -18,7 +18,7 @@ const secondMs = 1000;
 const int64Max = 2n ** 63n - 1n;
 const int64Min = -(2n ** 63n);
 
-// Conditions on the current expiry.
+// Bit flags for the options NX, XX, GT and LT, which are conditions on the current expiry.
 const onlyWithout = 1;
 const onlyWith = 2;
 const onlyGreater = 4;
@@ -152,7 +152,7 @@ function deadline(ctx: Context, baseMs: number, unitMs: number): number | bigint
   return inUnits * unit + base;
 }
 
-/** Returns true if the conditions allow this deadline. No expiry counts as an infinite TTL. */
+/** Returns true if the conditions allow this deadline. A key without expiry has an infinite TTL. */
 function holds(ctx: Context, ref: number, conditions: number, atMs: number | bigint): boolean {
   const { arena } = ctx.keyspace;
   if (!expires(arena, ref)) return (conditions & (onlyWith | onlyGreater)) === 0;

@@ -60,7 +60,7 @@ export const genericCommands = family(genericRows, {
   unlink,
 });
 
-/** Commands on whole databases. Their metadata is in the command table of the server family. */
+/** Commands on whole databases. Their arity and flags are in the table of the server commands. */
 export const databaseCommands = family(
   {
     dbsize: serverRows.dbsize,

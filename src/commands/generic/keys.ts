@@ -10,7 +10,10 @@ import { copyExpiry, expires, typeNames, typeOf } from '../../values/value.ts';
 import { int32Argument } from '../int32-argument.ts';
 
 const star = 0x2a;
-/** If expired keys cannot be deleted, RANDOMKEY returns an expired key after this many attempts. */
+/**
+ * If the server is not allowed to delete expired keys, as on a replica, RANDOMKEY stops looking for
+ * a live key after this many attempts and returns an expired one.
+ */
 const randomTriesMax = 100;
 
 /** DEL key [key ...] */
@@ -95,7 +98,10 @@ function renamed(ctx: Context, keepsOther: boolean): boolean {
 
 type Announcement = readonly [db: Database, index: number, event: string];
 
-/** Signals one change to two keys. Both are marked modified before any event is published. */
+/**
+ * Signals one change that affects two keys. Both keys are marked as modified before either keyspace
+ * event is published.
+ */
 function announceTwo(ctx: Context, from: Announcement, to: Announcement): void {
   const { args, engine } = ctx;
   for (const [db, index] of [from, to]) {

@@ -1,4 +1,4 @@
-/** OBJECT: reports a key's encoding and access statistics without counting as an access. */
+/** OBJECT: reports a key's encoding and access statistics. It does not count as a key access. */
 
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -10,7 +10,10 @@ import { replyHelp } from '../help.ts';
 const adjustsLater =
   'Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.';
 
-/** Redis shares one object for each integer below this, and does not count its references. */
+/**
+ * Redis uses shared objects for the integers below this limit, and does not count references to
+ * those objects.
+ */
 const sharedIntegers = 10_000;
 const sharedCount = 0x7fff_ffff;
 
@@ -31,7 +34,10 @@ const helpLines = [
 
 export const objectHandlers = { encoding, freq, help, idletime, refcount };
 
-/** Returns the record of the key at argument 2. If it is missing, replies null and returns 0. */
+/**
+ * Looks up the key in argument 2 and returns the reference to its stored record. If the key is
+ * missing, replies with null and returns 0.
+ */
 function found(ctx: Context): number {
   const { args, db, keyspace, reply } = ctx;
   const ref = keyspace.inspect(db, args.bytes, args.start(2), args.end(2));
@@ -54,7 +60,10 @@ function refcount(ctx: Context): void {
   if (ref !== 0) ctx.reply.integer(isSharedInRedis(ctx, ref) ? sharedCount : 1);
 }
 
-/** Redis does not share integers if the eviction policy needs an access clock per value. */
+/**
+ * Returns true if Redis would use a shared object for this value. Redis does not share integers if
+ * the eviction policy needs to track accesses to each value.
+ */
 function isSharedInRedis({ engine: { config }, keyspace }: Context, ref: number): boolean {
   const { arena, records } = keyspace;
   if (typeOf(arena, ref) !== types.string || encodingOf(arena, ref) !== encodings.int) return false;
