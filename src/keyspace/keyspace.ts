@@ -1,11 +1,15 @@
 /**
  * The keyspace holds all databases and implements key lookup for commands, which includes lazy
- * expiry, hit and miss statistics, and updates of the access clock.
+ * expiry, hit and miss statistics, and updates of a key's access clock (its LRU or LFU data).
  *
- * (1) A lookup never returns an expired key. It deletes the key and propagates the deletion, or
- *     only hides it, depending on `expiryMode`.
+ * A key is stored with its value as a *record* in the arena, the memory outside the JavaScript
+ * heap. A lookup returns a reference (`ref`) to the record, or 0 if the key does not exist.
+ *
+ * (1) A lookup never returns an expired key. Depending on `expiryMode`, the lookup either deletes
+ *     the key and propagates the deletion, or only hides the key.
  * (2) `nowMs` does not change while a command runs.
- * (3) The access clock is not updated while a snapshot is active, so that reads do not copy pages.
+ * (3) Access clocks are not updated while a snapshot is active, because the snapshot is
+ *     copy-on-write and each update could force a page to be copied.
  */
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
@@ -56,7 +60,7 @@ export class Keyspace {
   readonly auxiliary = new AuxiliaryStates(this);
   readonly defragmenter: Defragmenter;
   listener: KeyspaceListener | undefined;
-  /** Unix milliseconds of the running command. */
+  /** The time that the running command sees, in Unix milliseconds. */
   nowMs = 0;
   /** The current LRU clock, which is stored in a key when it is accessed. */
   clock = 0;
@@ -65,11 +69,11 @@ export class Keyspace {
   /** False while clients are paused: expired keys are hidden but not deleted. */
   deletesExpired = true;
   /**
-   * True while a snapshot is active. To avoid copying pages, access clocks are not updated and
-   * flushed data is freed only after the snapshot ends.
+   * True while a snapshot is active. To avoid copy-on-write of memory pages, access clocks are not
+   * updated, and the data of a flushed database is freed only after the snapshot ends.
    */
   isKept = false;
-  /** True during a command of a client with CLIENT NO-TOUCH. */
+  /** True while a command runs for a client that has enabled CLIENT NO-TOUCH. */
   #isNoTouch = false;
   #seesExpired = false;
   readonly #ownKeys = new OwnKeys();
@@ -104,7 +108,7 @@ export class Keyspace {
     this.#seesExpired = sees;
   }
 
-  /** Called before each command with the time that it will see. */
+  /** Sets the time that the next command will see. Called before each command. */
   setTime(nowMs: number): void {
     this.nowMs = nowMs;
     this.clock = lruClock(nowMs);
@@ -122,7 +126,7 @@ export class Keyspace {
     this.defragmenter.resetStats();
   }
 
-  /** The record of a key that a command reads, or 0. */
+  /** Looks up a key for a command that reads it. Returns the key's record, or 0. */
   read(db: Database, key: Uint8Array, start: number, end: number): number {
     const found = db.find(key, start, end);
     const ref = found === 0 || this.#expired(db, found, key, start, end) ? 0 : found;
@@ -147,8 +151,8 @@ export class Keyspace {
   }
 
   /**
-   * Returns the record of a key that a command will modify, or 0. It counts no hit or miss. An
-   * expired key is deleted even if readers would only hide it.
+   * Returns the record of a key that a command will modify, or 0. The lookup counts as neither a
+   * hit nor a miss. An expired key is deleted even if `read` would only hide it.
    */
   write(db: Database, key: Uint8Array, start: number, end: number): number {
     const ref = db.find(key, start, end);
@@ -162,9 +166,9 @@ export class Keyspace {
   }
 
   /**
-   * Sets the key to the string value[from, to), replacing any value, and returns its record. The
-   * expiry is removed unless `keepsExpiry` is set. This is the path of SET, so it hashes and looks
-   * up the key only once. The value must not lie in the arena.
+   * Sets the key to the string value[from, to), replacing any value, and returns the key's record.
+   * The expiry is removed unless `keepsExpiry` is set. SET uses this method, so for speed the key
+   * is hashed and looked up only once. The value's bytes must not be in the arena.
    */
   putString(
     db: Database,
@@ -192,8 +196,8 @@ export class Keyspace {
   }
 
   /**
-   * Stores a new record that has no expiry under its key, replacing any value. Returns the record's
-   * new reference.
+   * Stores the new record `made` under the key that it contains, replacing any existing value. The
+   * record must not have an expiry. Returns the record's new reference.
    */
   put(db: Database, made: number): number {
     const { arena } = this;
@@ -218,8 +222,9 @@ export class Keyspace {
   }
 
   /**
-   * Tracks keys with an expiry that a replica's own clients wrote. Undefined on a primary, and
-   * while the replication stream is being applied, because expiry is off then.
+   * On a replica, tracks the expiring keys that were written by clients rather than by the primary.
+   * Undefined on a primary. Also undefined while the replication stream is being applied, because
+   * expiry is off during that time.
    */
   get ownKeys(): OwnKeys | undefined {
     return this.settings.expiry === 'hide' ? this.#ownKeys : undefined;
@@ -233,7 +238,7 @@ export class Keyspace {
     return imports || !this.deletesExpired ? 'hide' : expiry;
   }
 
-  /** True if a key whose expiry is set in the past is deleted immediately. */
+  /** True if giving a key an expiry time in the past deletes the key immediately. */
   get deletesPast(): boolean {
     return this.settings.expiry === 'delete' && !this.settings.imports;
   }
@@ -243,7 +248,7 @@ export class Keyspace {
     return this.databases.some(({ timedHashes }) => timedHashes > 0);
   }
 
-  /** Hash fields that expire before this time are hidden. It is 0 while expiry is off. */
+  /** Hash fields that expire before this time are hidden. The time is 0 while expiry is off. */
   get hidesBefore(): number {
     return this.expiryMode === 'off' ? 0 : this.nowMs;
   }
@@ -297,7 +302,10 @@ export class Keyspace {
     return this.arena.bytes(ref).slice(start, start + keyLength(this.arena, ref));
   }
 
-  /** Removes a key; the caller sends any notifications. `isLazy` frees a large value in slices. */
+  /**
+   * Removes a key. The caller must send any notifications. With `isLazy`, a large value is freed
+   * incrementally.
+   */
   remove(db: Database, ref: number, isLazy: boolean): void {
     if (!isLazy) {
       db.delete(ref);
@@ -318,7 +326,10 @@ export class Keyspace {
     return size;
   }
 
-  /** Empties all databases and clears the auxiliary state; returns the number of keys removed. */
+  /**
+   * Empties all databases and clears the state that is not stored in keys, such as the definitions
+   * of search indexes. Returns the number of keys removed.
+   */
   emptyAll(isLazy: boolean): number {
     this.auxiliary.clear();
     return this.databases.reduce((keys, db) => keys + this.empty(db, isLazy), 0);
@@ -343,7 +354,7 @@ export class Keyspace {
 
   /**
    * Replaces all contents with a copy of `other`, which must have the same number of databases. The
-   * caller must notify clients. It must not be called while a snapshot is active.
+   * caller must notify clients. This method must not be called while a snapshot is active.
    */
   become(other: Keyspace): void {
     assert(

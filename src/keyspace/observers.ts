@@ -8,26 +8,33 @@
 
 export interface KeyObserver {
   /**
-   * The key was written, deleted, expired, evicted, migrated or renamed (once for each name), or
-   * one of its fields expired. Called after the change: look the key up to see its new value. Its
-   * TTL may not have been set yet. A collection that lost its last element may still exist, in
-   * which case `removing` is called afterwards.
+   * Called after a key was written, deleted, expired, evicted, migrated or renamed, or after one of
+   * its fields expired. A rename causes one call for each name.
+   *
+   * Look the key up to see its new value. The key's TTL may not have been set yet. A collection
+   * that lost its last element may still exist, in which case `removing` is called afterwards.
    */
   changed(database: number, key: Uint8Array, start: number, end: number): void;
-  /** A key is being deleted or overwritten. `ref` is its old record, valid during the call. */
+  /**
+   * A key is being deleted or overwritten. `ref` refers to the stored key and its old value, and is
+   * valid only during the call.
+   */
   removing?(database: number, ref: number): void;
   /** A database is about to lose all its keys. */
   flushing(database: number): void;
   /** Two databases are about to exchange their keys. */
   swapping(database: number, other: number): void;
-  /** Keys were loaded or replaced in bulk, without calls of `changed`: all must be read again. */
+  /**
+   * Keys were loaded or replaced in bulk, without calls to `changed`. The observer must read all
+   * keys again.
+   */
   loaded?(): void;
-  /** A command, transaction or script has ended, so the keys that it changed are complete. */
+  /** A command, transaction or script has ended, so its changes to the keys are complete. */
   settle?(): void;
 }
 
 export class KeyObservers {
-  /** Callers on the hot path test this first. */
+  /** True if any observer is registered. Callers on the hot path test this flag first. */
   isOn = false;
   #list: readonly KeyObserver[] = [];
 
@@ -40,7 +47,9 @@ export class KeyObservers {
     this.#set(this.#list.filter((other) => other !== observer));
   }
 
-  /** Hides the changes of `work`, which must undo them before it returns. */
+  /**
+   * Runs `work` without notifying the observers. `work` must undo its changes before it returns.
+   */
   ignoring(work: () => void): void {
     const list = this.#list;
     this.#set([]);

@@ -1,17 +1,18 @@
 /**
- * Keys with an expiry that a replica's own clients wrote. The primary does not know about them, so
- * the replica must expire them itself.
+ * Tracks the expiring keys that clients wrote directly to a replica. The primary does not know
+ * about these keys, so the replica must expire them itself.
  *
- * (1) An entry may be stale: the key may have been deleted, persisted or recreated by the primary.
- *     The first two cases are detected when the entry is checked. A recreated key with an expiry
- *     is expired by the replica, slightly before the primary's deletion would arrive.
+ * (1) An entry may be stale, because its key may have been deleted, made persistent, or recreated
+ *     by the primary. The first two cases are detected when the entry is checked. If the primary
+ *     recreated the key with an expiry, the replica expires the key itself, slightly before the
+ *     primary's deletion would arrive.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 import { expires, expiryOf } from '../values/value.ts';
 import type { Database } from './database.ts';
 
-/** Limits per cycle and database: the unexpired keys checked, and the total keys checked. */
+/** Per database, a cycle checks at most this many unexpired keys and `keysPerCycle` in total. */
 const liveKeysPerCycle = 20;
 const keysPerCycle = 2000;
 

@@ -1,28 +1,30 @@
 /**
- * Lazy freeing. Unreachable values and databases are freed in slices, a little in each tick, so
- * that UNLINK, FLUSHALL ASYNC and related commands take no time proportional to the data.
+ * Lazy freeing. Unreachable values and databases are freed in small batches (*slices*), a little in
+ * each tick, so that the time taken by UNLINK, FLUSHALL ASYNC and related commands does not depend
+ * on the amount of data. A *record* is a stored key with its value.
  *
  *   free(ref)        ──▶ small: freed at once
  *                    ──▶ large: a job    ┐
  *   freeKeys(…)      ──▶ a job           ├──▶ slice(), slice(), … in FIFO order
  *                                        ┘
  *
- * (1) The reclaimer is the only owner of what it is given. No reachable table refers to it.
+ * (1) The reclaimer is the only owner of the data that it is given. No reachable table refers to
+ *     that data.
  * (2) `pendingObjects` counts the queued values, including each key of a queued database. A value
- *     counts as freed when its last block is freed.
- * (3) A slice of a table frees at least one segment, so it may exceed its budget by several hundred
- *     records.
+ *     counts as freed when its last memory block is freed.
+ * (3) A hash table consists of segments, and a slice frees at least one whole segment. A slice can
+ *     therefore exceed its budget by several hundred records.
  */
 import type { Tables } from '../structures/table.ts';
 import type { Values } from '../values/values.ts';
 import type { TakenKeys } from './database.ts';
 
-/** Values that need more effort than this are freed in slices (LAZYFREE_THRESHOLD). */
+/** Values with more than about this many blocks are freed in slices (LAZYFREE_THRESHOLD). */
 const effortMax = 64;
-/** Items freed between two clock checks. */
+/** The number of items that are freed between two clock checks. */
 const stepItems = 1000;
 
-/** Finished jobs are removed from the queue when it drains or when this many have accumulated. */
+/** Finished jobs are removed when no job is left to run, or when this many have finished. */
 const jobsKeptMax = 1024;
 
 /** The dependencies that the reclaimer needs for freeing. */
@@ -33,7 +35,7 @@ export interface Reclaimable {
 
 type Job =
   | { readonly is: 'value'; readonly ref: number }
-  /** A table of records, which are freed too. */
+  /** A hash table of keys. Both the table and its records are freed. */
   | { readonly is: 'keys'; readonly root: number; entry: number }
   /** A secondary index. Only the table is freed, not its records. */
   | { readonly is: 'index'; readonly root: number; entry: number };
@@ -55,7 +57,9 @@ export class Reclaimer {
     return this.#first === this.#jobs.length;
   }
 
-  /** Frees a detached record: immediately if it is small, otherwise in slices. */
+  /**
+   * Frees a record that was removed from its table: at once if it is small, otherwise in slices.
+   */
   free(ref: number): void {
     const { values } = this.#host;
     if (values.effort(ref) <= effortMax) {
@@ -86,7 +90,10 @@ export class Reclaimer {
     records.length = 0;
   }
 
-  /** Copies the jobs of `other`. This arena must already be a copy of the arena of `other`. */
+  /**
+   * Copies the jobs of `other`. The memory that the jobs refer to (the arena) must already have
+   * been copied from `other`.
+   */
   become(other: Reclaimer): void {
     this.#jobs.length = 0;
     for (let i = other.#first; i < other.#jobs.length; i++) this.#jobs.push({ ...other.#jobs[i] });
@@ -109,7 +116,7 @@ export class Reclaimer {
     return false;
   }
 
-  /** Works on the first job, and returns the number of items used. */
+  /** Works on the first job, and returns how much of the budget `items` was used. */
   #work(job: Job, items: number): number {
     if (job.is !== 'value') return this.#takeSegment(job);
     const { values } = this.#host;

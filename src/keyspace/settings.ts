@@ -5,11 +5,14 @@
 
 import type { Collation } from '../platform/host.ts';
 
-/** `hide`: expired keys are invisible to readers, but only the replication stream deletes them. */
+/**
+ * How expired keys are treated. With `delete`, a lookup deletes them. With `hide`, they are
+ * invisible to readers, but only the replication stream deletes them. With `off`, they are visible.
+ */
 export type ExpiryMode = 'delete' | 'hide' | 'off';
 
 export class KeyspaceSettings {
-  /** `lazyfree-lazy-user-del`: DEL frees big values in slices, as UNLINK does. */
+  /** `lazyfree-lazy-user-del`: DEL frees large values incrementally, as UNLINK does. */
   lazyUserDel = false;
   /** `lazyfree-lazy-user-flush`: FLUSHALL and FLUSHDB without an option are ASYNC. */
   lazyUserFlush = false;
@@ -19,9 +22,13 @@ export class KeyspaceSettings {
   lazyExpire = false;
   /** `lazyfree-lazy-eviction`: evicted keys are freed lazily and propagated as UNLINK. */
   lazyEviction = false;
-  /** True if `maxmemory-policy` is an LFU policy. Access clocks then have the LFU format. */
+  /**
+   * True if `maxmemory-policy` is an LFU policy. Keys then store LFU data instead of an LRU time.
+   */
   usesLfu = false;
-  /** True for the LRM policies, under which only writes update the access clock. */
+  /**
+   * True for the LRM (least recently modified) policies: only writes update a key's access time.
+   */
   usesLrm = false;
   /** `lfu-log-factor` and `lfu-decay-time` (minutes). */
   lfuLogFactor = 10;
@@ -30,7 +37,7 @@ export class KeyspaceSettings {
   collation: Collation | undefined;
   /** `active-expire-effort`: 1 to 10. */
   expireEffort = 1;
-  /** `hz`: slow expiry cycles per second. */
+  /** `hz`: the number of slow active-expiry cycles per second. */
   hz = 10;
   /** `import-mode`: a primary neither expires nor evicts keys while data is being imported. */
   imports = false;

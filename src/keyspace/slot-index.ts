@@ -1,8 +1,9 @@
 /**
- * Indexes the keys of one database by hash slot, with a table for each non-empty slot. The index
- * exists only in cluster mode.
+ * Indexes the keys of one database by hash slot, with a hash table for each non-empty slot. The
+ * tables refer to *records*, each of which stores a key and its value. The index exists only in
+ * cluster mode.
  *
- * (1) The database reports every record that is added, removed or moved.
+ * (1) The database notifies the index of every record that is added, removed or moved.
  */
 import { keySlot, slotCount } from '../base/crc16.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -14,7 +15,7 @@ import type { Tables } from '../structures/table.ts';
 export class SlotIndex {
   readonly #arena: Arena;
   readonly #tables: Tables;
-  /** Roots of the tables, 0 for none. */
+  /** The reference to each slot's table, or 0 if the slot is empty. */
   readonly #roots = new Int32Array(slotCount);
 
   constructor(arena: Arena, tables: Tables) {
@@ -22,7 +23,7 @@ export class SlotIndex {
     this.#tables = tables;
   }
 
-  /** Keys in the slot. */
+  /** Returns the number of keys in the slot. */
   count(slot: number): number {
     const root = this.#roots[slot];
     return root === 0 ? 0 : this.#tables.count(root);
@@ -33,7 +34,7 @@ export class SlotIndex {
     return this.#roots[slot];
   }
 
-  /** Pushes the records of up to `limit` keys of the slot. */
+  /** Appends the records of up to `limit` keys of the slot to `found`. */
   collect(slot: number, limit: number, found: number[]): void {
     const root = this.#roots[slot];
     if (root === 0) return;
@@ -60,7 +61,7 @@ export class SlotIndex {
     this.#roots[slot] = 0;
   }
 
-  /** Replaces a key's record. `ref` may already have been freed. */
+  /** Replaces a key's record `ref` with the record `by`. `ref` may already have been freed. */
   replace(hash: number, ref: number, by: number): void {
     this.#tables.replace(this.#roots[this.#slotOf(by)], hash, ref, by);
   }
@@ -88,7 +89,10 @@ export class SlotIndex {
     return roots;
   }
 
-  /** Adopts the state of `other`. This arena must already be a copy of the arena of `other`. */
+  /**
+   * Adopts the state of `other`. The memory that holds the tables (the arena) must already have
+   * been copied from `other`.
+   */
   become(other: SlotIndex): void {
     this.#roots.set(other.#roots);
   }

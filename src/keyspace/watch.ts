@@ -1,11 +1,11 @@
 /**
- * Tracks the keys that clients WATCH. The first change to a watched key marks the watcher as dirty
- * and removes all of its watches.
+ * Tracks the keys that clients WATCH. The first change to a watched key marks the watching client
+ * (the *watcher*) as dirty and removes all of that client's watches.
  *
  * (1) Deleting a key that had already expired when it was watched does not make the watcher dirty,
  *     because the key was already invisible to clients.
- * (2) Flushing or swapping a database makes a watcher dirty if its key existed before or exists
- *     afterwards.
+ * (2) Flushing or swapping a database makes a watcher dirty if the watched key exists before or
+ *     after the operation.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Database } from './database.ts';
@@ -13,9 +13,9 @@ import type { HeapUse, HeapUser } from './heap-use.ts';
 import type { Keyspace } from './keyspace.ts';
 
 export interface Watcher extends HeapUser {
-  /** Set when a watched key changes. The caller that reads it must clear it. */
+  /** Set when a watched key changes. The code that acts on this flag must also clear it. */
   isDirtyByWatch: boolean;
-  /** How many keys it watches. */
+  /** The number of keys that this client watches. */
   watchedKeys: number;
 }
 
@@ -41,12 +41,12 @@ export class WatchedKeys {
     for (const _ of keyspace.databases) this.#watches.push(new Map());
   }
 
-  /** Sessions that watch at least one key. */
+  /** The number of clients that watch at least one key. */
   get watchers(): number {
     return this.#byWatcher.size;
   }
 
-  /** The number of watches. A key counts once for each session that watches it. */
+  /** The number of watches. A key counts once for each client that watches it. */
   get keys(): number {
     return this.#count;
   }
@@ -125,7 +125,8 @@ export class WatchedKeys {
   }
 
   /**
-   * Must be called before a database is flushed, or its keys are replaced by those of `replacedBy`.
+   * Must be called before a database is flushed, and before its keys are replaced by those of
+   * `replacedBy`.
    */
   databaseChanges(db: Database, replacedBy: Database | undefined): void {
     if (this.#count === 0) return;

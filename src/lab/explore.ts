@@ -1,8 +1,9 @@
 /**
- * Searches for a seed with which a test fails, and replays seeds.
+ * Searches for a seed with which a test fails, and replays seeds. A *run* is one execution of the
+ * test in the simulator, and the seed determines which faults are injected into it.
  *
  *   measure the test without faults ─▶ check that a seed is repeatable ─▶ one run per seed
- *     ─▶ a summary, or the fewest faults that still fail and their event log
+ *     ─▶ a summary, or the smallest set of faults that fails the test, with its event log
  */
 import { aNumber, checkOptions, type OptionTable } from '../api/options.ts';
 import { checkNumber } from '../api/topology.ts';
@@ -32,7 +33,7 @@ interface Outcome {
 /** Everything that determines a run. */
 interface Seed {
   readonly seed: number;
-  /** The numbers of the faults to inject. By default all. */
+  /** The indexes of the seed's faults that are injected. By default all are injected. */
   readonly only?: readonly number[] | undefined;
   readonly workload: Workload;
 }
@@ -65,7 +66,7 @@ export class Explorer {
   readonly #kinds: readonly FaultKind[];
 
   constructor(test: LabTest, options: ExploreOptions) {
-    // A misspelt option or kind of fault would let the test pass without proving anything.
+    // A misspelt option or fault kind would let the test pass without proving anything.
     checkOptions(exploreOptions, options);
     this.#test = test;
     this.#options = options;
@@ -108,8 +109,8 @@ export class Explorer {
   }
 
   /**
-   * Measures the size of the test. Always uses seed 1, so that each seed gives the same run
-   * whatever `firstSeed` is.
+   * Measures the test's commands, writes and duration in a run without faults. The measurement
+   * always uses seed 1, so that the run of any given seed does not depend on `firstSeed`.
    */
   async #measure(mustPass: boolean): Promise<Workload> {
     if (this.#kinds.length === 0) return noWorkload;
@@ -181,7 +182,10 @@ export class Explorer {
     throw new Error(text.join('\n'), { cause: error });
   }
 
-  /** A run has at most four faults, so every subset can be tried, the smallest first. */
+  /**
+   * Finds the smallest subset of the faults that causes the same failure. A run has at most four
+   * faults, so every subset can be tried, the smallest first.
+   */
   async #shrink(seed: Seed, { failure, faults }: Outcome): Promise<Seed> {
     let subsets: number[][] = [[]];
     for (const fault of [...faults.injected].sort()) {

@@ -1,13 +1,16 @@
 /**
- * Random faults. The seed decides which fault happens, when, where and for how long.
+ * Injects random faults into a simulated run of a test. The seed decides which fault happens, when,
+ * where and for how long.
  *
  * (1) Each fault has its own random number generator, so leaving one fault out does not change the
  *     others.
- * (2) Every fault ends, and a run has only a few, so a correct application finishes.
+ * (2) Every fault is temporary, and a run has only a few faults, so a correct application can
+ *     always finish.
  * (3) Most faults are triggered by one of the application's commands, and the rest by a timer. The
- *     test first runs without faults to measure its size (`Workload`). The triggers are chosen
- *     within that size, so a short test gets as many faults as a long one.
- * (4) Writes are preferred as triggers. Otherwise a polling loop would attract nearly all faults.
+ *     test first runs without faults to measure its size (`Workload`). The triggers are chosen from
+ *     the measured commands and duration, so a short test gets as many faults as a long one.
+ * (4) Writes are preferred as triggers. Otherwise the reads of a polling loop would trigger nearly
+ *     all faults.
  */
 import type { Prng } from '../base/prng.ts';
 import type { Machine } from '../sim/machine.ts';
@@ -19,10 +22,10 @@ export const faultKinds: readonly FaultKind[] = [
   ...(['lost-reply', 'lag', 'failover'] as const),
 ];
 
-/** The size of a test, from the moment when its first servers are ready. */
+/** The size of a test, measured from the moment when its first servers are ready. */
 export interface Workload {
   readonly commands: number;
-  /** The commands that changed data. */
+  /** The number of commands that changed data. */
   readonly writes: number;
   readonly durationMs: number;
 }
@@ -30,22 +33,22 @@ export interface Workload {
 export interface FaultPlan {
   readonly kinds: readonly FaultKind[];
   readonly workload: Workload;
-  /** The numbers of the faults to inject, counted from 0. By default all. */
+  /** The indexes of the faults to inject, counted from 0. By default all are injected. */
   readonly only?: readonly number[] | undefined;
 }
 
-/** A node that faults may hit. */
+/** A node into which faults can be injected. */
 export interface Target {
   readonly machine: Machine;
   readonly isStarted: boolean;
   readonly isPrimary?: boolean;
   isReplicaOf?(other: Target): boolean;
   boot(): void;
-  /** Adds a line to the event log of its group. */
+  /** Adds a line to the event log of the node's group. */
   note(event: string): void;
 }
 
-/** A command of the application that has run. Its reply has not been sent yet. */
+/** A command that a server has run for the application. Its reply has not been sent yet. */
 export interface ExecutedCommand {
   readonly target: Target;
   readonly name: string;
@@ -59,16 +62,16 @@ interface PlannedFault {
 }
 
 const countMax = 4;
-/** These expose the most bugs, so they are chosen more often. The others have weight 1. */
+/** These kinds expose the most bugs, so they are chosen more often. Other kinds have weight 1. */
 const weights: Partial<Record<FaultKind, number>> = { failover: 4, 'lost-reply': 2 };
 const spansMs = [1000, 10_000, 48_000];
 const durationsMs = [500, 5000, 20_000];
-/** The possible delays between a command and the kill or pause that it triggers. */
+/** Upper limits for the random delay between a trigger and its kill, pause or clock jump. */
 const reactionsUs = [1, 1000, 50_000];
-/** How long a primary keeps accepting writes that its replicas never receive. */
+/** Upper limits for how long a primary accepts writes that its replicas never receive. */
 const unreplicatedMs = [5, 200, 1000];
 const dropBytes = [40, 500];
-/** A pending `drop` fault is cancelled if the program sends too few bytes within this time. */
+/** A pending `drop` fault is cancelled if the application sends too few bytes within this time. */
 const dropArmedMs = 20_000;
 const clockJumpMsMax = 5000;
 const usPerMs = 1000;
@@ -78,11 +81,11 @@ export class Faults {
   readonly #plan: FaultPlan;
   readonly #random: Prng;
   readonly #targets: Target[] = [];
-  /** How long a primary has to be down to be replaced. Only for groups that fail over. */
+  /** How long a primary must be down before it is replaced. Set only in groups with failover. */
   readonly #failoverMs = new Map<Target, number>();
   readonly #byCommand: (PlannedFault & { readonly index: number })[] = [];
   readonly #byWrite: (PlannedFault & { readonly index: number })[] = [];
-  /** One function for each active fault, which ends that fault. */
+  /** For each active fault, the function that ends it. */
   readonly #repairs = new Set<() => void>();
   /** Faults that were injected after the application's last command. */
   #unobserved: FaultKind[] = [];
@@ -91,7 +94,7 @@ export class Faults {
   #writes = 0;
   #beganMs: number | undefined;
   #isStopped = false;
-  /** The numbers of the faults that were injected. */
+  /** The indexes of the faults that were injected. */
   readonly injected: number[] = [];
   /** The faults that the application was exposed to. */
   readonly observed: FaultKind[] = [];
@@ -117,7 +120,9 @@ export class Faults {
     return this.#failoverMs.size > 0;
   }
 
-  /** Adds nodes that are ready. The first call schedules the faults. */
+  /**
+   * Adds nodes that have become ready as targets of faults. The first call schedules the faults.
+   */
   begin(targets: readonly Target[], failoverMs: number | undefined): void {
     this.#targets.push(...targets);
     if (failoverMs !== undefined)
@@ -156,7 +161,7 @@ export class Faults {
     for (const fault of this.#byWrite) if (fault.index === write) this.#inject(fault, command);
   }
 
-  /** Ends the faults that are in effect, and cancels the others. */
+  /** Ends the faults that are in effect, and cancels those that have not started. */
   stop(): void {
     this.#workloadAtStop = this.workload;
     this.#isStopped = true;
@@ -184,7 +189,7 @@ export class Faults {
     const forMs = 1 + random.below(pick(random, durationsMs));
     const { machine } = target;
     const { programs } = this.#run;
-    // A server must not stop in the middle of the event that runs the command.
+    // These faults are delayed, because a server must not stop while it is running the command.
     const soon = (run: () => void): void => {
       this.#later(random.below(pick(random, reactionsUs)) / usPerMs, run);
     };
@@ -212,7 +217,9 @@ export class Faults {
     return (kind !== 'lag' && kind !== 'failover') || this.#replicasOf(target).length > 0;
   }
 
-  /** Primaries are preferred, because their faults affect the application most. */
+  /**
+   * Chooses a target. Primaries are preferred, because their faults affect the application most.
+   */
   #choose(random: Prng): Target {
     const primaries = this.#targets.filter(({ isPrimary }) => isPrimary);
     const isPrimary = random.chance(0.6) && primaries.length > 0;
@@ -268,7 +275,10 @@ export class Faults {
     this.#repairAfter(forMs, () => machine.resume());
   }
 
-  /** Partitions the target from the other nodes. Each program ends up on one of the two sides. */
+  /**
+   * Partitions the target from the other nodes. Each of the application's machines ends up on one
+   * of the two sides.
+   */
   #split(target: Target, random: Prng, forMs: number): void {
     const { programs } = this.#run;
     const peers = this.#peers(target);
@@ -293,7 +303,10 @@ export class Faults {
     this.#repairAfter(forMs, this.#run.cut(...sides));
   }
 
-  /** The primary acknowledges writes that it does not replicate, then stays down until replaced. */
+  /**
+   * Partitions a primary from its replicas, so that it acknowledges writes without replicating
+   * them. Then kills the primary and keeps it down for long enough to be replaced.
+   */
   #failOver(target: Target, random: Prng): void {
     const killAfterMs = 1 + random.below(pick(random, unreplicatedMs));
     const downMs = (this.#failoverMs.get(target) ?? 0) + random.below(2000);
@@ -311,8 +324,8 @@ export class Faults {
   }
 
   /**
-   * Breaks a connection after `bytes` more bytes. The fault counts only if the program sends that
-   * many.
+   * Breaks a connection after the application has sent `bytes` more bytes. The fault counts as
+   * observed only if the application sends that many.
    */
   #drop(from: Machine, to: Machine, bytes: number): void {
     const { wire } = this.#run.world;

@@ -1,6 +1,7 @@
 /**
- * Replaces Node's clocks and random number sources during a run. A program sees those of its
- * simulated machine; code outside the run still sees the real ones.
+ * Replaces Node's clocks and random number sources during a simulated run of a test. Application
+ * code in the simulation (a *program*) sees the clocks and random numbers of its simulated machine.
+ * All other code still sees the real ones.
  */
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
@@ -96,14 +97,15 @@ function replaceChance(replace: Replace): void {
   });
   for (const owner of [crypto, crypto.webcrypto]) {
     replaceMethod(owner, 'randomUUID', uuid);
-    // In `node:crypto` this is a non-configurable getter that delegates to `webcrypto`.
+    // In `node:crypto`, `getRandomValues` is a non-configurable getter that delegates to
+    // `webcrypto`.
     if (owner !== crypto) replaceMethod(owner, 'getRandomValues', fill);
   }
 }
 
 type Done<Value> = (error: null, value: Value) => void;
 
-/** Returns the value, or passes it to the callback asynchronously if there is one. */
+/** Passes the value to the callback asynchronously. Without a callback, returns the value. */
 function answer<Value>(value: Value, done: Done<Value> | undefined): Value | undefined {
   if (done === undefined) return value;
   setImmediate(done, null, value);

@@ -1,10 +1,10 @@
 /**
- * The test clock of a group of simulated servers. It wraps their machines' clocks so that a test
- * can freeze them or set the time of day.
+ * The test clock of a group of simulated servers. It wraps the clocks of the servers' machines so
+ * that a test can freeze those clocks or set the time of day.
  *
- * (1) Until a test changes the test clock, servers see exactly their machines' clocks.
- * (2) While it is frozen, server timers that are not yet due do not run. The network and the
- *     application's programs keep running.
+ * (1) Until a test changes the test clock, each server sees its machine's clock unchanged.
+ * (2) While the test clock is frozen, server timers that are not yet due do not run. The network
+ *     and the application keep running.
  * (3) `advance` runs the whole simulation for at most 61 s. If the requested duration is longer,
  *     the servers' time of day jumps forward by the remainder.
  */
@@ -16,21 +16,21 @@ import type { Clock, Timer } from '../platform/clock.ts';
 import type { Run } from './run.ts';
 
 const steppedMs = 60_000;
-/** How long timers run after a jump, so that the servers can delete expired keys. */
+/** How long the simulation runs after a time jump, so that the servers can delete expired keys. */
 const steppedAfterMs = 1000;
 
 export class GroupClock implements TestClock {
   readonly #run: Run;
   /** Notifies the servers that the time of day was set. */
   readonly #wallClockChanged: () => void;
-  /** Added to the time of day. */
+  /** The offset that is added to the time of day. */
   #aheadMs = 0;
   /** The total time spent frozen, up to the last resume. */
   #frozenAtUs = 0;
   /** The time at which the clock was frozen; undefined while it runs. */
   #stopsUs: number | undefined;
   #isFrozen = false;
-  /** Timers that fired while the clock was frozen. */
+  /** Timers that are postponed because the machine's clock fired them during a freeze. */
   #held: (() => void)[] = [];
   /** Serializes calls to `advance`. */
   #passing: Promise<void> = Promise.resolve();
@@ -48,8 +48,8 @@ export class GroupClock implements TestClock {
   }
 
   /**
-   * Wraps one server's clock. With `isSet`, its time of day is changed by `set` and by the jumps of
-   * `advance`.
+   * Wraps one server's clock. `set` and the jumps of `advance` change that server's time of day
+   * only if `isSet` is true.
    */
   clockOf(real: Clock, isSet: boolean): Clock {
     const monotonicUs = (): number => real.monotonicUs() - this.#behindUs;
@@ -77,7 +77,8 @@ export class GroupClock implements TestClock {
     let isCancelled = false;
     const due = (): void => {
       if (isCancelled) return;
-      // If no freeze occurred since the timer started, trust the machine clock and its rounding.
+      // Without a freeze since the timer started, the timer is due as soon as the machine's clock
+      // fires it, even if that clock rounded the delay.
       const isDue = this.#behindUs === frozenAtUs;
       const leftUs = isDue ? 0 : dueUs - (this.#run.world.nowUs - this.#behindUs);
       if (leftUs <= 0) run();

@@ -25,8 +25,9 @@ import { alone, Explorer } from './explore.ts';
 import { runReal } from './real.ts';
 
 /**
- * The argument of a lab test. Its `start` functions match those of `starling` but start simulated
- * servers, so a test that uses only these functions works with both real and simulated servers.
+ * The argument that a lab test receives. Its `start` functions match those of the `starling` module
+ * but start simulated servers. A test that uses only these functions therefore works with both real
+ * and simulated servers.
  */
 export interface Lab {
   startServer(options?: LabServerOptions): Promise<RunningServer>;
@@ -34,8 +35,8 @@ export interface Lab {
   startSentinel(options?: StartSentinelOptions): Promise<RunningSentinelGroup>;
   startCluster(options?: StartClusterOptions): Promise<RunningCluster>;
   /**
-   * Runs part of the application as a separate program on its own machine. Faults can pause or
-   * partition it while the other programs continue.
+   * Runs part of the application as a separate program on its own simulated machine. Faults can
+   * pause or partition that program while the other programs continue.
    */
   spawn<Result>(work: () => Promise<Result>, name?: string): Promise<Result>;
   /** Random numbers derived from the seed. `Math.random` is also seeded. */
@@ -43,8 +44,8 @@ export interface Lab {
   /** Writes a line to the event log of the run. */
   note(text: string): void;
   /**
-   * Ends the random faults that are in effect and cancels the rest. Call it before the test checks
-   * its results. Nodes may still need time to recover.
+   * Ends the random faults that are in effect and cancels those that have not started. Call this
+   * before the test checks its results. Nodes may still need time to recover.
    */
   stopFaults(): void;
 }
@@ -85,11 +86,14 @@ export interface ExploreOptions {
   readonly limitMs?: number;
   /** Receives each line of the event log during a replay. Default: `console.log`. */
   readonly trace?: (line: string) => void;
-  /** Receives the summary of an exploration that passes. The default is `console.log`. */
+  /** Receives the summary when all seeds pass. Default: `console.log`. */
   readonly log?: 'silent' | ((text: string) => void);
 }
 
-/** What an exploration exercised. A fault counts only if the application ran a command after it. */
+/**
+ * Statistics of a call to `lab.explore`. A fault is counted only if the application ran a command
+ * after the fault.
+ */
 export interface ExploreSummary {
   readonly seeds: number;
   readonly seedsWithFaults: number;

@@ -1,6 +1,6 @@
 /**
- * The readable event log of a run: the application's requests and replies, faults, the test's
- * notes, and changes of primary.
+ * The human-readable event log of a simulated run: the application's requests and replies, faults,
+ * the test's notes, and changes of primary.
  *
  *     1.204 s  test → node-1         SET lock a1 PX 2000 NX
  *     1.205 s  test ← node-1         OK
@@ -30,7 +30,7 @@ const turns: readonly (readonly [line: RegExp, told: string])[] = [
   [/Ready to accept connections/, 'accepts connections'],
 ];
 
-/** Handshake and discovery commands. They and their replies are left out. */
+/** Handshake and discovery commands. The event log omits these commands and their replies. */
 const greetings =
   /^(?:(?:hello|auth|readonly|info|ping|sentinel)\b|client (?:setinfo|setname|maint_))/i;
 
@@ -89,10 +89,10 @@ export class Journal {
     return this.#world.machineAt(address)?.name ?? address;
   }
 
-  /** Returns a reader that logs the traffic of one of a program's connections. */
+  /** Returns a reader that logs the traffic of one of the application's connections. */
   reader(program: string, host: string): ExchangeReader {
     const server = this.#nameOf(host);
-    /** For each request that awaits a reply, whether it was left out. */
+    /** One flag for each request that awaits a reply: true if the log omitted the request. */
     const asked: boolean[] = [];
     const directed = (arrow: string, isLeftOut: (text: string, is: Reply['is']) => boolean) => {
       const parser = new ReplyParser();

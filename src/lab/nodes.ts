@@ -1,7 +1,8 @@
 /**
- * A simulated server or Sentinel. It has the same interface and behaviour as an in-process node.
+ * A simulated server or Sentinel. It has the same interface and behaviour as the real in-process
+ * nodes that the `starling` module starts.
  *
- * (1) A test may spread a node into the options of a Redis client. The node's own properties are
+ * (1) A test may pass a node to a Redis client as `{ ...node }`. The node's own properties are
  *     therefore only those that client constructors read. Everything else is on the prototype.
  */
 
@@ -58,10 +59,10 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     };
   }
 
-  /** Starts the server or Sentinel with the files of its previous run. */
+  /** Starts the server or Sentinel with the files that were on its disk when it last stopped. */
   protected abstract begin(platform: Platform, started: (node: Node) => void): void;
 
-  /** Whether its time of day changes when a test sets it. */
+  /** True if this node's time of day changes when a test sets the group's clock. */
   protected abstract readonly hasSetDay: boolean;
 
   abstract readonly password: string | undefined;
@@ -164,14 +165,14 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   }
 
   async reinstall(): Promise<void> {
-    // The end of a random fault may have restarted the node in the meantime.
+    // A random kill fault restarts its node when the fault ends, so the node may be running again.
     await this.powerOff();
     this.#loseFiles('/', []);
     this.boot();
     await this.run.until(() => this.isStarted);
   }
 
-  /** Shuts down cleanly before `restart`. Random faults do not call this. */
+  /** Shuts the node down cleanly as the first step of `restart`. Random faults do not call this. */
   protected async leave(): Promise<void> {}
 
   /** The files that survive a restart with an empty disk. They define group membership. */
@@ -248,7 +249,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     const { isPaused, lateMs } = machine;
     machine.lateMs = 0;
     if (isPaused) machine.resume();
-    // Data that is already in flight keeps its delay.
+    // Data that is already in flight keeps its delay, so wait for that data to arrive.
     if (isPaused || lateMs > 0) await run.pass(lateMs + travelMsMax);
   }
 
@@ -295,7 +296,7 @@ export class SimSentinel extends SimNode<SentinelNode> {
     return undefined;
   }
 
-  /** A jump in the time of day would put a Sentinel into TILT mode for 30 s. */
+  /** False, because a jump in the time of day would put a Sentinel into TILT mode for 30 s. */
   protected get hasSetDay(): boolean {
     return false;
   }

@@ -1,6 +1,6 @@
 /**
- * Detects the use of resources outside the simulation, which would make a run depend on more than
- * its seed.
+ * Detects when the application uses resources outside the simulation, such as real timers, files or
+ * sockets. Such resources would make a simulated run depend on more than its seed.
  */
 import { createHook } from 'node:async_hooks';
 import { currentProgram } from './program.ts';
@@ -29,7 +29,10 @@ const resources: readonly (readonly [type: RegExp, what: string, advice?: string
   [/^(ZLIB|PBKDF2|SCRYPT|RANDOM|SIGN|HASH|KEY|CIPHER|DERIVE|CHECKPRIME)/, 'used another thread'],
 ];
 
-/** Reports every real async resource that a program creates. Returns a function that stops this. */
+/**
+ * Reports every real async resource that the simulated application creates. Returns a function that
+ * stops the reporting.
+ */
 export function watchOutside(found: (error: OutsideError) => void): () => void {
   const hook = createHook({
     init: (_, type) => {

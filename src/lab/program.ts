@@ -1,9 +1,10 @@
 /**
- * A program: application code that runs on one simulated machine.
+ * A *program* is application code that runs on one simulated machine. It belongs to a *run*, which
+ * is one execution of a test in the simulator.
  *
- * An `AsyncLocalStorage` tracks the current program. It follows promises, and timer and socket
- * callbacks run in the context that registered them. Code outside a run, such as the test runner,
- * has no program and uses real clocks and sockets.
+ * An `AsyncLocalStorage` tracks the current program. Its context propagates through promises, and
+ * timer and socket callbacks run in the context that registered them. Code outside a run, such as
+ * the test runner, has no program and uses real clocks and sockets.
  */
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import type { Platform } from '../platform/platform.ts';
@@ -12,7 +13,7 @@ import type { Journal } from './journal.ts';
 
 /** The run that a program belongs to. */
 export interface ProgramOwner {
-  /** Called when application code runs. Its microtasks must finish before the next event. */
+  /** Called when application code runs, so that the next event waits for that code's microtasks. */
   entered(): void;
   failed(error: unknown): void;
   readonly journal: Journal | undefined;
@@ -44,8 +45,8 @@ export class Program {
   }
 
   /**
-   * Captures the caller's context and returns a function that runs callbacks in it. An exception in
-   * a callback fails the run, as it would terminate a process.
+   * Captures the caller's context and returns a function that runs callbacks in that context. An
+   * exception in a callback fails the run, because it would terminate a real process.
    */
   entrance(): (work: () => void) => void {
     const context = new AsyncResource(contextType);

@@ -1,4 +1,4 @@
-/** Runs a lab test with in-process nodes, real sockets and real time. */
+/** Runs a lab test outside the simulator, with in-process nodes, real sockets and real time. */
 import { randomInt } from 'node:crypto';
 import type { RunningGroup, RunningServer } from '../api/index.ts';
 import { startCluster, startReplicas, startSentinel, startServer } from '../api/index.ts';
@@ -10,7 +10,10 @@ const seedMax = 2 ** 32;
 
 type Started = Pick<RunningServer | RunningGroup, 'close' | 'journal'>;
 
-/** Runs the test once and closes everything that it started. Prints the event logs if it fails. */
+/**
+ * Runs the test once and closes all nodes that it started. If the test fails, prints the nodes'
+ * event logs.
+ */
 export async function runReal(test: LabTest): Promise<void> {
   const started: Started[] = [];
   const kept = async <One extends Started>(starting: Promise<One>): Promise<One> => {

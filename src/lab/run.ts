@@ -1,5 +1,6 @@
 /**
- * One simulated run: the test, the programs that it spawns, and its servers.
+ * One execution of a test in the simulator. It consists of the test, its servers, and the
+ * *programs* that it spawns, which are parts of the application on their own simulated machines.
  *
  *     simulated event ─▶ application code ─▶ its microtasks and ticks ─▶ next event
  *
@@ -18,7 +19,7 @@ import { Program, type ProgramOwner } from './program.ts';
 import { realSetImmediate } from './timers.ts';
 
 const usPerMs = 1000;
-/** Longer than the latency of most packets. */
+/** How long `next` waits. This is longer than the latency of most simulated packets. */
 const turnMs = 1;
 /** The maximum number of events that run before yielding to Node's event loop. */
 const eventsMax = 2000;
@@ -45,7 +46,7 @@ export class Run implements ProgramOwner, Turns {
   #isOver = false;
   #failure: Failed | undefined;
   #idleSinceMs: number | undefined;
-  /** The number of active partitions on each directed link. A link heals when it reaches 0. */
+  /** The number of active partitions on each directed link. A link heals when its count is 0. */
   readonly #cuts = new Map<string, number>();
   readonly #waiting = new Set<Waiting>();
   /** The number of nodes of each kind. */
@@ -69,7 +70,7 @@ export class Run implements ProgramOwner, Turns {
     return this.world.nowUs / usPerMs;
   }
 
-  /** Set only if the event log is needed. */
+  /** The event log. It is set only in runs whose log is shown to the user. */
   journal: Journal | undefined;
   dateClock: ProgramOwner['dateClock'];
 
@@ -135,8 +136,8 @@ export class Run implements ProgramOwner, Turns {
   }
 
   /**
-   * Resolves to true in the event that makes the condition hold, or to false after `limitMs`. If
-   * the run times out first, its error message includes `what`.
+   * Resolves to true as soon as an event makes the condition true, or to false after `limitMs`. If
+   * the whole run times out first, the run's error message includes `what`.
    */
   until(
     isTrue: () => boolean,
@@ -145,7 +146,7 @@ export class Run implements ProgramOwner, Turns {
   ): Promise<boolean> {
     if (isTrue()) return Promise.resolve(true);
     const endUs = this.world.nowUs + limitMs * usPerMs;
-    // Schedule an event at the deadline, because there may be no other.
+    // Schedule an event at the deadline, because deadlines are checked only after an event.
     if (limitMs < Number.POSITIVE_INFINITY) this.world.after(limitMs * usPerMs, () => {});
     return new Promise((resolve) => {
       this.#waiting.add({ isTrue, endUs, what, go: resolve });
@@ -158,7 +159,7 @@ export class Run implements ProgramOwner, Turns {
     await this.until(() => false, ms);
   }
 
-  /** Waits for events that are imminent. */
+  /** Lets 1 ms of simulated time pass, so that imminent events can run. */
   next(): Promise<void> {
     return this.pass(turnMs);
   }
@@ -187,7 +188,7 @@ export class Run implements ProgramOwner, Turns {
     return (this.#cuts.get(way(from, to).name) ?? 0) > 0;
   }
 
-  /** Returns the number of machines that this one is partitioned from. */
+  /** Returns the number of machines that the given machine is partitioned from. */
   cutsOf({ name }: Machine): number {
     return [...this.#cuts].filter(([way, count]) => count > 0 && way.startsWith(`${name} `)).length;
   }
@@ -201,7 +202,7 @@ export class Run implements ProgramOwner, Turns {
     this.world.wire.healAll();
   }
 
-  /** See (1). */
+  /** Runs the next events from a real `setImmediate` (1). */
   #proceed(): void {
     realSetImmediate(() => {
       try {
@@ -241,7 +242,10 @@ export class Run implements ProgramOwner, Turns {
     }
   }
 
-  /** No event is pending. Waits briefly in case the application awaits something external. */
+  /**
+   * Called when no event is pending. Fails the run, but only after `idleMsMax`, in case the
+   * application is awaiting something outside the simulation.
+   */
   #rest(): void {
     this.#idleSinceMs ??= monotonicMs();
     if (monotonicMs() - this.#idleSinceMs < idleMsMax) return;

@@ -34,7 +34,9 @@ import { type Home, SimNode } from './nodes.ts';
 
 const configFile = '/etc/redis.conf';
 export const nodesFile = '/nodes.conf';
-/** The default if no directive configures persistence, so that writes survive a kill. */
+/**
+ * Used if no directive configures persistence, so that writes survive when the server is killed.
+ */
 const savesAll = 'appendonly yes';
 
 export type Directives = NonNullable<StartServerOptions['directives']>;
@@ -43,7 +45,9 @@ export interface ServerPlan {
   readonly directives: Directives;
   /** The contents of nodes.conf, for a cluster node. */
   readonly nodesText?: string;
-  /** True if the server is not part of a group. `reset` may then undo a REPLICAOF. */
+  /**
+   * True if the server is not part of a group. Only then is `reset` allowed to undo a REPLICAOF.
+   */
   readonly isStandalone?: boolean;
   /** Starts another server, for `fork`. */
   readonly startServer: (options: StartServerOptions) => Promise<SimServer>;
@@ -109,7 +113,7 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     await this.run.until(() => isOver || !this.isRunning);
   }
 
-  /** Used to choose the targets of random faults. */
+  /** True if the server is a running primary. Used to choose the targets of random faults. */
   get isPrimary(): boolean {
     return this.isStarted && !this.server.replication.isReplica;
   }
@@ -123,7 +127,7 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     let changes = this.server.engine.stats.dirty;
     this.#recorder.listener = (name, { carrier }) => {
       const { dirty } = this.server.engine.stats;
-      // A script is reported before it runs, so it always counts as a write.
+      // A script is reported before it runs, so its changes are unknown. Count it as a write.
       const isWrite = dirty > changes || /^(?:EVAL|EVALSHA|FCALL)$/.test(name);
       changes = dirty;
       listener({ target: this, name, isWrite, closeConnection: () => carrier.close('now') });
@@ -229,7 +233,7 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     this.clearLog();
   }
 
-  /** Restores data, settings, users and statistics. */
+  /** Resets the data, settings, ACL users and statistics to their initial state. */
   async resetData(): Promise<void> {
     await resetServer(this, this.#users ?? '');
     // A later restart must not load what an earlier test saved.

@@ -1,7 +1,8 @@
 /**
  * Connects the application's sockets to the simulated network. `net.connect`,
- * `net.createConnection` and `new net.Socket()` all use `net.Socket.prototype.connect`, which is
- * patched to create a simulated connection when a program calls it.
+ * `net.createConnection` and `new net.Socket()` all use `net.Socket.prototype.connect`. That method
+ * is patched to create a simulated connection when it is called by a *program*, which is
+ * application code that runs on a simulated machine.
  */
 import net from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -14,7 +15,7 @@ import { currentProgram, type Program } from './program.ts';
 type Callback = (error?: Error | null) => void;
 type Entrance = (work: () => void) => void;
 
-/** The connection of one socket. */
+/** The simulated connection of one `net.Socket`. */
 class SimLine implements ConnectionHandler {
   readonly #socket: net.Socket;
   readonly #program: Program;
@@ -145,7 +146,7 @@ function lineOf(socket: net.Socket): SimLine {
   return lines.get(socket)!;
 }
 
-/** Overrides of `net.Socket`. They are inserted into a simulated socket's prototype chain. */
+/** Methods that override those of `net.Socket` in a simulated socket's prototype chain. */
 const simulated = {
   _read(this: net.Socket): void {
     lineOf(this).connection?.resume();
@@ -301,7 +302,7 @@ function open(socket: net.Socket, program: Program, args: readonly unknown[]): v
   lines.set(socket, new SimLine(socket, program, { host, port }));
 }
 
-/** Fails the run, even if the application catches the returned error. */
+/** Fails the test and returns an error to throw. The test fails even if the error is caught. */
 function refuse(program: Program, what: string): Error {
   const error = new OutsideError(what);
   program.fail(error);

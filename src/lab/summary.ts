@@ -1,6 +1,6 @@
 /**
- * Summarizes what an exploration has exercised, so that the user notices if a test passed without
- * being exposed to faults.
+ * Summarizes the commands and faults of a call to `lab.explore`, so that the user notices if a test
+ * passed without being exposed to faults.
  */
 import { type Faults, faultKinds } from './faults.ts';
 import type { ExploreSummary, FaultKind } from './index.ts';

@@ -1,6 +1,6 @@
 /**
  * Simulated groups of nodes, with one machine per node. They have the same functions, options and
- * members as in-process groups.
+ * members as the real in-process groups that the `starling` module starts.
  */
 
 import { initialNodesOf, isReady } from '../api/cluster.ts';
@@ -53,7 +53,7 @@ import { type ServerPlan, SimServer } from './server.ts';
 const busPortDistance = 10_000;
 const idLength = 40;
 const primariesMin = 3;
-/** A simulated network holds 254 machines. */
+/** Limits the size of a group, because a simulated network holds at most 254 machines. */
 const nodesMax = 99;
 const downAfterMsDefault = 1000;
 /** The time allowed between the detection of a failure and the promotion of a replica. */
@@ -75,7 +75,7 @@ abstract class Topology implements RunningGroup {
   readonly #options: StartReplicasOptions;
   readonly #events = new EventLog();
   #isPinged = false;
-  /** The roles at start, which `reset` restores. */
+  /** A description of the nodes' initial roles and slots, which `reset` restores. */
   #layout = '';
 
   constructor(place: GroupEnvironment, options: StartReplicasOptions) {
@@ -107,13 +107,14 @@ abstract class Topology implements RunningGroup {
   protected abstract readonly isAgreed: boolean;
 
   /**
-   * How long a primary has to be down to be replaced. Undefined if the group does not fail over.
+   * How long a primary must be down before it is replaced. Undefined if the group has no automatic
+   * failover.
    */
   get failoverMs(): number | undefined {
     return undefined;
   }
 
-  /** True if clients can use the group and it can tolerate the loss of a node. */
+  /** True if clients can use the group and the group can tolerate the loss of a node. */
   get isReady(): boolean {
     if (!this.members.every(({ isStarted }) => isStarted)) return false;
     const servers = this.nodes.map(({ server }) => server);
@@ -132,7 +133,7 @@ abstract class Topology implements RunningGroup {
 
   // Data.
 
-  /** Waits until clients can use nodes that have just started. */
+  /** Waits until the nodes that have just started are ready for clients. */
   async becomeReady(): Promise<void> {
     this.#isPinged = false;
     await this.place.run.until(() => this.isReady);
@@ -142,7 +143,7 @@ abstract class Topology implements RunningGroup {
   async reset(): Promise<void> {
     const { members, place } = this;
     await this.heal();
-    // Frozen nodes would never reconnect.
+    // Resume the clock first, because nodes with a frozen clock would never reconnect.
     this.clock.reset();
     await restoreNodes({
       nodes: members,
@@ -210,7 +211,7 @@ abstract class Topology implements RunningGroup {
 
   abstract waitForReplicas(options?: WaitOptions): Promise<void>;
 
-  /** Waits until the condition holds. `what` begins the error message on timeout. */
+  /** Waits until the condition holds. On a timeout, the error message starts with `what`. */
   protected async until(
     isTrue: () => boolean,
     what: string,
@@ -286,7 +287,7 @@ export class SimReplicas extends Topology implements RunningReplicas {
     await this.until(isTrue, 'the replicas are not in sync', options);
   }
 
-  /** Whether clients can find a primary that accepts writes. */
+  /** True if clients can find a primary that accepts writes. */
   protected get hasPrimary(): boolean {
     return isWritablePrimary(this.primary);
   }

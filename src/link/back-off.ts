@@ -1,6 +1,6 @@
 /**
- * Exponential backoff. The delay doubles after each failure, up to a limit. Jitter shortens it by
- * up to a quarter, so that the peers of one server do not all reconnect at once.
+ * Exponential backoff. The delay doubles after each failure, up to a limit. Jitter shortens the
+ * delay by up to a quarter, so that the peers of one server do not all reconnect at once.
  */
 import type { Random } from '../platform/random.ts';
 
@@ -9,7 +9,7 @@ export interface BackOff {
   readonly maxMs: number;
 }
 
-/** Returns the delay after `failures` consecutive failures (at least 1). */
+/** Returns the delay after `failures` consecutive failures. `failures` must be at least 1. */
 export function backOffMs({ firstMs, maxMs }: BackOff, failures: number, random: Random): number {
   const doublings = Math.min(failures - 1, 30);
   const wholeMs = Math.min(maxMs, firstMs * 2 ** doublings);

@@ -5,10 +5,11 @@
  *   closed ──▶ connecting ──▶ open ──▶ closed
  *                  └────────────┴─────▶ backoff ──▶ connecting      (with `retry`)
  *
- * (1) Every request's callback is called once, in order: with the reply, or with undefined if the
- *     connection ends first. `close` completes all pending requests before it returns.
- * (2) Each connection starts with AUTH, if there is a password, and then the greeting. Requests
- *     sent while connecting follow them.
+ * (1) Each request's callback is called once, in the order of the requests. It receives the reply,
+ *     or undefined if the connection ends first. `close` calls the callbacks of all pending
+ *     requests before it returns.
+ * (2) Each connection first sends AUTH, if there is a password, and then the requests of the
+ *     `greeting` option. Requests that were queued while connecting are sent after those.
  * (3) A peer cannot make the link's memory grow without bound: a reply is limited to
  *     `replyBytesMax`, and a protocol error closes the connection.
  * (4) Subscriptions must use `subscribe`, with one channel per request.
@@ -25,7 +26,7 @@ import { encodeRequest, type RequestWord } from '../resp/request-writer.ts';
 import { type BackOff, backOffMs } from './back-off.ts';
 
 export type Words = readonly RequestWord[];
-/** `reply` is undefined if the connection was lost first. The request may or may not have run. */
+/** `reply` is undefined if the connection ended first. The request may still have run. */
 export type Replied = (reply: Reply | undefined) => void;
 
 export interface LinkListener {
@@ -41,22 +42,22 @@ export interface LinkOptions {
   readonly platform: Pick<Platform, 'clock' | 'network' | 'random'>;
   readonly to: ConnectTo;
   readonly listener: LinkListener;
-  /** Empty or absent: the default user. */
+  /** The user for AUTH. If empty or absent, the default user is used. */
   readonly user?: string;
-  /** Empty or absent: there is no AUTH. */
+  /** The password for AUTH. If empty or absent, AUTH is not sent. */
   readonly password?: string;
-  /** Called if AUTH fails. The connection stays open, because the server may need no password. */
+  /** Called if AUTH fails. The connection stays open, in case the server needs no password. */
   readonly refused?: (error: string) => void;
   /** Requests to send after AUTH. Their replies are ignored. */
   readonly greeting?: readonly Words[];
   /** The connection timeout. By default the system's timeout applies. */
   readonly connectMsMax?: number;
-  /** The reply timeout of the oldest pending request. By default there is none. */
+  /** How long the oldest pending request can wait for its reply. By default there is no limit. */
   readonly replyMsMax?: number;
   readonly replyBytesMax?: number;
   /** The backoff for reconnecting. By default the link does not reconnect. */
   readonly retry?: BackOff;
-  /** Wraps the link's callbacks, so that they run as events of its owner. */
+  /** Wraps each network or timer callback, so that the link's owner can run it as an event. */
   readonly event?: (work: () => void) => void;
 }
 
@@ -78,12 +79,12 @@ export class Link {
   readonly #options: LinkOptions;
   #connecting: Connecting | undefined;
   #connection: Connection | undefined;
-  /** Numbers the connections, so that events of an earlier one are ignored. */
+  /** Numbers the connection attempts, so that events from an earlier attempt can be ignored. */
   #attempt = 0;
   /** Connection failures since the last reply. */
   #failures = 0;
   #parser = new ReplyParser();
-  /** Bytes received of the current reply. */
+  /** The number of bytes of the current reply that have been received. */
   #replyBytes = 0;
   #pending: Pending[] = [];
   /** Requests that are waiting for the connection. */
@@ -103,7 +104,7 @@ export class Link {
     return this.#connection !== undefined;
   }
 
-  /** True if the link is not open, connecting or waiting to reconnect. */
+  /** True if the link is neither open, nor connecting, nor waiting to reconnect. */
   get isClosed(): boolean {
     return !this.isOpen && this.#connecting === undefined && this.#rest === undefined;
   }
@@ -175,7 +176,10 @@ export class Link {
     listener.opened?.();
   }
 
-  /** Sends a request, queueing it while connecting. On a closed link it fails immediately. */
+  /**
+   * Sends a request, or queues it if the link is still connecting. If the link is closed, `replied`
+   * is called immediately with undefined.
+   */
   send(words: Words, replied: Replied = ignored): void {
     if (this.isClosed) {
       replied(undefined);
@@ -213,8 +217,8 @@ export class Link {
   }
 
   /**
-   * Sends SUBSCRIBE or a related command, which may have been renamed. The subscription does not
-   * survive a reconnect.
+   * Sends SUBSCRIBE or a related command. The caller supplies the command's name, because the
+   * server may have renamed it. The subscription does not survive a reconnect.
    */
   subscribe(words: Words, replied: Replied = ignored): void {
     this.#isSubscriber = true;

@@ -1,12 +1,14 @@
 /**
- * What the compiler knows about the names in a script. A script's globals are read-only, its runs
- * never overlap, and no state survives a run, so some work is done once instead of in every run:
+ * Records what the compiler knows about the names in a script. A script's globals are read-only,
+ * its executions (*runs*) never overlap, and no state survives a run. Some work can therefore be
+ * done once instead of in every run:
  *
- * - `redis.call`, `tonumber` and other library values become constants, as do the local variables
- *   that only ever hold them.
- * - A function that the main chunk defines outside of loops is created with the chunk. The
- *   variables that it captures are *static*: they are declared next to it, outside the main
- *   function. V8 can specialize a function only if it has a single closure.
+ * - `redis.call`, `tonumber` and other library values become constants. So do local variables that
+ *   are initialized with such a value and never reassigned.
+ * - If the main chunk defines a function outside any loop, that function is created only once, when
+ *   the chunk is compiled. This helps because V8 can specialize a function only if it has a single
+ *   closure. The variables that the function captures are *static*: like the function itself, they
+ *   are declared outside the chunk's main function.
  *
  * (1) Static variables are cleared when a run ends, so that they keep no values alive.
  * (2) The script never changes the environment of a function.
@@ -18,7 +20,7 @@ import { LuaFunction, type LuaObject } from './value.ts';
 /** The environment of all runs of a script. */
 export interface ScriptEnvironment {
   readonly globals: LuaTable;
-  /** The globals that the host sets before each run. */
+  /** The script's *inputs*: the globals that the host sets before each run. */
   readonly inputs: readonly string[];
 }
 
@@ -115,7 +117,7 @@ export class Bindings {
     this.#statics.push(name);
   }
 
-  /** Defines a value that is created with the chunk, and returns its name. */
+  /** Defines a value that is created once, when the chunk is compiled. Returns the value's name. */
   define(code: string, name = `c${this.#definitions.length}`): string {
     this.#definitions.push(`var ${name}=${code};`);
     return name;

@@ -1,8 +1,8 @@
 /**
- * Builds a string from many small pieces, for the encoders. The pieces are written to a buffer,
- * because each concatenation would allocate.
+ * Builds a string from many small pieces, for the libraries that encode values. The pieces are
+ * written to a buffer, because concatenating them would allocate memory for each piece.
  *
- * (1) All builders share the buffer, so only one may be in use at a time.
+ * (1) All builders share the buffer, so only one builder can be in use at a time.
  */
 import { latin1, writeLatin1 } from '../base/bytes.ts';
 import type { Heap } from './heap.ts';

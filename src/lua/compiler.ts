@@ -1,6 +1,6 @@
 /**
- * Compiles the source of a chunk to a function. `writer.ts` describes the generated code and
- * explains why a script cannot inject anything into it.
+ * Compiles the source of a Lua chunk to a JavaScript function. `writer.ts` describes the generated
+ * code and explains why a script cannot inject anything into that code.
  */
 import { bindingsOf, type ScriptEnvironment } from './bindings.ts';
 import { chunkName, nameLengthMax } from './chunk-name.ts';
@@ -22,9 +22,9 @@ export interface CompiledChunk {
 
 export interface Compiler {
   readonly linkage: Linkage;
-  /** True to generate pausable code, false to generate the faster plain code (`writer.ts`). */
+  /** True to generate code that can pause. False to generate faster code that cannot. */
   readonly canPause: boolean;
-  /** Notified of each line. Tracing requires `canPause`. */
+  /** Notified of each line that the script executes. Tracing requires `canPause`. */
   readonly tracer: Tracer | undefined;
   /** Enables the optimizations of `bindings.ts`. */
   readonly script?: ScriptEnvironment;
@@ -92,7 +92,7 @@ export function compile(text: string, name: string, compiler: Compiler): Compile
   }
 }
 
-/** The chunk as a function whose global variables are in `env`. */
+/** Returns the chunk as a function whose global variables are in `env`. */
 export function functionOf({ run, suspends }: CompiledChunk, env: LuaTable): LuaFunction {
   return new LuaFunction(run, suspends, env, false);
 }

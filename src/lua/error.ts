@@ -2,9 +2,10 @@
  * A Lua error that is propagating through a script's functions. It does not extend `Error`, because
  * capturing a JavaScript stack trace costs more than running most scripts.
  *
- * Lua prefixes a message with the position at which the error was raised. In our compiled code, a
- * position is known only inside the Lua function that it belongs to. The error therefore collects
- * its position while unwinding: each Lua function calls `pass` with the site that it was executing.
+ * Lua prefixes a message with the position at which the error was raised. In our compiled code,
+ * only the running Lua function knows its own position. The error therefore collects its position
+ * while unwinding: each Lua function calls `pass` with the source position (*site*) that it was
+ * executing.
  */
 import { numberText } from './number-text.ts';
 import type { LuaValue } from './value.ts';
@@ -24,7 +25,7 @@ export interface Site {
   /** The names of the two operands. For a call, `first` is the name of the called function. */
   readonly first: Name | undefined;
   readonly second: Name | undefined;
-  /** True for an explicit call, whose function may have a name. Metamethod calls have no name. */
+  /** True for an explicit call, where the function may have a name. False for a metamethod call. */
   readonly isCall: boolean;
 }
 
@@ -39,8 +40,8 @@ export class LuaError {
   line = 0;
   source: string | undefined = undefined;
   /**
-   * How many more Lua functions the error unwinds through before its message is prefixed with the
-   * position. 0 means that no prefix is added.
+   * The number of Lua functions that the error must still unwind through before its message is
+   * prefixed with the position. 0 means that no prefix is added.
    */
   #level: number;
   #detail: Detail | undefined;
@@ -96,8 +97,8 @@ function textOf(value: string | number): string {
 }
 
 /**
- * Calls `finalize` on a Lua error. A library function uses this when a function that it called has
- * thrown, so that no position is added to the message later.
+ * Calls `finalize` if `thrown` is a Lua error. A library function applies this to errors from the
+ * functions that it calls, so that no position is added to their messages later.
  */
 export function finalized(thrown: unknown): unknown {
   return thrown instanceof LuaError ? thrown.finalize() : thrown;

@@ -46,7 +46,7 @@ export abstract class ExpressionParser {
     this.scopes = new Scopes(this.lexer);
   }
 
-  /** The statements of a function's body. */
+  /** Parses the statements of a function's body. */
   protected abstract statements(): Block;
 
   protected enter(): void {
@@ -73,7 +73,7 @@ export abstract class ExpressionParser {
     this.lexer.next();
   }
 
-  /** Expects the token that closes what `opening` began at `line`. */
+  /** Expects the closing `token` that matches the `opening` token on `line`. */
   protected match(token: string, opening: string, line: number): void {
     if (this.test(token)) return;
     if (line === this.lexer.line) this.check(token);
@@ -123,7 +123,7 @@ export abstract class ExpressionParser {
     return found === undefined ? { is: 'global', name, line } : { is: 'local', ...found, line };
   }
 
-  /** Reads operators that bind more strongly than `limit`. */
+  /** Parses an expression, and stops at the first operator whose priority is `limit` or lower. */
   #operation(limit: number): Expression {
     const { lexer } = this;
     this.enter();
@@ -304,14 +304,14 @@ export abstract class ExpressionParser {
   }
 
   /**
-   * Sets the line of a list item, which PUC Lua loads only after reading the next token. A keyed
-   * item is stored immediately, so its line does not change.
+   * Sets the line of a table constructor's item that has no key. PUC Lua loads such an item only
+   * after reading the next token. It stores a keyed item immediately, so that line is not changed.
    */
   #loadItem(item: TableExpression['items'][number] | undefined): void {
     if (item?.key === undefined) this.load(item?.value);
   }
 
-  /** Parameters, statements and `end`. */
+  /** Parses a function's parameters, its statements and the closing `end`. */
   protected body(isMethod: boolean, line: number): FunctionBody {
     const { scopes } = this;
     const parameters: FunctionBody['parameters'] = [];

@@ -3,6 +3,10 @@
  *
  * An expression can be generated in four forms: a single value, the results of a call (one value or
  * a list), a boolean condition, or the elements of a list.
+ *
+ * A *site* is a source position. The generated code records the current site for error messages. In
+ * a *traced* chunk, the code also emits *line events*, which tell the debugger that a line is about
+ * to run. A function that can *suspend* is a generator, which lets the script pause.
  */
 import { assert } from '../base/assert.ts';
 import type { Name } from './error.ts';
@@ -31,11 +35,11 @@ const events = {
 /** Code that waits for the result of a metamethod that can suspend. */
 const finish = 'one(yield R.steps)';
 
-/** Functions that may need to know their caller. */
+/** Library functions that may need to know which Lua function called them. */
 const environmentNames: ReadonlySet<string> = new Set(['getfenv', 'setfenv']);
 
 export abstract class ExpressionWriter {
-  /** The right operand of the `..` that is being written. */
+  /** The right operand of the `..` operator whose code is being generated. */
   #innerConcat: Expression | undefined;
   protected readonly chunk: ChunkWriter;
   protected readonly temporaries: Temporaries = new Temporaries();
@@ -46,7 +50,7 @@ export abstract class ExpressionWriter {
     this.chunk = chunk;
   }
 
-  /** Writes an inner function. */
+  /** Generates an inner function. */
   protected abstract closure(body: FunctionBody): string;
 
   /** Generates a single value. */
@@ -83,7 +87,7 @@ export abstract class ExpressionWriter {
     }
   }
 
-  /** The name of a constant or a variable in the code. */
+  /** Returns the name by which the generated code refers to a constant or a variable. */
   #operand(expression: Extract<Expression, { is: 'constant' | 'local' | 'temporary' }>): string {
     if (expression.is === 'temporary') return expression.code;
     if (expression.is === 'constant') return this.chunk.constant(expression.value);
@@ -116,7 +120,10 @@ export abstract class ExpressionWriter {
     });
   }
 
-  /** Generates a call. `T` receives the callee's steps if it suspends, or else its results. */
+  /**
+   * Generates a call. If the callee can suspend, the code assigns the callee's generator to `T`.
+   * Otherwise it assigns the callee's results to `T`.
+   */
   protected call(call: CallExpression): { readonly code: string; readonly called: string } {
     this.calls = true;
     const name = calledName(call);
@@ -174,8 +181,9 @@ export abstract class ExpressionWriter {
 
   /**
    * Generates a JavaScript boolean that is true unless the value is nil or false. `jumpsIf` is the
-   * outcome on which PUC Lua would jump. A constant with the other outcome never causes a jump, so
-   * PUC Lua emits no instruction for it and it gets no line event.
+   * truth value on which PUC Lua's bytecode would jump. A constant with the opposite truth value
+   * never causes a jump. PUC Lua emits no instruction for such a constant, so it gets no line
+   * event.
    */
   condition(expression: Expression, jumpsIf = false): string {
     switch (expression.is) {
@@ -217,7 +225,7 @@ export abstract class ExpressionWriter {
     return `(T=${this.value(left)},${test}?T:${this.value(right)})`;
   }
 
-  /** Wraps an operator that may have to wait for a metamethod. */
+  /** Wraps an operator's code so that it waits for the result if a metamethod suspends. */
   #awaitMetamethod(operator: string): string {
     this.calls = true;
     return this.chunk.canPause ? `((T=${operator})===Q?${finish}:T)` : operator;
@@ -246,7 +254,10 @@ export abstract class ExpressionWriter {
     );
   }
 
-  /** Generates a store to a global or a field. It evaluates to `Q` if a metamethod is pending. */
+  /**
+   * Generates a store to a global or a field. The code evaluates to `Q` if the store must wait for
+   * a metamethod.
+   */
   protected storeCode(target: Target, value: string, line: number): string {
     if (target.is === 'index') {
       const site = this.chunk.site(line, nameOf(target.object));
@@ -317,7 +328,7 @@ export abstract class ExpressionWriter {
     });
   }
 
-  /** A comparison as a JavaScript boolean; undefined for other operators. */
+  /** Generates a comparison as a JavaScript boolean. Returns undefined for other operators. */
   #comparison({ operator, left, right, line }: BinaryExpression): string | undefined {
     if (operator === '==' || operator === '~=') {
       const not = operator === '~=' ? '!' : '';
@@ -422,9 +433,9 @@ function hasNoSite({ is }: Expression): boolean {
 }
 
 /**
- * Returns true if the operand needs no temporary, because it is correct to read it only after
- * `next` has been evaluated. This holds for every local variable that is not an upvalue, because
- * PUC Lua also reads such a variable only when the operator runs.
+ * Returns true if the operand needs no temporary, because reading it after `next` has been
+ * evaluated gives the correct result. This holds for every local variable that is not an upvalue,
+ * because PUC Lua also reads such a variable only when the operator runs.
  */
 function needsNoTemporary(
   operand: Expression,
@@ -463,14 +474,16 @@ export function nameOf(expression: Expression): Name | undefined {
 }
 
 /**
- * Returns true if error messages name an `and` or `or` expression after its right operand. PUC Lua
- * finds the name by following the first jump in the expression's bytecode. In `(a and b) or c` that
- * jump leads to `c`, so the name of `c` is used. In `a or c` it skips `c`, so there is no name.
+ * Returns true if error messages use the right operand's name for an `and` or `or` expression. PUC
+ * Lua finds the name by following the first jump in the expression's bytecode. In `(a and b) or c`
+ * that jump leads to `c`, so the name of `c` is used. In `a or c` the jump skips `c`, so there is
+ * no name.
  */
 function jumpsToRight(is: 'and' | 'or', left: Expression): boolean {
   const other = is === 'and' ? 'or' : 'and';
   const outer = withoutParentheses(left);
-  // A constant that does not short-circuit emits no jump, only the right operand.
+  // If the left operand is a constant that does not short-circuit, PUC Lua emits no jump. It emits
+  // only the right operand.
   if (outer.is === 'constant') {
     return (outer.value !== undefined && outer.value !== false) === (is === 'and');
   }

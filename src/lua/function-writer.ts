@@ -1,6 +1,7 @@
 /**
  * Generates JavaScript for functions and statements. `writer.ts` explains the names in the
- * generated code.
+ * generated code. A *traced* chunk emits *line events*, which tell the debugger that a line is
+ * about to run.
  *
  * Lua variables become `let` variables in the corresponding blocks. Each loop iteration therefore
  * has its own variables, which matters when closures capture them.
@@ -20,11 +21,11 @@ import type {
 import { TraceWriter } from './trace-writer.ts';
 import type { ChunkWriter } from './writer.ts';
 
-/** The approximate JavaScript stack slots that a call needs in addition to its variables. */
+/** The approximate number of JavaScript stack slots that a call needs besides its variables. */
 const frameSlots = 24;
-/** The stack limit in slots. It is half of Node's stack, because the host needs room too. */
+/** The stack limit in slots. It is half of Node's stack, to leave room for the script's host. */
 const slotsMax = 60_000;
-/** Generated code costs one extra step of the budget (see `#count`) per this many characters. */
+/** A function or loop body costs one extra step (see `#count`) per this many characters of code. */
 const stepCodeLength = 256;
 const stepsMax = 2000;
 
@@ -42,7 +43,7 @@ export function writeMain(chunk: ChunkWriter, body: FunctionBody): string {
 class FunctionWriter extends ExpressionWriter {
   #variables = 0;
   readonly #trace = new TraceWriter(this.chunk);
-  /** Set while writing code that runs at most once in each run of a script. */
+  /** Set only while generating code that runs at most once each time the script is executed. */
   #runOnceBindings: Bindings | undefined;
 
   constructor(chunk: ChunkWriter, runOnceBindings: Bindings | undefined) {
@@ -51,9 +52,10 @@ class FunctionWriter extends ExpressionWriter {
   }
 
   /**
-   * Generates the budget check for a call or loop iteration whose code is `body`. The budget is the
-   * number of steps until the next clock check. If the script is stopped at this check, the error
-   * reports `line`. A long body counts as several steps, because it can allocate more (`heap.ts`).
+   * Generates the budget check for a call or loop iteration whose code is `body`. Calls and
+   * iterations count as *steps*, and the budget is the number of steps until the next clock check.
+   * If the script is stopped at this check, the error reports `line`. A long body counts as several
+   * steps, because it can allocate more memory (`heap.ts`).
    */
   #count(line: number, body: string, isVariadic = false): string {
     this.calls = true;
@@ -85,7 +87,7 @@ class FunctionWriter extends ExpressionWriter {
     if (this.chunk.canPause) {
       return `function*(${list}){${head}try{${count()}${code}}${catchClause}},true`;
     }
-    // The JavaScript stack is small and its free space is unknown, so calls count their slots.
+    // The JavaScript stack is small and its free space is unknown, so each call counts its slots.
     const slots = frameSlots + this.#variables + this.temporaries.peak;
     const enter = `if((R.slots+=${slots})>${slotsMax})deep();${count()}`;
     const leave = `finally{R.slots-=${slots};${resetCode}}`;
@@ -103,12 +105,12 @@ class FunctionWriter extends ExpressionWriter {
     return new FunctionWriter(this.chunk, undefined).function(body);
   }
 
-  /** Generates a function that all runs of a script share. */
+  /** Generates a function that is created once and shared by all executions of a script. */
   #shared(body: FunctionBody, { globals }: Bindings): string {
     return `new F(${this.#inner(body)},${this.chunk.constant(globals)},false)`;
   }
 
-  /** Generates the code that copies a script's inputs to their variables. */
+  /** Generates the code that copies the globals that the host has set into JavaScript variables. */
   #inputs(): string {
     const inputs = [...(this.#runOnceBindings?.usedInputs ?? [])];
     return inputs
@@ -263,7 +265,7 @@ class FunctionWriter extends ExpressionWriter {
     return `${before}${code}${mark}${stores.join('')}`;
   }
 
-  /** Stores the value in a temporary. The result keeps the expression's name for errors. */
+  /** Stores the value in a temporary, which keeps the expression's name for error messages. */
   #spill(expression: Expression, steps: string[]): Expression {
     if (expression.is === 'constant') return expression;
     return {
@@ -384,8 +386,8 @@ class FunctionWriter extends ExpressionWriter {
     }
     const { code, called } = this.call(only);
     if (!this.chunk.canPause) return `return ${code}`;
-    // Returning a library function's results is not a tail call, because its errors must report the
-    // position in the calling function.
+    // A call of a library function is never made as a tail call, because the library function's
+    // errors must report the position in the calling function.
     const nativeCall = `${called}.suspends?${called}.isNative?yield T:`;
     if (mark === '') return `return ${code},${nativeCall}(R.steps=T,W):T`;
     const awaitResults = `T=${called}.suspends?yield T:T,${mark}T`;
@@ -413,7 +415,9 @@ function isSame(target: Target, value: Expression): boolean {
   return isUncapturedLocal && value.is === 'local' && value.variable === target.variable;
 }
 
-/** The table `arg` is created only if the function does not use `...`. */
+/**
+ * Generates the initializer of the `arg` table, which exists only if the body does not use `...`.
+ */
 function argOf(body: FunctionBody): string {
   return body.usesVarargs ? '' : '=arg(V)';
 }

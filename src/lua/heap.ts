@@ -1,14 +1,15 @@
 /**
  * Accounts for the memory of scripts. JavaScript does not report what it frees, so this module
- * counts allocations against an allowance. When the allowance is used up, it asks the host for a
- * new one, and the host measures the heap.
+ * counts allocations against an allowance. When the allowance is used up, the module asks the host
+ * for a new allowance, and the host measures the heap.
  *
  * (1) Every string that a script can hold is flat. V8 concatenates lazily, and the resulting rope
  *     takes only 32 bytes until something reads it. With ropes, the host would measure far less
  *     memory than the script's strings can later occupy.
  * (2) An allocation whose size depends on data is counted before it is made.
  * (3) All other allocations are proportional to the amount of code that runs. `chargeTick` counts
- *     an estimate for them at each *tick*, which is when a script has used up its budget of steps.
+ *     an estimate for them at each *tick*. A tick occurs whenever a script has used up its budget
+ *     of *steps*, which are loop iterations and calls.
  */
 import { stringBytesMax } from '../base/bytes.ts';
 import { Stop } from './stop.ts';
@@ -37,20 +38,21 @@ export function flat(text: string): string {
 }
 
 /**
- * Returns the number of bytes that a script may allocate before the next call. A result below
- * `wanted` means that there is no room for the pending allocation.
+ * Returns the number of bytes that a script can allocate before this function is called again. A
+ * result below `wanted` means that there is no room for the pending allocation.
  */
 export type Allowance = (wanted: number) => number;
 
 export class Heap {
   /**
-   * Large hash parts that tables have outgrown, emptied for reuse (`table.ts`). Keyed by length.
+   * Large arrays that held the hash part of a table until the table was resized. They are emptied
+   * and kept for reuse (`table.ts`). The map's key is the array's length.
    */
   readonly nodePool = new Map<number, LuaValue[]>();
   /**
    * Keeps alive one instance of each class whose objects last only for a library call. Otherwise
-   * each full garbage collection would discard V8's hidden class for it, and all optimized code
-   * that depends on that hidden class.
+   * each full garbage collection would discard V8's hidden class for such objects, along with all
+   * optimized code that depends on that hidden class.
    */
   readonly pinnedInstances: object[] = [];
   /** The remaining allowance. The initial value is enough for the libraries. */
@@ -63,7 +65,7 @@ export class Heap {
     this.#allowance = allowance;
   }
 
-  /** All bytes that were ever allocated. */
+  /** The total number of bytes allocated so far, including those that have since been freed. */
   get allocated(): number {
     return this.#allocated;
   }

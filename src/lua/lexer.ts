@@ -1,7 +1,8 @@
 /**
  * Splits the source of a chunk into tokens. Token names and error messages match PUC Lua 5.1.
  *
- * A token is either its own spelling (`while`, `==`, `(`) or one of the four kinds in `tokens`.
+ * A token is represented by a string: either its own spelling (`while`, `==`, `(`) or one of the
+ * four kinds in `tokens`.
  */
 import { LuaError } from './error.ts';
 import type { Heap } from './heap.ts';
@@ -55,7 +56,7 @@ export class Lexer {
   /** The value of a name, string or number token. */
   value: string | number = '';
   #ahead: { token: string; value: string | number; spelling: string } | undefined;
-  /** The text that an error quotes for tokens with a value. */
+  /** The text that an error message quotes for a name, string or number token. */
   #spelling = '';
 
   constructor(text: string, source: string, heap: Heap) {
@@ -98,13 +99,13 @@ export class Lexer {
     return this.#failAt(message, this.token);
   }
 
-  /** Throws an error that quotes nothing. */
+  /** Throws an error whose message does not quote a token. */
   failWithoutToken(message: string): never {
     throw new LuaError(`${this.source}:${this.line}: ${message}`, 0);
   }
 
   #failAt(message: string, token: string): never {
-    // In PUC Lua this character is token 0, which means "no token".
+    // In PUC Lua the zero byte is token 0, which means "no token".
     if (token === '\0') return this.failWithoutToken(message);
     const quoted =
       token === tokens.name || token === tokens.string || token === tokens.number
@@ -252,7 +253,7 @@ export class Lexer {
     return tokens.string;
   }
 
-  /** Undefined for a decimal escape above 255. */
+  /** Reads an escape sequence and returns its character, or undefined for a decimal above 255. */
   #escape(): string | undefined {
     const text = this.#text;
     const character = text[++this.#at];
@@ -271,7 +272,7 @@ export class Lexer {
   }
 }
 
-/** How messages show a token without a value. */
+/** Returns the text that error messages show for a token other than a name, string or number. */
 export function tokenText(token: string): string {
   const code = token.charCodeAt(0);
   return token.length === 1 && (code < 32 || code === 127) ? `char(${code})` : token;

@@ -1,6 +1,6 @@
 /**
- * The run-time support for compiled code: its helper functions, and the names by which it refers to
- * everything external. `writer.ts` explains the generated code.
+ * The run-time support for compiled code: the helper functions, and the short names by which the
+ * code refers to everything outside itself. `writer.ts` explains the generated code.
  */
 import { LuaError, type Site } from './error.ts';
 import { objectBytes } from './heap.ts';
@@ -41,9 +41,12 @@ export interface Linkage {
   readonly list: (table: LuaTable, values: LuaValue[]) => LuaTable;
   readonly arg: (values: readonly LuaValue[]) => LuaTable;
   readonly count: (value: LuaValue, which: 0 | 1 | 2) => number;
-  /** Called when a script in plain mode has used up its budget of steps between clock checks. */
+  /**
+   * Called when a script that cannot pause has run enough loop iterations and calls for the next
+   * clock check to be due.
+   */
   readonly tick: () => void;
-  /** Called when a script in plain mode exceeds the stack limit. */
+  /** Called when a script that cannot pause exceeds the stack limit. */
   readonly deep: () => never;
   readonly seek: (table: LuaTable, position: number, key: LuaValue) => number;
   readonly next: LuaFunction;
@@ -52,7 +55,10 @@ export interface Linkage {
 
 const loopParts = ['initial value', 'limit', 'step'] as const;
 
-/** Records the site in a Lua error that leaves a function. Other exceptions are unchanged. */
+/**
+ * Records the source position (`site`) in a Lua error that is leaving a function. Other exceptions
+ * are returned unchanged.
+ */
 export function recordUnwind(thrown: unknown, source: string, site: Site): unknown {
   if (thrown instanceof LuaError) thrown.pass(source, site);
   return thrown;
@@ -116,8 +122,8 @@ export function linkageOf({ state, operators, power, tick, next, inext }: Linkag
 
 /**
  * Returns the table position of the next entry in a loop over `next`, or -1 at the end. `key` is
- * the previous key, and `position` is the one after it. If a change to the table has moved that
- * key, it is looked up again.
+ * the previous key, and `position` is the position after that key. If a change to the table has
+ * moved the key, the key is looked up again.
  */
 function seek(table: LuaTable, position: number, key: LuaValue): number {
   const isKeyUnmoved = position === 0 ? key === undefined : table.keyAt(position - 1) === key;

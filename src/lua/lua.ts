@@ -4,8 +4,8 @@
  *
  *   source ──▶ lexer ──▶ parser ──▶ tree ──▶ writer ──▶ JavaScript ──▶ machine
  *
- * It knows nothing about its host. The host adds its functions to `globals`, limits memory, and
- * decides when a script must pause.
+ * This module knows nothing about its host, the program that embeds it. The host adds its functions
+ * to `globals`, limits memory, and decides when a script must pause.
  */
 import { type CompiledChunk, type Compiler, compile, functionOf } from './compiler.ts';
 import { type Allowance, Heap } from './heap.ts';
@@ -100,7 +100,7 @@ export class Lua {
     this.#addRedisLibraries(json);
   }
 
-  /** The libraries that Redis adds to Lua's own. */
+  /** Adds the libraries that Redis provides in addition to Lua's own. */
   #addRedisLibraries(json: JsonSettings): void {
     const { heap } = this;
     heap.pinnedInstances.push(new RecordBuilder(heap), ...jsonPinnedInstances(json, heap));
@@ -126,7 +126,10 @@ export class Lua {
     }
   }
 
-  /** Counts other work as `loops` loop iterations, which brings the next clock check closer. */
+  /**
+   * Counts work that the host did for the script as `loops` loop iterations, so that the script's
+   * next clock check comes sooner.
+   */
   spend(loops: number): void {
     this.#state.budget -= loops;
   }
@@ -142,8 +145,8 @@ export class Lua {
 
   /**
    * Compiles a chunk that only the host calls and that keeps no state between runs. `inputs` are
-   * the globals that the host sets before each run. Apart from those, the host must not change any
-   * read-only table.
+   * the globals that the host sets before each run. Apart from setting those globals, the host must
+   * not change any read-only table.
    */
   compileScript(text: string, name: string, inputs: readonly string[]): LuaFunction {
     const script = { globals: this.globals, inputs };
