@@ -1,12 +1,13 @@
 /**
  * Semi-synchronous replication: the reply to a write is held until `repl-sync-replicas` replicas
- * have acknowledged it.
+ * have acknowledged the write.
  *
  *   write ──▶ end of the turn: stream and GETACK ──▶ replicas ──▶ acknowledged ──▶ replies sent
  *                                                        └── timeout ──▶ repl-sync-on-timeout
  *
- * Every reply already waits for the end of its turn, when the AOF is written; this class holds it
- * longer. All writes of a turn wait for the same offset, so one ACK releases them all.
+ * A turn is one iteration of the event loop. Every reply already waits for the end of its turn,
+ * when the AOF is written; this class holds the reply longer. All writes of a turn wait for the
+ * same replication offset, so their replies are released together.
  *
  * (1) A waiting session sends no replies and runs no requests. This keeps its replies in order, and
  *     later writes of a long pipeline cannot keep delaying the replies to its first commands.
@@ -25,7 +26,7 @@ import type { Replication } from './replication.ts';
 interface Wait {
   readonly offset: number;
   readonly sinceMs: number;
-  /** The buffer position of each write's reply; negative if the reply is suppressed. */
+  /** Where each write's reply starts in the reply buffer; negative if the reply is suppressed. */
   readonly marks: readonly number[];
 }
 
@@ -37,25 +38,30 @@ const roleChanged =
 
 export class SyncWrites implements WriteWatch {
   state: SyncState = 'off';
-  /** Counts of writes that were acknowledged in time, got an error, or were let through. */
+  /**
+   * Counts of writes that were acknowledged in time (`confirmed`), got an error reply (`failed`),
+   * or got their normal reply without being acknowledged (`unconfirmed`).
+   */
   confirmed = 0;
   failed = 0;
   unconfirmed = 0;
   readonly #server: Server;
   readonly #replication: Replication;
-  /** The sessions that have written in this turn. */
+  /** The sessions that have written in this turn, each with the positions of those replies. */
   readonly #fresh = new Map<Session, number[]>();
   readonly #waits = new Map<Session, Wait>();
   #replicas = 0;
   #timeoutMs = 0;
   #fallsBack = false;
-  /** Some waiting sessions can be released at the end of the turn. */
+  /** True if some waiting sessions can be released at the end of the turn. */
   #isReleasing = false;
-  /** This server has become a replica, so waiting writes will never be confirmed. */
+  /** True if this server has become a replica, so waiting writes will never be confirmed. */
   #isLost = false;
   /** The highest offset that enough replicas have acknowledged. */
   #confirmedOffset = -1;
-  /** In fallback, the offset that the replicas must reach within the timeout. */
+  /**
+   * In fallback, the offset that the replicas must reach within the timeout to end the fallback.
+   */
   #probe: { readonly offset: number; readonly sinceMs: number } | undefined;
   #hasTimer = false;
   #failuresReported = 0;
@@ -127,7 +133,8 @@ export class SyncWrites implements WriteWatch {
     for (const [session, marks] of this.#fresh) {
       const connection = this.#server.clients.connectionOf(session);
       if (connection === undefined) continue;
-      // A waiting client writes again if its blocking command is served. Hold both replies.
+      // A waiting client writes again if its blocking command is served. In that case, hold the
+      // earlier replies together with the new one.
       const before = this.#waits.get(session)?.marks ?? [];
       this.#waits.delete(session);
       this.#waits.set(session, { offset, sinceMs, marks: [...before, ...marks] });
@@ -170,7 +177,7 @@ export class SyncWrites implements WriteWatch {
     }
   }
 
-  /** Releases the session: its replies are sent in this turn, and it resumes. */
+  /** Releases the session: its replies are sent in this turn, and it runs requests again. */
   #end(session: Session): void {
     this.#waits.delete(session);
     const connection = this.#server.clients.connectionOf(session);
@@ -182,7 +189,7 @@ export class SyncWrites implements WriteWatch {
 
   // Timeouts.
 
-  /** A single timer covers the oldest wait. */
+  /** Starts the timer for the oldest wait. Only one timer runs at a time. */
   #startTimer(): void {
     const [first] = this.#waits.values();
     if (this.#hasTimer || first === undefined || this.#timeoutMs === 0) return;
@@ -280,7 +287,10 @@ export class SyncWrites implements WriteWatch {
     this.#replication.askForAcks();
   }
 
-  /** Leaves fallback if the replicas reached the probe in time; otherwise probes again. */
+  /**
+   * Leaves fallback if the replicas reached the `#probe` offset in time. Otherwise the current
+   * offset becomes the next one for them to reach.
+   */
   #checkRecovery(): void {
     if (this.#probe !== undefined && this.#isLate(this.#probe)) {
       this.#startProbe();

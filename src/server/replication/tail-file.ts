@@ -1,8 +1,10 @@
 /**
- * Stores the end of the replication stream (`replication/stream-tail.ts`) next to its RDB file.
+ * Stores the last bytes of the replication stream in a file next to the RDB file. With these bytes,
+ * lagging replicas can resync partially after this server restarts. The file format is in
+ * `replication/stream-tail.ts`.
  *
- *   shutdown, RDB file saved ──▶ written
- *   start-up                 ──▶ read, and kept until the stream grows
+ *   at shutdown, after the RDB file is saved ──▶ the tail file is written
+ *   at start-up                              ──▶ it is read, and kept until the stream grows
  *
  * (1) If the tail file exists, the RDB file is complete: the server accepted no write after saving
  *     the RDB file.
@@ -15,7 +17,7 @@ import type { Server } from '../server.ts';
 const fileName = 'replication-tail';
 
 export class TailFile {
-  /** True if a file exists that must be removed as soon as the stream grows. */
+  /** True if a tail file was found at start-up. It must be removed as soon as the stream grows. */
   isThere = false;
   readonly #server: Server;
 
@@ -28,7 +30,7 @@ export class TailFile {
     const { aof, log, platform, replication } = this.#server;
     const { history, ledger } = replication;
     replication.flushStream();
-    // With the AOF on, the next start reads the stream from there.
+    // With the AOF on, no tail file is needed: the next start reads the stream from the AOF.
     if (history.backlog === undefined || aof.log.state !== 'off') return;
     const { backlog, id } = history;
     const { formerNames: names, landmarks, ownSince } = ledger;

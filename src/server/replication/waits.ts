@@ -22,8 +22,8 @@ interface Wait extends WaitCondition {
 }
 
 /**
- * A pending wait. The `ended` callback also serves to identify it, because the session may later
- * block on something else.
+ * A pending wait. The session may later block on something else, so `ended` is compared with the
+ * session's current callback to check that the session is still blocked on this wait.
  */
 interface Waiting {
   readonly wait: Wait;
@@ -46,7 +46,7 @@ export class Waits {
   ask(session: Session, condition: WaitCondition, timeoutMs: number): void {
     // Avoid object spread, because V8 would look up the object's layout every time.
     const { isLocal, replicas } = condition;
-    // A script waits for the writes of its caller.
+    // Inside a script, wait for the writes of the client that called the script.
     const writer = this.#engine.running ?? session;
     const wait = { replicas, isLocal, offset: writer.writtenOffset, at: writer.loggedAt };
     const reply = this.#engine.replyOf(session);

@@ -21,7 +21,10 @@ import { statsSection } from '../info/stats.ts';
 import { sentinelSection } from './info-section.ts';
 import type { SentinelNode } from './node.ts';
 
-/** Sentinels have their own ROLE and PUBLISH, and COMMAND with different docs. */
+/**
+ * General commands that a Sentinel replaces. It has its own ROLE and PUBLISH, and its COMMAND
+ * returns different documentation.
+ */
 const ownNames: ReadonlySet<string> = new Set(['command', 'publish', 'role']);
 
 export function sentinelFamilies(

@@ -1,6 +1,6 @@
 /**
- * A Sentinel's connections: a command link to each server and Sentinel, and a Pub/Sub link to each
- * server for hello messages.
+ * A Sentinel's connections. It has a command link to each monitored server and to each other
+ * Sentinel. It also has a Pub/Sub link to each monitored server, for hello messages.
  */
 import { Link } from '../../link/link.ts';
 import type { Effect } from '../../sentinel/effects.ts';

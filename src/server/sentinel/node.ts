@@ -1,6 +1,7 @@
 /**
- * A Sentinel process: the runtime without data. It drives the state machine of `sentinel/` and
- * performs its effects.
+ * A Sentinel process: the server runtime without a data set. It feeds inputs to the state machine
+ * in `src/sentinel/`. The machine returns effects, which are descriptions of actions such as
+ * sending a command or running a script, and this class performs them.
  *
  *   timer, reply, message, command ──▶ machine ──▶ state saved to disk ──▶ effects
  */
@@ -34,9 +35,12 @@ export class SentinelNode extends Runtime implements SentinelMachine {
   /** Running scripts, by the state machine's job ID. */
   readonly #programs = new Map<number, RunningProgram>();
   #nextSampleUs = 0;
-  /** Every event retries a failed save, so the warning is rate-limited. */
+  /**
+   * The earliest time of the next warning about a failed save. The warning is rate-limited because
+   * a failed save is retried after every event.
+   */
   #nextWarningMs = 0;
-  /** A signal has requested shutdown. */
+  /** True once a signal has requested shutdown. */
   #ends = false;
 
   constructor(options: RuntimeOptions, watch: Watch) {
@@ -55,7 +59,7 @@ export class SentinelNode extends Runtime implements SentinelMachine {
 
   // Events.
 
-  /** Runs an external input to the state machine as a separate event. */
+  /** Runs `work`, which passes an external input to the state machine, as a separate event. */
   input(work: () => void): void {
     this.event(() => {
       this.awake();
@@ -233,7 +237,7 @@ function endOf(end: ProgramEnd): ScriptEnd {
   return end.code === 'EAGAIN' || end.code === 'ENOMEM' ? undefined : { code: 2, signal: 0 };
 }
 
-/** Prevents names chosen by other servers from injecting log lines. */
+/** Replaces line breaks, so that a name chosen by another server cannot inject log lines. */
 function oneLine(text: string): string {
   return text.replace(/[\r\n]+/g, ' ');
 }

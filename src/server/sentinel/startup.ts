@@ -1,4 +1,6 @@
-/** Starts a Sentinel. It needs a writable configuration file, which lists the primaries. */
+/**
+ * Starts a Sentinel. It needs a writable configuration file that lists the primaries to monitor.
+ */
 import type { CommandDefinition } from '../../engine/command.ts';
 import type { LoadedLines, LoadFailure, SentinelLine } from '../../engine/config/config-file.ts';
 import { shownLine } from '../../engine/config/shown-line.ts';

@@ -1,10 +1,11 @@
 /**
- * A server's backups: scheduled snapshots, and the change log between them.
+ * A server's backups: scheduled snapshots, and the change log between them. The change log is
+ * uploaded in streams. A stream is a sequence of consecutively numbered files from one server.
  *
  *   listing ──▶ waiting ──▶ writing (a job, as for BGSAVE) ──▶ uploading ──▶ pruning ──▶ waiting
  *                  └──────────────┴─── on failure: retry with exponential backoff
  *
- * (1) Only one backup runs at a time, and none while the server writes another snapshot.
+ * (1) Only one backup runs at a time, and none starts while the server writes another snapshot.
  * (2) Whether a backup is due is derived from the stored files, so the schedule survives restarts.
  * (3) A failure is reported in the log and in INFO, and has no other effect on the server.
  */
@@ -39,7 +40,7 @@ interface RunningBackup {
   readonly recipients: string;
 }
 
-/** Changing any of these reopens and relists the destination. */
+/** If any of these directives changes, the destination is opened and listed again. */
 const placeNames = [
   'backup-to',
   'backup-name',
@@ -51,15 +52,15 @@ const placeNames = [
   'backup-s3-encryption',
   'backup-s3-role-from',
 ] as const;
-/** A listing older than this is refreshed before a backup: another server may have made one. */
+/** A listing older than this is refreshed before a backup, in case another server has made one. */
 const freshUsMax = 2_000_000;
 /**
  * How often the destination is listed when the change log is on. If several servers share a
- * directory, only one uploads the change log, and the listing shows the others whether it still
- * does.
+ * directory, only one uploads the change log. The others use the listing to check that the uploads
+ * continue.
  */
 const watchUs = 60_000_000;
-/** The listing interval after changes were found missing. */
+/** The listing interval after a listing has shown that the store lacks some changes. */
 const watchAgainUs = 10_000_000;
 /** The maximum time that shutdown waits for unsent changes. */
 const finishMsMax = 10_000;
@@ -79,7 +80,7 @@ export class Backups implements BackupActivity {
   #target: Target | undefined;
   #sender: ChangeSender | undefined;
   #running: RunningBackup | undefined;
-  /** The store is being listed, verified or pruned. */
+  /** True while the store is being listed, verified or pruned. */
   #isBusy = false;
   #failures = 0;
   #failedUs = 0;
@@ -89,8 +90,8 @@ export class Backups implements BackupActivity {
   #dirty = 0;
   readonly #continuity: Continuity;
   /**
-   * A summary of the link state and the number of replicas that make backups, and when that summary
-   * last changed.
+   * The state of the link to the primary and the number of replicas that make backups, as one
+   * string, and the time when that string last changed.
    */
   #roles = '';
   #rolesUs = 0;
@@ -206,7 +207,7 @@ export class Backups implements BackupActivity {
     this.health?.tick();
     if (this.#request === 'waiting' && this.#refusal() !== undefined) this.#request = 'err';
     if (this.#target === undefined || engine.isLoading || !replication.hasData) return;
-    // The node may have moved to another shard.
+    // A cluster node may have moved to another shard, which has a different backup directory.
     const hasMoved = cluster !== undefined && config.text('backup-name') === '';
     if (hasMoved && this.#target.directory !== shardDirectory(this.#server)) this.#aim();
     const target = this.#target;
@@ -224,8 +225,9 @@ export class Backups implements BackupActivity {
         if (everySeconds > 0 && !this.#isBusy && this.#isListDue(target)) this.#list(target);
         return;
       }
-      // This server should leave the backups to its replica, but is already uploading: it began as
-      // a replica, or before it had such a replica. It continues until another server takes over.
+      // This server should leave the backups to its replica, but is already uploading. It started
+      // to upload as a replica, or before it had such a replica. It continues until another server
+      // takes over.
       target.handOver(this.#sender.id);
     }
     if (hasChanged) target.changed(engine.keyspace.nowMs);
@@ -239,7 +241,7 @@ export class Backups implements BackupActivity {
     else if (this.#mayTry()) this.#list(target);
   }
 
-  /** Notes when the link state or the number of backup replicas changes. */
+  /** Records the time when the link state or the number of replicas that make backups changes. */
   #followRoles(): void {
     const { engine, replication } = this.#server;
     const roles = `${replication.link?.state} ${this.#helpers}`;
@@ -266,8 +268,8 @@ export class Backups implements BackupActivity {
 
   /**
    * Pauses the change stream while this replica is disconnected from its primary, and starts a new
-   * stream on reconnection. In the old stream, the changes that the replica missed in between would
-   * get timestamps that are too late.
+   * stream on reconnection. If the old stream continued, changes made during the disconnection
+   * would be timestamped when they arrive, which is later than they were made.
    */
   #followLink(target: Target): void {
     const { isReplica, link } = this.#server.replication;
@@ -324,8 +326,8 @@ export class Backups implements BackupActivity {
       this.#leaveStream(target);
     }
     const needsStream = isContinuous && this.#sender === undefined;
-    // Change files use new encryption keys at once. A user who has only the new keys can restore
-    // only if there is also a snapshot that is encrypted with them.
+    // Change files are encrypted to new keys at once. A user who has only the new keys also needs a
+    // snapshot that is encrypted to them, so a change of keys makes a snapshot due.
     const hasNewKeys = this.#recipients !== this.#basedRecipients;
     const isRequested = this.#request === 'waiting';
     const times = {
@@ -384,7 +386,7 @@ export class Backups implements BackupActivity {
     const { nowMs } = engine.keyspace;
     if (this.#request === 'waiting') this.#request = 'running';
     const staging = store.stagingDirectory(directory) ?? platform.host.currentDirectory();
-    // A fixed name, so that crashes leave at most one temporary file.
+    // The temporary file has a fixed name, so that crashes leave at most one such file behind.
     const { temporaryName: temporary } = target;
     // Start the change log in the same event as the snapshot, so that no change is missed.
     if (isContinuous) this.#sender ??= this.#newSender(target);
@@ -531,7 +533,7 @@ export class Backups implements BackupActivity {
 
   // Ending the change stream.
 
-  /** Ends the change stream because the data set is changing other than through commands. */
+  /** Ends the change stream because something other than commands changes the data set. */
   interrupt(why: string): void {
     if (this.#target !== undefined) this.#continuity.rescue(this.#target);
     if (this.#target === undefined || this.#sender === undefined) return;
@@ -547,7 +549,7 @@ export class Backups implements BackupActivity {
     this.#endStream();
   }
 
-  /** Ends the stream with a handover file, so that other servers notice immediately. */
+  /** Ends the stream and stores a handover file, which asks another server to take over. */
   #leaveStream(target: Target): void {
     if (this.#sender === undefined) return;
     target.handOver(this.#sender.id);
@@ -560,7 +562,7 @@ export class Backups implements BackupActivity {
     this.#sender = undefined;
   }
 
-  /** At shutdown, once the data is frozen: uploads the remaining changes, then calls `done`. */
+  /** Called at shutdown when writes have stopped. Uploads remaining changes, then calls `done`. */
   finish(done: () => void): void {
     const { platform, snapshots } = this.#server;
     if (snapshots.running === 'backup') snapshots.cancel();

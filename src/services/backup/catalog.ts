@@ -1,17 +1,22 @@
 /**
- * The catalog: which points in time the files of a backup can restore.
+ * Computes which points in time can be restored from the files of a backup. A stream is a sequence
+ * of consecutively numbered change files from one server. A span is a snapshot together with the
+ * change files that follow it without a gap.
  *
  *   snapshot 14:00 ── changes ── changes ──▶ 14:07       a span: each second of it can be restored
  *   snapshot 15:00                                       a span of one instant
  *
  * (1) A second is restorable when all changes made in it are stored.
- * (2) Where one server's change log ends, another server's log can continue after the same mark. A
- *     mark is a point in the replication stream at which all servers have the same data.
+ * (2) A mark is a point in the replication stream at which all servers have the same data. After a
+ *     file that ends at a mark, a restore can continue with another server's files from that mark.
  */
 import { type BackupFile, type ChangesFile, parseName, type SnapshotFile } from './names.ts';
 import type { StoredFile } from './store.ts';
 
-/** A stream ID counts as reused if its file number drops after a gap longer than this. */
+/**
+ * A stream ID counts as reused if one of its files has a lower number than the previous file and is
+ * more than this much newer.
+ */
 const streamIdReuseMs = 60_000;
 
 /** A snapshot with the changes that follow it without a gap. */
@@ -29,7 +34,7 @@ export interface RestorePlan {
   readonly toSecond: number | undefined;
 }
 
-/** The nearest restorable seconds around one that is not restorable. */
+/** The nearest restorable seconds before and after a second that cannot be restored. */
 export interface Gap {
   readonly before: number | undefined;
   readonly after: number | undefined;
@@ -41,7 +46,10 @@ export function backupFiles(stored: readonly StoredFile[]): BackupFile[] {
   return separateReusedIds(files);
 }
 
-/** Stream ids are short, so an id that is reused much later counts as a different stream. */
+/**
+ * Stream IDs are short and can repeat. Gives a suffix to an ID that is reused much later, so that
+ * its files count as a different stream.
+ */
 function separateReusedIds(files: BackupFile[]): BackupFile[] {
   const latest = new Map<string, { readonly file: BackupFile; readonly uses: number }>();
   return files.map((file) => {
@@ -72,8 +80,9 @@ export function spansOf(files: readonly BackupFile[]): Span[] {
 }
 
 /**
- * Maps each file to the file that is replayed after it. That is the next file of the same stream,
- * or a file of another stream if that stream continues to a later time (2).
+ * Maps each file to the file that is replayed after it. This is normally the next file of the same
+ * stream. If another stream continues from the same mark and reaches a later time, its file is
+ * chosen instead (2).
  */
 function followersOf(
   changes: readonly ChangesFile[],
@@ -82,7 +91,8 @@ function followersOf(
   const followers = new Map<ChangesFile, ChangesFile>();
   const endsMs = new Map<ChangesFile, number>();
   const behindMarks = new Map<string, ChangesFile>();
-  // Files are visited newest first, so a follower's end is already known.
+  // Returns the latest time that a replay starting with `file` reaches. Files are visited newest
+  // first, so this time is already known for the files that follow the current one.
   const endOf = (file: ChangesFile | undefined): number =>
     (file && endsMs.get(file)) ?? Number.NEGATIVE_INFINITY;
   for (const file of changes.toReversed()) {
@@ -144,7 +154,10 @@ function covers(span: Span, second: number): boolean {
   return last !== undefined && second <= last;
 }
 
-/** The last complete second. A snapshot without changes stands for the second it was taken in. */
+/**
+ * Returns the last second that the span covers completely, if any. A snapshot without change files
+ * counts as covering the second in which it was taken.
+ */
 export function lastSecond({ changes, snapshot, untilMs }: Span): number | undefined {
   const first = secondOf(snapshot.atMs);
   if (changes.length === 0) return first;

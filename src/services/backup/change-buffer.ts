@@ -5,10 +5,10 @@
  *   primary   SET a 1 ∙ PING "starling:cut c0ffee012345" ∙ SET b 2 ∙ …
  *   replicas       …  │                                  │  split at the same point
  *
- * (1) The changes are split into parts at marks in the replication stream, so the parts are
- *     identical on all servers.
- * (2) Parts missing from the store are uploaded from here, preceded by one part that the store
- *     already has, which shows where they belong.
+ * (1) The primary writes marks, such as the PING above, into the replication stream. Every server
+ *     splits the changes into parts at these marks, so the parts are identical on all servers.
+ * (2) Parts that the backup store lacks are uploaded from this buffer. The upload starts with the
+ *     preceding part, which the store already has, to show where the missing parts belong.
  * (3) Memory is bounded by dropping the oldest parts.
  */
 
@@ -23,7 +23,10 @@ import type { Target } from './target.ts';
 
 const keptBytesMax = 64 * 1024 * 1024;
 const keptMsMax = 300_000;
-/** Changes since the last mark are moved out of the stream buffer once they reach this size. */
+/**
+ * Once this many bytes of changes have collected in a `FeedStream`, they are moved out of it into a
+ * separate byte array, called a piece.
+ */
 export const pieceBytes = 1024 * 1024;
 /** The tolerated clock skew between servers that share a backup directory. */
 export const skewMsMax = 5000;
@@ -49,8 +52,8 @@ export class ChangeBuffer {
   /** Changes since the last mark, except the newest, which are still in `#stream`. */
   #pieces: Uint8Array[] = [];
   /**
-   * This replica has lost its primary, so the changes that it receives later would get timestamps
-   * that are too late.
+   * True while this replica is disconnected from its primary and uses its own clock. The changes
+   * that it receives afterwards would get timestamps later than the times when they were made.
    */
   #isAway = false;
   /** The time of the last mark in the AOF that this server started from. */
@@ -122,8 +125,9 @@ export class ChangeBuffer {
   }
 
   /**
-   * Empties the buffer, which starts again at the next mark. Returns the complete parts, except
-   * those made after a restart, which may have diverged from the history of the other servers.
+   * Empties the buffer, which starts to fill again at the next mark. Returns the complete parts. If
+   * the buffer was just refilled from the AOF, parts made since the restart are left out, because
+   * they may have diverged from the history of the other servers.
    */
   end(): readonly BufferedPart[] {
     if (this.#stream !== undefined) {
@@ -139,8 +143,9 @@ export class ChangeBuffer {
   }
 
   /**
-   * Returns the runs that should have been stored by `dueMs` but were not (2), and drops parts that
-   * are no longer needed. `changes` lists the stored files from shortly before the oldest part.
+   * Returns the runs of parts that should have been stored by `dueMs` but were not (2). Drops parts
+   * that are no longer needed. `changes` lists the stored change files, starting shortly before the
+   * time of the oldest part.
    */
   missing(changes: readonly ChangesFile[], dueMs: number): readonly BufferedRun[] {
     const { isReplica, replicas } = this.#server.replication;
@@ -167,22 +172,25 @@ export class ChangeBuffer {
   }
 }
 
-/** Counts whole buffers, because a piece may be a view of a larger one. */
+/**
+ * Returns the total size of the underlying buffers, because a piece may be a view of a larger
+ * buffer.
+ */
 function memoryOf(pieces: readonly Uint8Array[]): number {
   return pieces.reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
 }
 
 /**
- * Returns the parts up to the mark after which another server's stream diverged from them. Any
- * later parts are not valid history: they come from a primary that was replaced without knowing it,
- * or from a truncated AOF.
+ * Returns `parts` up to the mark at which the changes that another server has stored diverge from
+ * them. Any later parts are not valid history: they come from a primary that was replaced without
+ * knowing it, or from a truncated AOF.
  */
 export function sharedParts(
   parts: readonly BufferedPart[],
   changes: readonly ChangesFile[],
 ): readonly BufferedPart[] {
   const places = new Map(parts.map(({ mark }, i) => [mark, i]));
-  /** For each stream, the index of its latest mark that is also in `parts`. */
+  /** For each stream of stored files, the index in `parts` of the latest mark that both have. */
   const latest = new Map<string, number>();
   let count = parts.length;
   for (const { mark, stream } of changes) {
@@ -193,7 +201,10 @@ export function sharedParts(
   return parts.slice(0, count);
 }
 
-/** Returns the runs of parts that are not stored, each preceded by one part that is. */
+/**
+ * Returns the runs of parts that are not stored. Each run starts with the stored part that precedes
+ * the missing ones.
+ */
 export function missingRuns(
   parts: readonly BufferedPart[],
   changes: readonly ChangesFile[],
@@ -212,7 +223,10 @@ export function missingRuns(
   return runs;
 }
 
-/** Returns the marks that end a fully stored part. A stream's first part may be incomplete. */
+/**
+ * Returns the marks that end a fully stored part. The first mark in a stream of files does not
+ * count, because the stream may have started in the middle of that part.
+ */
 function joinedMarks(changes: readonly ChangesFile[]): ReadonlySet<string> {
   const joined = new Set<string>();
   const begun = new Set<string>();
@@ -228,7 +242,10 @@ function joinedMarks(changes: readonly ChangesFile[]): ReadonlySet<string> {
   return joined;
 }
 
-/** Uploads each run as a separate stream, with a handover file so that no server waits for more. */
+/**
+ * Uploads each run as a separate stream, that is, a new sequence of numbered change files. Each
+ * stream gets a handover file, which tells other servers not to wait for more files from it.
+ */
 export function sendRuns(
   target: Target,
   runs: readonly BufferedRun[],

@@ -1,14 +1,16 @@
 /**
- * Uploads the changes since the last snapshot to the backup store.
+ * Uploads the changes since the last snapshot to the backup store. The changes come from the feed
+ * that also supplies the AOF and the replicas. They are split into segments, and each segment is
+ * stored as one change file. The files of one `ChangeSender` are called a stream.
  *
- *   feed ──▶ stream ──▶ every few seconds: a segment ──▶ queue ──▶ store
+ *   feed ──▶ buffer ──▶ every few seconds: a segment ──▶ queue ──▶ store
  *
  * (1) Segments are numbered consecutively and uploaded in order, one at a time. A failed upload is
  *     retried.
- * (2) Memory is bounded: if too much is waiting, the stream is abandoned and a new one starts with
- *     a new snapshot.
- * (3) The same happens if the clock is set back, because timestamps must be unambiguous. A small
- *     skew between successive primaries is tolerated.
+ * (2) Memory is bounded: if too much data is waiting, the stream is abandoned and a new stream
+ *     starts with a new snapshot.
+ * (3) The stream is also abandoned if the clock is set back, because timestamps must be
+ *     unambiguous. A small clock skew between successive primaries is tolerated.
  */
 
 import { backoffAfter } from '../../base/cron.ts';
@@ -24,7 +26,7 @@ import type { StreamTime } from './stream-time.ts';
 /** A segment is closed at this size, so that computing its checksum does not stall clients. */
 const segmentBytes = 4 * 1024 * 1024;
 const unsentBytesMax = 256 * 1024 * 1024;
-/** Changes are at risk while they wait, so the backoff stays short. */
+/** Changes can be lost until they are uploaded, so the backoff stays short. */
 const backoffMsMax = 30_000;
 const logPeriodUs = 300_000_000;
 
@@ -32,7 +34,7 @@ interface Segment {
   readonly name: string;
   readonly atMs: number;
   readonly bytes: Uint8Array;
-  /** The size of its changes; 0 if the segment only records that there were none. */
+  /** The size of the segment's changes; 0 if the segment only records that nothing changed. */
   readonly changedBytes: number;
 }
 
@@ -41,7 +43,7 @@ export interface ChangeSenderOptions {
   readonly time: StreamTime;
   readonly store: BackupStore;
   readonly directory: string;
-  /** Eight hexadecimal digits. */
+  /** The stream ID: 8 hexadecimal digits. */
   readonly id: string;
 }
 
@@ -70,7 +72,7 @@ export class ChangeSender {
   #isSending = false;
   #atMs: number;
   #cutUs: number;
-  /** Marks are arriving, so segments normally end at them. */
+  /** True once a mark has arrived (see `cutAt`). From then on, segments normally end at marks. */
   #isMarked = false;
   #failedUs = 0;
   #whenEmpty: (() => void) | undefined;
@@ -128,7 +130,10 @@ export class ChangeSender {
     this.#send();
   }
 
-  /** Closes the segment at a mark, as all servers do; see `ChangeBuffer`. */
+  /**
+   * Closes the segment at a mark: a point in the replication stream at which all servers split
+   * their changes. See `ChangeBuffer`.
+   */
   cutAt(mark: string): void {
     this.#isMarked = true;
     if (!this.isHeld) this.#closeSegment(mark);
@@ -194,15 +199,18 @@ export class ChangeSender {
     this.isHeld = true;
   }
 
-  /** Ends the stream after uploading everything up to now, or up to an earlier `hold`. */
+  /**
+   * Ends the stream after uploading all changes so far. If `hold` was called earlier, only the
+   * changes up to that call are uploaded.
+   */
   endComplete(): void {
     this.hold();
     this.finish(() => this.#options.server.event(() => this.end()));
   }
 
   /**
-   * Uploads everything pending. Returns false if there is nothing; otherwise calls `done` when the
-   * upload has finished or failed.
+   * Uploads all pending changes. Returns false if there are none. Otherwise returns true, and calls
+   * `done` when the upload has finished or failed.
    */
   finish(done: () => void): boolean {
     if (this.#openBytes > 0 && !this.isHeld) this.#closeSegment();

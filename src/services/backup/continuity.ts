@@ -1,8 +1,9 @@
 /**
  * Keeps the backup's change log free of gaps when the server that uploads it fails or is replaced.
  *
- *   a primary    writes marks into the stream; all servers and their AOFs split changes there
- *   each server  buffers recent changes and uploads those that the store lacks
+ * A primary writes marks into the replication stream. A mark is a random ID that names a point in
+ * the stream, and every server splits its changes there, both in memory and in its AOF. Each server
+ * buffers the recent changes and uploads those that the backup store lacks.
  *
  * (1) Missing changes are uploaded once they are overdue. They are uploaded immediately if the data
  *     set is about to be replaced, or if the server has just restarted from its AOF.
@@ -30,7 +31,7 @@ import { overdueAfterMs, type Target } from './target.ts';
 export const idleUs = 60_000_000;
 
 export class Continuity {
-  /** The last listing showed missing changes, which are being uploaded. */
+  /** True if the last listing of the store showed that changes were missing. */
   wasMissing = false;
   readonly #server: BackupHost;
   readonly #time: StreamTime;
@@ -115,8 +116,8 @@ export class Continuity {
 
   /**
    * At shutdown, a primary uploads the changes that its replicas have not uploaded yet, because the
-   * replicas may be stopping too. Returns false if there is nothing to do; otherwise calls `done`
-   * later.
+   * replicas may be stopping too. Returns false if there is nothing to do. Otherwise returns true
+   * and calls `done` later.
    */
   finish(target: Target, done: () => void): boolean {
     if (this.#server.replication.isReplica) return false;

@@ -148,8 +148,8 @@ export class DirectoryStore implements BackupStore {
   }
 
   /**
-   * Creates the directory but never the root, so that nothing is written if the backup disk is not
-   * mounted.
+   * Creates the server's directory but never the root directory, so that nothing is written if the
+   * backup disk is not mounted.
    */
   #make(directory: string): Failure | undefined {
     if (!this.#isDirectory(this.#root)) {

@@ -179,7 +179,10 @@ export class EncryptedStore implements BackupStore {
     });
   }
 
-  /** Caches only the last decryptor, because files are read sequentially. */
+  /**
+   * Returns a file's decryptor through `done`. Only the last decryptor is cached, because files are
+   * read one after another.
+   */
   #open(directory: string, name: string, done: Done<Decryptor>): void {
     const path = `${directory}/${name}`;
     const { identities, encryption } = this.#options;

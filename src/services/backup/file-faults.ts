@@ -1,4 +1,4 @@
-/** The errors for a backup file that does not have the contents that were written to it. */
+/** The errors for a backup file whose contents differ from what was written to it. */
 import { Failure } from '../../platform/failure.ts';
 
 export function damagedFile(name: string): Failure {

@@ -1,6 +1,7 @@
 /**
- * Detects missing backup files. The evidence is a gap in a stream's file numbers, or change files
- * that no restore can reach.
+ * Detects missing backup files. A server uploads its change log as a stream: a sequence of
+ * consecutively numbered change files. A missing file shows as a gap in a stream's numbers, or as
+ * change files that no restore can reach.
  *
  *   snapshot ── 1 ── 2 ──   (3 is missing)   ── 4 ── 5
  *
@@ -16,7 +17,10 @@ import type { BackupFile, ChangesFile } from './names.ts';
 export interface BrokenChain {
   /** The first file after the break. */
   readonly first: ChangesFile;
-  /** 0 if a snapshot follows the missing file, so that only the changes in that file are lost. */
+  /**
+   * The number of files after the break that cannot be replayed. It is 0 if a snapshot follows the
+   * missing file, because only the changes in the missing file are lost in that case.
+   */
   readonly unusableFiles: number;
   /** The newest restorable point before the break; undefined if there is none. */
   readonly restorableMs: number | undefined;
@@ -33,7 +37,7 @@ export function brokenChains(files: readonly BackupFile[]): BrokenChain[] {
   const latestMs = latestSpan(spans)?.snapshot.atMs ?? 0;
   const backfills = backfillStarts(files);
   const chains: OpenChain[] = [];
-  /** The previous file of each stream, with its chain if it cannot be replayed. */
+  /** The previous file of each stream. If that file cannot be replayed, `chain` is its chain. */
   const previous = new Map<string, { file: ChangesFile; chain: OpenChain | undefined }>();
   let at = -1;
   for (const file of files) {
@@ -63,7 +67,10 @@ export function brokenChains(files: readonly BackupFile[]): BrokenChain[] {
   return chains;
 }
 
-/** The spans, merged where they overlap. */
+/**
+ * Returns the restorable periods. Each span (a snapshot with the changes that follow it without a
+ * gap) gives one period, and overlapping periods are merged.
+ */
 function periodsOf(spans: readonly Span[]): readonly { fromMs: number; toMs: number }[] {
   const periods: { fromMs: number; toMs: number }[] = [];
   for (const { snapshot, untilMs } of spans) {
@@ -80,8 +87,9 @@ export function chainsAfter(files: readonly BackupFile[], atMs: number): BrokenC
 }
 
 /**
- * When each backfill starts. A backfill is a stream in which a server uploads changes on behalf of
- * another: it has a handover file and no snapshot, and all of its files end at marks.
+ * Returns the start time of each backfill, by stream ID. A backfill is a stream in which a server
+ * uploads changes that another server failed to upload. It has a handover file and no snapshot. All
+ * its change files end at marks, the points at which all servers split their changes.
  */
 function backfillStarts(files: readonly BackupFile[]): ReadonlyMap<string, number> {
   const handedOver = new Set<string>();

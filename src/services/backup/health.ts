@@ -28,7 +28,7 @@ export interface BackupActivity {
   readonly sender: ChangeSender | undefined;
   /** Why the latest snapshot failed; undefined if it succeeded. */
   readonly snapshotError: string | undefined;
-  /** How long the latest snapshot took; -1 without one. */
+  /** How long the latest successful snapshot took; -1 if there has been none. */
   readonly latestSeconds: number;
 }
 
@@ -40,25 +40,31 @@ export interface HealthReport {
   readonly health: 'ok' | 'err' | 'pending' | 'unknown';
   /** Empty unless `health` is `err`. */
   readonly error: string;
-  /** The time of the newest restorable data; undefined without any. */
+  /** The time of the newest restorable data; undefined if there is no such data. */
   readonly safeMs: number | undefined;
-  /** Without a backup, the time since backups were enabled. Undefined if `health` is `unknown`. */
+  /**
+   * The age of the newest restorable data. If there is no backup yet, this is the time since
+   * backups were enabled. Undefined if `health` is `unknown`.
+   */
   readonly ageMs: number | undefined;
   /** The maximum age expected under the current configuration. Older data is stale. */
   readonly ageLimitMs: number | undefined;
   readonly isSnapshotOk: boolean;
-  /** `waiting`: the change log is enabled, but this server has not stored its base snapshot. */
+  /**
+   * `waiting`: the change log is enabled, but this server has not stored the snapshot that the log
+   * starts from.
+   */
   readonly changesStatus: 'off' | 'waiting' | 'ok' | 'err';
   readonly unsentMs: number;
 }
 
 /** A replica may take this long to connect before that counts as a failure. */
 const connectMsMax = 10_000;
-/** How often the destination is listed for the backups of other servers. */
+/** How often the destination is listed to find the backups that other servers have made. */
 const surveyMs = 60_000;
 /**
- * An idle server uploads once a minute, the other servers list the destination once a minute, and
- * both steps may be slow.
+ * A margin that is added to the age limit when the change log is on. An idle server uploads once a
+ * minute, the other servers list the destination once a minute, and both steps may be slow.
  */
 const changesSlackMs = 180_000;
 const snapshotSlackMs = 900_000;
@@ -72,7 +78,7 @@ export class BackupHealth {
   readonly #enabledMs: number;
   /** The time up to which this server's data is current; see (2). */
   #dataMs = Number.NEGATIVE_INFINITY;
-  /** When this server last was a primary or a connected replica. */
+  /** The last time at which this server was a primary or a connected replica. */
   #linkedMs: number;
   #due: { schedule: Schedule; lastMs: number; atMs: number | undefined } | undefined;
   /** The conditions that have been logged and still hold. */
@@ -104,7 +110,7 @@ export class BackupHealth {
     return this.#isDisconnected && (wasStreaming || this.#nowMs - this.#linkedMs > connectMsMax);
   }
 
-  /** When the next scheduled snapshot is due; undefined before the first one. */
+  /** When the next scheduled snapshot is due; undefined until a first snapshot exists. */
   get #dueMs(): number | undefined {
     const { schedule } = this.#activity;
     const { lastMs } = this.#target;
@@ -178,7 +184,10 @@ export class BackupHealth {
     };
   }
 
-  /** The replica stores the backups under a name of its own, and reports on them itself. */
+  /**
+   * The report of a primary whose replica stores the backups under the replica's own name. Only the
+   * replica can report on those backups.
+   */
   #unknown(): HealthReport {
     return {
       health: 'unknown',

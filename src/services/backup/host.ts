@@ -1,4 +1,4 @@
-/** What the backup service needs from the server that it runs in. */
+/** The interfaces through which the backup service uses the server that it runs in. */
 
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Config } from '../../engine/config/config.ts';
@@ -11,7 +11,7 @@ import type { ArrivingFile } from '../../persistence/rdb-load.ts';
 import type { SnapshotJobs } from '../../persistence/snapshot-jobs.ts';
 import type { Platform } from '../../platform/platform.ts';
 
-/** Common to making and to restoring backups. */
+/** The members that are needed both to make backups and to restore them. */
 interface ServiceHost {
   readonly platform: Platform;
   readonly config: Config;
@@ -24,15 +24,18 @@ interface ServiceHost {
 
 export interface BackupHost extends ServiceHost {
   readonly snapshots: SnapshotJobs;
-  /** Whether the server is writing its own RDB file. */
+  /** `isRunning` is true while the server is writing its own RDB file. */
   readonly saving: { readonly isRunning: boolean };
   /** The current format of RDB files. */
   snapshotFormat(): RdbWriterOptions;
 
   readonly feed: ChangeFeed;
-  /** Must be called after a stream is added to the feed or removed from it. */
+  /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */
   feedChanged(): void;
-  /** The cut marks that were found in the append-only log at start-up. */
+  /**
+   * `cuts` lists the `#CUT` lines that were found in the AOF at start-up. They mark the points at
+   * which all servers split their changes for the backup.
+   */
   readonly loading: Pick<Loading, 'cuts'>;
 
   readonly replication: ReplicationRole;
@@ -53,7 +56,10 @@ interface ReplicationRole {
   readonly replicas: { readonly count: number; all(): Iterable<AttachedReplica> };
   /** `isStamped` makes the replication stream carry the time of each change. */
   readonly stream: { isStamped: boolean };
-  /** Writes notes into the replication stream. Returns false if that is not possible now. */
+  /**
+   * Sends each text to the replicas as the argument of a PING in the replication stream. Returns
+   * false on a replica and during a failover, when nothing may be added to the stream.
+   */
   annotate(texts: readonly string[]): boolean;
 }
 

@@ -1,4 +1,7 @@
-/** Searches the change log, newest span first, for the last occurrence of a command. */
+/**
+ * Searches the change log for the last occurrence of a command. The log is searched one span at a
+ * time, newest first. A span is a snapshot with the change files that follow it without a gap.
+ */
 
 import { type Done, Failure } from '../../platform/failure.ts';
 import { type RestorePlan, type Span, spansOf } from './catalog.ts';
@@ -10,7 +13,10 @@ import { readWholeFile } from './whole-file.ts';
 /** The code of the Failure for a command that is not in the change log. */
 export const notFoundCode = 'ENOCOMMAND';
 
-/** The snapshot before the command, and the change files up to the one that contains it. */
+/**
+ * A restore plan that consists of the snapshot before the command, and the change files up to the
+ * file that contains the command.
+ */
 export interface PlanBefore extends RestorePlan {
   /** The second in which the command ran. */
   readonly commandSecond: number;

@@ -34,12 +34,12 @@ export interface ChangesFile {
   readonly atMs: number;
   readonly stream: string;
   readonly number: number;
-  /** The mark that ends the file (3), or empty if there is none. */
+  /** The mark at which the file ends, or empty if it does not end at a mark; see (3). */
   readonly mark: string;
   readonly sizeBytes: number;
 }
 
-/** Lists the slots that the shard owns. `number` is the shard's config epoch at that time. */
+/** A file that lists the shard's slots. `number` is the shard's config epoch at `atMs`. */
 export interface SlotsFile {
   readonly is: 'slots';
   readonly name: string;
@@ -49,7 +49,10 @@ export interface SlotsFile {
   readonly sizeBytes: number;
 }
 
-/** Asks another server to take over. The stream's server keeps uploading until one does. */
+/**
+ * A file that asks another server to take over the change log. The server that writes `stream`
+ * keeps uploading until another server has taken over.
+ */
 export interface HandoverFile {
   readonly is: 'handover';
   readonly name: string;
@@ -65,7 +68,7 @@ export type BackupFile = SnapshotFile | ChangesFile | SlotsFile | HandoverFile;
 export const cutMark = 'starling:cut ';
 export const markDigits = 12;
 
-/** Validates a mark from the primary, because it becomes part of a file name. */
+/** Validates a mark that was received from the primary. The mark becomes part of a file name. */
 export function isMark(text: string): boolean {
   return /^[0-9a-f]{12}$/.test(text);
 }

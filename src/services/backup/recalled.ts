@@ -1,7 +1,7 @@
 /**
- * Recovers the most recent changes from the AOF after a restart, split into parts at the marks
- * (`#CUT`). This server may be the only one that has them, and they let the backup continue without
- * a gap.
+ * Recovers the most recent changes from the AOF after a restart. This server may be the only one
+ * that has these changes, and the backup needs them to continue without a gap. They are split into
+ * parts at the `#CUT` lines, called marks, where all servers split their changes.
  *
  *   … ∙ #CUT:c0ffee012345 ∙ SET a 1 ∙ #CUT:0123456789ab ∙ SET b 2 ∙ (the server died here)
  */

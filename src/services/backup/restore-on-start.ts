@@ -15,7 +15,10 @@ import { findSource, gapCode, planFor, pointText } from './source.ts';
 import { accessOf, identitiesIn } from './stores.ts';
 import { targetSecond } from './target-time.ts';
 
-/** Files keep this name until the restore is complete, so that a restart does not load them. */
+/**
+ * Restored files have this temporary name until the restore is complete, so that a restart does not
+ * load them.
+ */
 const temporaryName = 'temp-restore';
 
 /** Loads the backup that the configuration names, or else the server's own files. */
@@ -73,8 +76,8 @@ interface ArrivingRestore {
 }
 
 /**
- * Restores a snapshot without change files. It becomes this server's RDB file, and is loaded while
- * it is being downloaded.
+ * Restores a snapshot that has no change files. The snapshot becomes this server's RDB file, and is
+ * loaded while it is being downloaded.
  */
 function loadArriving(
   server: RestoreHost,

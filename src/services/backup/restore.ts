@@ -37,12 +37,12 @@ export interface RestoreSource {
   /** All files in that directory, if they are known. */
   readonly files?: readonly BackupFile[];
   readonly plan: RestorePlan;
-  /** Stops just before the last matching command. */
+  /** If set, the restore stops just before the last command that matches this filter. */
   readonly before?: CommandFilter | undefined;
 }
 
 export interface RestoredLog {
-  /** Bytes of commands after the snapshot. */
+  /** The size of the restored commands that follow the snapshot. */
   readonly changesBytes: number;
 }
 
@@ -176,13 +176,13 @@ interface CopyEvents {
   readonly end: Done<undefined>;
 }
 
-/** Reads one piece while the previous one is written. */
+/** Copies a snapshot in pieces, reading each piece while the previous piece is being written. */
 class SnapshotCopy {
   readonly #source: RestoreSource;
   readonly #file: File;
   readonly #events: CopyEvents;
   readonly #check: SnapshotCheck;
-  /** The piece that was read last, until its write starts. */
+  /** The piece that has been read and is waiting to be written. */
   #next: Uint8Array | Failure | undefined;
   #isWriting = false;
   #at = 0;
@@ -213,7 +213,8 @@ class SnapshotCopy {
     }
     const isFirst = this.#at === 0;
     this.#at += bytes.length;
-    // The listed size does not mark the end: an encrypted file is longer than its contents.
+    // A short read marks the end of the file. The listed size cannot be used, because an encrypted
+    // file is longer than its decrypted contents.
     const isLast = bytes.length < pieceBytes;
     const fault = this.#check.add(bytes, isLast);
     if (fault !== undefined) {

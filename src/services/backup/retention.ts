@@ -1,9 +1,11 @@
 /**
- * The retention policy. It keeps the latest snapshot and all those of the last hour. It also keeps
- * the last snapshot of each hour, day, week and month, for the configured number of each.
+ * The retention policy. It keeps the latest snapshot and all snapshots of the last hour. It also
+ * keeps the last snapshot of each hour, day, week and month, for a configured number of hours,
+ * days, weeks and months.
  *
  * Changes are kept for a configured number of days. To make every second of that window restorable,
- * their base snapshots are kept too: the first of each stream, and the last one before the window.
+ * the snapshots that the changes start from are kept too. These are the last snapshot before the
+ * window, and the first snapshot of each later stream (one server's sequence of change files).
  */
 import { dateOf, dayMs } from '../../base/calendar.ts';
 import type { BackupFile, SnapshotFile } from './names.ts';
@@ -47,7 +49,10 @@ export function filesToPrune(
   ];
 }
 
-/** Returns the slot files older than the one in effect at `fromMs`. */
+/**
+ * Returns the `.slots` files that are older than the one in effect at `fromMs`. Such a file lists
+ * the slots that a cluster shard owns.
+ */
 function outdatedSlots(files: readonly BackupFile[], fromMs: number): readonly BackupFile[] {
   const earlier = files.filter(({ atMs, is }) => is === 'slots' && atMs <= fromMs);
   return earlier.slice(0, -1);

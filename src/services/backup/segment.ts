@@ -4,10 +4,12 @@
  *
  *   #BACKUP:9c1f…\r\n  #FILE:2026-…aof\r\n  #TS:1782050579\r\n  *2\r\n$6\r\nSELECT\r\n…
  *
- * (1) A file holds whole units: a command, or a transaction with its EXEC.
- * (2) A file selects its own database.
+ * (1) A file holds only whole units. A unit is a single command, or a transaction from MULTI to
+ *     EXEC.
+ * (2) A file has its own SELECT, so it does not depend on the database that an earlier file
+ *     selected.
  * (3) AOF loaders skip lines that start with `#`, so files can be concatenated.
- * (4) Files of earlier releases do not contain their name.
+ * (4) Files written by earlier releases do not contain their name.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { joinBytes, latin1, latin1Bytes } from '../../base/bytes.ts';
@@ -25,7 +27,7 @@ const sumDigits = 16;
 const headBytes = mark.length + sumDigits + 2;
 const stampPattern = /^#TS:(\d{1,15})\r\n$/;
 const annotationBytesMax = 127;
-/** The largest backward step of the clock after which a stream of change files still continues. */
+/** The clock may be set back by at most this much within one sequence of change files. */
 const clockStepMsMax = 5000;
 
 /** Returns the contents of the change file `name`, with its checksum. */
@@ -50,7 +52,8 @@ export function isIntact(encoded: Uint8Array): boolean {
 function belongsTo(encoded: Uint8Array, { atMs, name }: ChangesFile): boolean {
   const line = latin1(encoded, headBytes, Math.min(encoded.length, headBytes + annotationBytesMax));
   if (line.startsWith(nameMark)) return line.startsWith(nameLine(name));
-  // An older file has no name line (4). Reject it only if its first change is newer than its name.
+  // An older file has no name line (4). Reject such a file only if its first change is later than
+  // the time in its name.
   const stamp = /^#TS:(\d{1,15})\r\n/.exec(line);
   return stamp === null || Number(stamp[1]) * 1000 <= atMs + clockStepMsMax;
 }
@@ -94,18 +97,18 @@ export interface CommandFilter {
 }
 
 export interface FoundCommand {
-  /** The offset of its unit, counted over all files. */
+  /** The offset at which the command's unit starts, in the concatenation of all files. */
   readonly at: number;
   readonly second: number;
 }
 
 const serverCommands = new Set(['flushall', 'swapdb']);
 
-/** Reads the change files of a span in order, up to the end of a second. */
+/** Reads consecutive change files in order, up to the end of the target second `toSecond`. */
 export class ChangesScan {
-  /** The total bytes, over the files read so far, of the changes up to the target second. */
+  /** The number of bytes in the files read so far, up to the end of the target second. */
   length = 0;
-  /** A later change was found, so the remaining files are not needed. */
+  /** True once a change after the target second is found. The remaining files are not needed. */
   isOver = false;
   /** The last unit that contains a matching command. */
   found: FoundCommand | undefined;

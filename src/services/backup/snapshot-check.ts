@@ -1,6 +1,6 @@
 /**
- * Verifies a snapshot as it is copied, without parsing its keys: the signature, the end marker, the
- * checksum, and that it was written under this name.
+ * Verifies a snapshot as it is copied, without parsing its keys. It checks the RDB signature, the
+ * end marker and the checksum, and that the snapshot was written under its current file name.
  */
 import { joinBytes, latin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
@@ -14,14 +14,17 @@ const checksumBytes = 8;
 const tailBytes = 1 + checksumBytes;
 /** The aux fields that are checked here are at the start of the file, within this many bytes. */
 const headBytesMax = 256;
-/** Aux fields as they are encoded: the length of the name, the name, and the value's encoding. */
+/**
+ * The start of the `ctime` aux field as it is encoded: the length of the name, the name, and the
+ * byte that gives the value's encoding.
+ */
 const creationField = '\x05ctime\xc2';
 const skewMs = 5000;
 const idField = 'backup-id';
 
 /**
- * The aux field that ties a snapshot to its name; it must be written first. The value is short and
- * not a number, so that it is stored as plain text.
+ * Returns the aux field that ties a snapshot to its file name. It must be the first aux field in
+ * the file. The value is short and not a number, so that it is stored as plain text.
  */
 export function snapshotIdField({ atMs }: Pick<SnapshotFile, 'atMs'>): [string, string] {
   return [idField, `t${atMs}`];
@@ -64,9 +67,9 @@ export class SnapshotCheck {
       const [, id] = snapshotIdField(this.#file);
       return head.startsWith(id, idAt + 1) ? undefined : misplacedFile(name);
     }
-    // Snapshots of earlier releases have no ID, so check their creation time instead. It is never
-    // later than the time in the file name, and is much earlier only if the primary's clock was
-    // ahead.
+    // Snapshots of earlier releases have no ID, so check their creation time instead. The creation
+    // time is never later than the time in the file name. It is much earlier only if a replica took
+    // the snapshot and its primary's clock was ahead.
     const at = head.indexOf(creationField) + creationField.length;
     if (at < creationField.length || at + 4 > head.length) return undefined;
     const createdSecond = new DataView(piece.buffer, piece.byteOffset).getInt32(at, true);
@@ -81,7 +84,7 @@ export class SnapshotCheck {
   #checkTail(): Failure | undefined {
     const tail = this.#tail;
     this.#crc.update(tail, 0, 1);
-    // `rdbchecksum no` writes zeros.
+    // With `rdbchecksum no`, the checksum is written as zeros.
     const isUnchecked = tail.subarray(1).every((byte) => byte === 0);
     const isWhole = tail[0] === opcodes.end && (isUnchecked || this.#crc.matches(tail, 1));
     return isWhole ? undefined : damagedFile(this.#file.name);

@@ -21,12 +21,18 @@ type Destination = StoreAccess & { readonly destination: string };
 /** The code of a Failure that the user can override by accepting an earlier recovery point. */
 export const gapCode = 'EGAP';
 
-/** An idle server uploads an empty change file once a minute. This allows for one missed upload. */
+/**
+ * The longest expected interval between change files. An idle server uploads an empty change file
+ * once a minute, and this limit allows for one missed upload.
+ */
 export const idleMsMax = 120_000;
-/** The stream id of snapshots that were taken without a change log. */
+/** Matches the stream ID in the names of snapshots that were taken without a change log. */
 const noChangeLog = /^0+$/;
 
-/** Finds the only backup in a destination, or the one whose directory `destination` names. */
+/**
+ * Finds a single backup. `destination` must either contain exactly one backup, or be the directory
+ * of a backup.
+ */
 export function findSource(platform: Platform, where: Destination, done: Done<BackupSource>): void {
   findSources(platform, where, (sources) => {
     if (sources instanceof Failure) done(sources);
@@ -42,8 +48,8 @@ export function severalBackups(destination: string, sources: readonly BackupSour
 }
 
 /**
- * Finds all backups in a destination, or the one whose directory `destination` names. A successful
- * result has at least one backup.
+ * Finds all backups in `destination`. If `destination` is itself the directory of a backup, finds
+ * only that backup. A successful result has at least one backup.
  */
 export function findSources(
   platform: Platform,
@@ -96,8 +102,8 @@ function noBackup(destination: string): Failure {
 }
 
 /**
- * Plans a restore to the end of `second`, or of the newest data. With `allowsGaps` the plan stops
- * at the last restorable point before the target instead of failing.
+ * Plans a restore to the end of `second`, or to the newest data if `second` is undefined. With
+ * `allowsGaps`, the plan stops at the last restorable point before the target instead of failing.
  */
 export function planFor(
   files: readonly BackupFile[],
@@ -122,7 +128,7 @@ export function planFor(
   return new Failure(gapCode, `${why}: it is complete up to ${before}${after}`);
 }
 
-/** Fails if the backup holds changes between `atMs` and `toSecond` that cannot be replayed. */
+/** Returns a Failure if some changes between `atMs` and `toSecond` cannot be replayed. */
 export function gapAfter(
   files: readonly BackupFile[],
   atMs: number,
@@ -136,7 +142,8 @@ export function gapAfter(
 }
 
 /**
- * Returns true if `second` is after the end of an unbroken change log but before its next upload.
+ * Returns true if `second` is after the end of an unbroken change log, but not later than the next
+ * upload of an idle server would be expected.
  */
 function isIdleTail(files: readonly BackupFile[], plan: RestorePlan, second: number): boolean {
   const endMs = recoveryPointMs(plan);
@@ -145,12 +152,12 @@ function isIdleTail(files: readonly BackupFile[], plan: RestorePlan, second: num
   return !hasLaterSnapshot && gapAfter(files, endMs) === undefined;
 }
 
-/** In UTC, in a form that `--to` accepts. */
+/** Formats a Unix second in UTC, in a form that `--to` accepts. */
 export function secondText(second: number): string {
   return isoText(second * 1000).replace('.000', '');
 }
 
-/** A recovery point, to the second. */
+/** Formats a recovery point, rounded down to the second. */
 export function pointText(atMs: number): string {
   return secondText(Math.floor(atMs / 1000));
 }

@@ -16,15 +16,16 @@ export interface BackupStore {
   /** Lists the directories of the servers that have backups here. */
   directories(done: Done<readonly string[]>): void;
   /**
-   * Lists a directory's files; a missing directory is empty. Only names that sort after `after` are
-   * needed.
+   * Lists a directory's files. A missing directory counts as empty. Names that do not sort after
+   * `after` can be left out of the result.
    */
   list(directory: string, done: Done<readonly StoredFile[]>, after?: string): void;
   /** Removes the remains of interrupted uploads. Must not run during an upload to the directory. */
   tidy(directory: string, done: Done<undefined>): void;
   put(directory: string, name: string, bytes: Uint8Array, done: Done<undefined>): void;
   /**
-   * Returns the best directory in which to write a file for `putFile`; undefined if any will do.
+   * Returns the best local directory in which to write a file before passing it to `putFile`, or
+   * undefined if any directory will do.
    */
   stagingDirectory(directory: string): string | undefined;
   /** Moves a local file into the store. The local file is removed even on failure. */

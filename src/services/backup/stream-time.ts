@@ -1,11 +1,12 @@
 /**
- * The clock that timestamps changes for backups. It is the same on all servers, however much a
- * replica lags, because the primary sends the time before the first change of each second:
+ * The clock that timestamps changes for backups. A change gets the same timestamp on all servers,
+ * however much a replica lags. For this, the primary sends its time (a time mark) in the
+ * replication stream before the first change of each second:
  *
  *   PING "starling:at 1782050405000" ∙ SET a 1 ∙ SET b 2 ∙ PING "starling:at 1782050406000" ∙ …
  *
- * (1) Every change made before the last received time has already arrived.
- * (2) If the primary sends no times, as in earlier versions, the replica uses its own clock.
+ * (1) Every change that was made before the time in the latest time mark has already arrived.
+ * (2) If the primary sends no time marks, as in earlier versions, the replica uses its own clock.
  */
 import type { StreamClock } from '../../engine/feed.ts';
 import type { BackupHost } from './host.ts';
@@ -25,7 +26,7 @@ export class StreamTime implements StreamClock {
     this.#server = server;
   }
 
-  /** True if this server is a replica whose primary sends times. */
+  /** True if this server is a replica whose primary sends time marks. */
   get hasMark(): boolean {
     return this.#markedMs !== undefined && this.#server.replication.isReplica;
   }
@@ -35,7 +36,7 @@ export class StreamTime implements StreamClock {
     return (replication.isReplica ? this.#markedMs : undefined) ?? engine.keyspace.nowMs;
   }
 
-  /** Handles a time sent by the primary. */
+  /** Handles a time mark from the primary. */
   applyMark(text: string): void {
     const { engine, replication } = this.#server;
     if (!replication.isReplica || !/^\d{12,14}$/.test(text)) return;

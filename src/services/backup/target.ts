@@ -1,13 +1,15 @@
 /**
  * This server's backup directory, and what is known of other servers' uploads to it. The servers of
- * a shard share one directory, and so may a primary and its replicas.
+ * a cluster shard share one directory. Outside a cluster, a primary and its replicas can be
+ * configured to share one. A server uploads its changes as a stream: a sequence of consecutively
+ * numbered files with the same stream ID in their names.
  *
- * (1) One server uploads changes; the others see its files and stand by. If two start at once, the
- *     one with the lower stream ID continues.
+ * (1) One server uploads changes; the others see its files and stand by. If two servers start at
+ *     once, the one with the lower stream ID continues.
  * (2) A server that should stop uploading, such as a promoted replica, asks for a successor. It
  *     continues until the successor has stored a snapshot, so that there is no gap.
- * (3) A stream ID starts with digits that identify its server, so a restarted server does not wait
- *     for itself.
+ * (3) A stream ID starts with digits that identify its server, so a restarted server does not
+ *     mistake its own earlier files for those of another server and stand by.
  */
 
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -22,14 +24,20 @@ import { type BackupFile, type ChangesFile, handoverName, slotsName, stamp } fro
 import { nameLine } from './segment.ts';
 import type { BackupStore, StoredFile } from './store.ts';
 
-/** An idle stream uploads once a minute. After two minutes of silence it counts as ended. */
+/**
+ * An idle server uploads a file once a minute. A stream with no new file for 2 minutes counts as
+ * ended.
+ */
 const silentMsMax = 120_000;
 /** A change is overdue after `lateIntervals` upload intervals plus this margin. */
 const lateMs = 5000;
 const lateIntervals = 3;
 /** The listing interval while waiting for a successor. */
 export const successorMs = 5000;
-/** The number of streams remembered. Every server restart adds one, and only recent ones matter. */
+/**
+ * The maximum number of stream IDs to remember. Every server restart adds a stream, and only recent
+ * streams matter.
+ */
 const streamsMax = 1000;
 const streamStepMs = 100;
 const serverDigits = 4;
@@ -46,20 +54,20 @@ export class Target {
   lastMs: number | undefined;
   /** The time of the newest data that is known to be restorable from here. */
   safeMs: number | undefined;
-  /** Whether other servers may use this directory. False if it has this server's default name. */
+  /** True if other servers might use this directory. False if it has this server's default name. */
   readonly isShareable: boolean;
   /** The change files of the last listing, until `Continuity` has processed them. */
   news: readonly ChangesFile[] | undefined;
   readonly #server: BackupHost;
   /** The prefix of this server's stream IDs. */
   readonly #digits: string;
-  /** The name of the snapshot being written, unique to this server. */
+  /** The temporary file name of a snapshot that is being written. It is unique to this server. */
   readonly temporaryName: string;
   #surveyedUs: number;
   #isSurveying = false;
   /**
-   * Streams with a snapshot. Unlike `#based`, this includes the results of `survey`, which must not
-   * affect which server uploads changes.
+   * The streams that have a snapshot. Unlike `#based`, this set includes the streams found by
+   * `survey`, whose results must not affect which server uploads changes.
    */
   readonly #restorable = new Set<string>();
   /** The latest file seen from another server that uploads changes. */
@@ -71,7 +79,10 @@ export class Target {
   /** The time of the latest local change. */
   #changedMs = Number.NEGATIVE_INFINITY;
   #listedMs = 0;
-  /** Streams whose servers ask for a successor, and streams that have a snapshot. */
+  /**
+   * `#leaving` has the streams whose servers ask for a successor. `#based` has the streams that
+   * have a snapshot.
+   */
   readonly #leaving = new Set<string>();
   readonly #based = new Set<string>();
   #newest = 0;
@@ -95,7 +106,7 @@ export class Target {
     this.#surveyedUs = engine.monotonicUs();
   }
 
-  /** Returns a new stream ID, unique for this server within an hour. */
+  /** Returns a new stream ID. This server does not repeat an ID within an hour. */
   newStream(): string {
     const now = Math.floor(this.#server.engine.keyspace.nowMs / streamStepMs);
     this.#newest = Math.max(this.#newest + 1, now);
@@ -123,8 +134,9 @@ export class Target {
         return;
       }
       this.learn(stored);
-      // Skip the cleanup if another server may be uploading. Its failure is ignored, because not
-      // every store can list incomplete uploads and no backup depends on it.
+      // Remove the remains of interrupted uploads, unless another server might be uploading. A
+      // failure is ignored, because not every store can list incomplete uploads and no backup
+      // depends on the cleanup.
       if (isFirst && !this.isCovered(engine.keyspace.nowMs))
         this.store.tidy(this.directory, () => done(undefined));
       else done(undefined);
@@ -159,8 +171,9 @@ export class Target {
   }
 
   /**
-   * Updates `safeMs` with the uploads of other servers, unless the destination was listed within
-   * `periodMs`. A failure needs no report: the restorable data just gets older.
+   * Lists the destination and updates `safeMs` with the uploads of other servers, unless the last
+   * listing was within `periodMs`. A failed listing needs no report, because it shows as a growing
+   * age of the restorable data.
    */
   survey(periodMs: number): void {
     const nowUs = this.#server.engine.monotonicUs();
@@ -197,13 +210,19 @@ export class Target {
     if (atMs > 0 && atMs <= limitMs && (atMs > known || known > limitMs)) this.safeMs = atMs;
   }
 
-  /** Records a local change, which the uploading server must have seen too. */
+  /**
+   * Records that the local data has changed. The server that uploads the change log should receive
+   * the same change and upload it.
+   */
   changed(nowMs: number): void {
     this.#unsentMs ??= nowMs;
     this.#changedMs = nowMs;
   }
 
-  /** Returns true if a listing is due: the other server is late, or we await a successor. */
+  /**
+   * Returns true if a listing is due, because the other server's upload is late or this server is
+   * waiting for a successor.
+   */
   isInDoubt(nowMs: number, stream: string | undefined): boolean {
     const isLeaving = stream !== undefined && this.#leaving.has(stream);
     if (isLeaving && nowMs - this.#listedMs > successorMs) return true;
@@ -211,7 +230,9 @@ export class Target {
     return nowMs > dueMs && this.#listedMs <= dueMs;
   }
 
-  /** When the other server's upload of the local changes is due. */
+  /**
+   * The time by which the other server should have uploaded the changes that this server has seen.
+   */
   get #dueMs(): number {
     const everySeconds = this.#server.config.integer('backup-changes-every');
     return (this.#unsentMs ?? Number.POSITIVE_INFINITY) + overdueAfterMs(everySeconds);

@@ -15,9 +15,12 @@ const archiveClasses: readonly string[] = ['GLACIER', 'DEEP_ARCHIVE', 'ARCHIVE']
 const lostCodes: readonly string[] = [damaged, 'ENOENT', 'EIO', 'NoSuchKey'];
 
 export class Verification {
-  /** The result of the latest attempt; `skipped` before the first, and while none is possible. */
+  /**
+   * The result of the latest verification. It is `skipped` before the first one, and while
+   * verification is off or impossible.
+   */
   status: 'ok' | 'err' | 'skipped' = 'skipped';
-  /** When the latest verified snapshot was started; 0 without one. */
+  /** When the latest verified snapshot was started; 0 if none has been verified. */
   verifiedMs = 0;
   readonly #server: BackupHost;
   #snapshots = 0;
@@ -26,7 +29,10 @@ export class Verification {
     this.#server = server;
   }
 
-  /** Called once for each stored snapshot. The server has no key to read encrypted ones. */
+  /**
+   * Returns true if the snapshot should be verified. Must be called once for each stored snapshot.
+   * Encrypted snapshots are never verified, because the server has no key to read them.
+   */
   isWanted(isEncrypted: boolean): boolean {
     const { config } = this.#server;
     const every = config.integer('backup-verify-every');

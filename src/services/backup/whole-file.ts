@@ -1,4 +1,4 @@
-/** Reads a whole stored file in pieces, because it may exceed the store's response size limit. */
+/** Reads a whole stored file in pieces, because the file may be too large for one response. */
 
 import { joinBytes } from '../../base/bytes.ts';
 import { type Done, Failure } from '../../platform/failure.ts';

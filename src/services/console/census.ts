@@ -1,8 +1,9 @@
 /**
- * Polls other nodes for their memory, load and version, and primaries for their replicas.
+ * Polls the other nodes for their memory use, load and version. Primaries also report their
+ * replicas.
  *
- * (1) At most `askedMax` nodes are polled at once, and each again after `freshMs`. Requests do not
- *     wait for the polls; they get the latest results.
+ * (1) At most `askedMax` nodes are polled at once, and a node is polled again only after `freshMs`.
+ *     The console's HTTP requests do not wait for the polls; they get the latest results.
  */
 
 import { readSlotRanges } from '../../cluster/slot-migration/slot-ranges.ts';
@@ -75,7 +76,10 @@ export class Census {
 const nothing = { fields: new Map<string, string>(), why: undefined, moves: [] };
 const unknown: Row = { ...nothing, askedMs: 0, isInProgress: false };
 
-/** Converts an entry of CLUSTER GETSLOTMIGRATIONS, if it is a running export. */
+/**
+ * Converts an entry of CLUSTER GETSLOTMIGRATIONS. Returns an empty array unless the entry is an
+ * export that is still running.
+ */
 function moveOf(reply: Json): SlotMove[] {
   const fields = fieldsOf(reply);
   const slots = readSlotRanges(String(fields.get('slot_ranges')));

@@ -1,4 +1,4 @@
-/** Where requests go: the URL of a bucket, and the proxy that the environment selects for it. */
+/** Computes the URL of a bucket, and selects a proxy for it from the environment variables. */
 
 import { asciiLower } from '../../../base/ascii.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -8,9 +8,9 @@ import { escaped } from './signature.ts';
 
 export interface Address {
   readonly scheme: string;
-  /** With the port, if the URL has one. */
+  /** The host name, with the port if the URL has one. */
   readonly host: string;
-  /** Empty, or with a leading and no trailing slash. */
+  /** Either empty, or a path that starts with a slash and does not end with one. */
   readonly path: string;
 }
 
@@ -30,7 +30,10 @@ export function amazonEndpoint(service: 's3' | 'sts', region: string): string {
   return `https://${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
 }
 
-/** Amazon's general endpoints each serve only the buckets of one region. */
+/**
+ * Matches Amazon's standard S3 endpoints. Each serves only the buckets of one region, so such an
+ * endpoint is replaced with the endpoint of the bucket's region.
+ */
 const regionalEndpoint = /^https:\/\/s3(?:\.[a-z]{2}(?:-[a-z]+)+-\d+)?\.amazonaws\.com\/*$/;
 
 /** The address to which object keys are appended. */
@@ -42,8 +45,9 @@ export function bucketAddress(
   const followsRegion = endpoint === '' || regionalEndpoint.test(endpoint);
   const address = parseAddress(followsRegion ? amazonEndpoint('s3', region) : endpoint);
   if (address instanceof Failure) return address;
-  // Other providers seldom have a host name per bucket. Amazon's wildcard certificate does not
-  // cover bucket names with dots.
+  // By default, put the bucket in the host name only for Amazon, because other providers seldom
+  // have a host name per bucket. Bucket names with dots are excluded, because Amazon's wildcard
+  // certificate does not cover them.
   const prefersVirtual = endpoint === '' && /^[a-z0-9-]+$/.test(bucket);
   const isVirtual = addressingStyle === 'virtual' || (addressingStyle !== 'path' && prefersVirtual);
   return isVirtual
@@ -65,7 +69,8 @@ export function proxyFor({ host, scheme }: Address, variable: Environment): stri
 }
 
 /**
- * An entry of `NO_PROXY` is `*`, a domain or an address with an optional port, or an IPv4 range.
+ * Returns true if an entry of `NO_PROXY` matches the host. An entry is `*`, an IPv4 range, or a
+ * domain or IP address. A domain or IP address can have a port.
  */
 function excludes(entry: string, name: string, port: string): boolean {
   if (entry === '*') return true;

@@ -1,8 +1,9 @@
 /**
  * Signs requests to a bucket and retries them.
  *
- * (1) Transient failures are retried with exponential backoff and jitter. A success status without
- *     the expected result is such a failure: S3 sends the status before it completes an upload.
+ * (1) Transient failures are retried with exponential backoff and jitter. A response with a success
+ *     status but without the expected result counts as a transient failure, because S3 sends the
+ *     status before it completes an upload.
  * (2) Three errors can be corrected: clock skew, expired credentials and a wrong region. For each
  *     of them, a request is repeated once after the correction. The `Location` of a redirect is
  *     never followed.
@@ -28,7 +29,7 @@ import { misconfigured, noBody, Transport } from './transport.ts';
 
 export interface S3Request {
   readonly method: WebRequest['method'];
-  /** Empty for the bucket itself. */
+  /** The object key, or empty for a request to the bucket itself. */
   readonly key: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
@@ -47,8 +48,8 @@ interface Call extends S3Request {
 
 const months = 'JanFebMarAprMayJunJulAugSepOctNovDec';
 /**
- * For a body larger than this, the MD5 and the SHA-256 are computed in separate events, so that
- * clients are blocked only briefly.
+ * For a body larger than this, the event loop runs between computing the MD5 and computing the
+ * SHA-256, so that clients are blocked only briefly.
  */
 const hashedAtOnceBytesMax = 1024 * 1024;
 const errorBytesMax = 65_536;

@@ -14,7 +14,7 @@ import { queryText, type S3Credentials, signedHeaders } from './signature.ts';
 import { type HttpRequest, noBody, type Transport } from './transport.ts';
 
 export interface TemporaryCredentials extends S3Credentials {
-  /** Infinite if the issuer gave no time. */
+  /** The expiry time; infinite if the issuer gave none. */
   readonly expiresMs: number;
 }
 
@@ -38,8 +38,9 @@ const rolePath = '/latest/meta-data/iam/security-credentials/';
 const tokenSeconds = '21600';
 
 /**
- * The metadata service that `roleFrom` selects. An address without a path is an instance metadata
- * service (IMDSv2); one with a path returns credentials directly, as in ECS and EKS Pod Identity.
+ * Returns the address of the metadata service that `roleFrom` selects. An address without a path is
+ * an instance metadata service (IMDSv2). An address with a path returns credentials directly, as in
+ * ECS and EKS Pod Identity.
  */
 export function metadataAddress(roleFrom: string, variable: Environment): Address | Failure {
   if (roleFrom === 'ec2') {
@@ -143,7 +144,7 @@ export function fromAssumedRole(
 interface StsCall {
   readonly role: Role;
   readonly form: Readonly<Record<string, string>>;
-  /** If present, the request is signed. */
+  /** If present, the request is signed with these credentials. */
   readonly credentials?: S3Credentials;
 }
 
@@ -210,7 +211,7 @@ function credentialsOf(field: (name: string) => string): TemporaryCredentials | 
   return { accessKey, secretKey, sessionToken, expiresMs: expiryOf(field('Expiration')) };
 }
 
-/** Parses a time in RFC 3339. */
+/** Parses a time in RFC 3339 format. */
 function expiryOf(text: string): number {
   const found = /^(.{19})(?:\.\d+)?(?:Z|([+-])(\d\d):?(\d\d))?$/.exec(text);
   const [, time = '', sign, hours = '0', minutes = '0'] = found ?? [];

@@ -7,9 +7,9 @@
  *   4. the AWS profile: a role, access keys or `credential_process`
  *   5. AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN
  *
- * (1) A metadata service is never contacted unless it is named.
+ * (1) A metadata service is contacted only if the configuration names it.
  * (2) Temporary credentials are cached until shortly before they expire, and one renewal serves all
- *     requests that wait for it. If it fails, the previous credentials are used while they last.
+ *     waiting requests. If the renewal fails, the previous credentials are used until they expire.
  */
 
 import { type Done, Failure } from '../../../platform/failure.ts';
@@ -24,7 +24,9 @@ import {
 import { environmentOf, type Profile, readProfile } from './profiles.ts';
 import type { S3Credentials } from './signature.ts';
 
-/** Allows for slow requests and clock skew. */
+/**
+ * Credentials are renewed this long before they expire, to allow for slow requests and clock skew.
+ */
 const renewAheadMs = 300_000;
 /** Limits the length of a `source_profile` chain, which may contain a cycle. */
 const chainedRolesMax = 5;
@@ -61,7 +63,7 @@ export class CredentialChain {
     for (const done of this.#waiting.splice(0)) done(result);
   }
 
-  /** S3 has rejected the cached credentials. */
+  /** Drops the cached credentials. Called when S3 has rejected them. */
   forget(): void {
     this.#cached = undefined;
   }

@@ -40,7 +40,7 @@ export function readProfile(platform: Platform, wanted?: string): Profile {
 function sectionOf(text: string, wanted: string): [string, string][] {
   const settings: [string, string][] = [];
   let isInside = false;
-  /** The last setting without a value, to which lines with a deeper indentation belong. */
+  /** The last setting that had no value. More deeply indented lines after it are nested in it. */
   let parent: { readonly name: string; readonly indent: number } | undefined;
   for (const raw of text.split('\n')) {
     const line = trimEnds(raw);

@@ -1,4 +1,4 @@
-/** Responses of S3: the few XML elements that are needed, and whether to retry. */
+/** Reads the few XML elements that are needed from S3's responses, and decides whether to retry. */
 
 import { latin1 } from '../../../base/bytes.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -28,7 +28,7 @@ export function elements(xml: string, name: string): string[] {
   return found;
 }
 
-/** Returns the decoded text of the first such element, or an empty string. */
+/** Returns the decoded text of the first element with this name, or an empty string. */
 export function element(xml: string, name: string): string {
   const [text = ''] = elements(xml, name);
   return text.replace(/&(?:#(\d+)|#x([0-9a-fA-F]+)|([a-z]+));/g, (whole, decimal, hex, word) => {
@@ -51,7 +51,10 @@ export function refusal(service: 'S3' | 'STS', status: number, xml: string): Fai
   return new Failure(code || `HTTP${status}`, line);
 }
 
-/** What to do about a response. */
+/**
+ * What to do about a response: accept it (`good`), retry (`again`) or fail (`bad`). With `clock`,
+ * `keys` and `region`, the clock skew, credentials or region are corrected before a retry.
+ */
 export type Verdict = 'good' | 'again' | 'clock' | 'keys' | 'region' | 'bad';
 
 const triesMax = 6;
@@ -82,9 +85,11 @@ export function backoffBeforeRetry(tried: number, chance: number): number | unde
   return Math.floor(wholeMs * (0.5 + chance / 2));
 }
 
-/** S3's minimum part size. Parts are kept small because hashing one blocks clients. */
+/**
+ * S3's minimum part size. Parts are kept small because clients are blocked while a part is hashed.
+ */
 const partBytesMin = 5 * 1024 * 1024;
-/** S3 allows 10,000. */
+/** S3 allows at most 10,000 parts in an upload. */
 const partsMax = 9000;
 
 /** Returns the part size for a multipart upload of this size. */

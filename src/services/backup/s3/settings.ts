@@ -1,6 +1,6 @@
 /**
- * The settings of an S3 destination. Each comes from its directive, else from an environment
- * variable, else from the AWS profile.
+ * The settings of an S3 destination. In order of precedence, a setting comes from its configuration
+ * directive, an environment variable or the AWS profile.
  */
 
 import type { Platform } from '../../../platform/platform.ts';
@@ -19,9 +19,14 @@ export interface S3Settings {
   readonly encryption: string;
   /** The metadata service to get a role's credentials from: a URL, `ec2`, `container` or empty. */
   readonly roleFrom: string;
-  /** A file of CA certificates to trust. If empty, the built-in ones are used. */
+  /**
+   * A file of CA certificates to trust. If the path is empty, the built-in certificates are used.
+   */
   readonly caBundle: string;
-  /** Access keys are read for each request, so that CONFIG SET takes effect at once. */
+  /**
+   * Reads a directive. The access keys are read through this function for each request, so that
+   * CONFIG SET takes effect at once.
+   */
   readonly directive: S3Directive;
 }
 

@@ -1,10 +1,11 @@
 /**
- * Backups in a bucket of S3 or a compatible service: `s3://BUCKET/PREFIX/SERVER/FILE`.
+ * Stores backups in a bucket of S3 or a compatible service: `s3://BUCKET/PREFIX/SERVER/FILE`.
  *
- * (1) Large files are uploaded in parts, one at a time, so memory use is that of one part. `tidy`
- *     aborts the uploads that a crash has left.
+ * (1) Large files are uploaded in parts, one at a time, so only one part is in memory. `tidy`
+ *     aborts the multipart uploads that a crash has left unfinished.
  * (2) A status code alone never counts as proof that a file is stored. The size of each snapshot is
- *     confirmed by listing it, which needs no permission to read and works for archived objects.
+ *     confirmed with a listing, which needs no permission to read objects and works for archived
+ *     objects.
  */
 
 import { latin1Bytes } from '../../../base/bytes.ts';
@@ -26,7 +27,10 @@ interface Upload {
 }
 
 const noAnswerAtEnd = 'HTTP416';
-/** The listings of some providers lag behind their uploads. */
+/**
+ * A new object is looked for this many times, because with some providers it does not appear in
+ * listings immediately.
+ */
 const confirmTriesMax = 4;
 const confirmDelayMs = 1000;
 
@@ -34,7 +38,7 @@ export class S3Store implements BackupStore {
   readonly #client: S3Client;
   readonly #platform: Platform;
   readonly #settings: S3Settings;
-  /** Empty, or with a trailing slash. */
+  /** The prefix of all object keys. It is either empty or ends with a slash. */
   readonly #prefix: string;
 
   /** `destination` is the part of the URL after `s3://`. */

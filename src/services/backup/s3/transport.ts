@@ -1,4 +1,7 @@
-/** HTTP for S3 and its credential services. Every failure names the address that it concerns. */
+/**
+ * Sends HTTP requests to S3 and the credential services. The message of a failed request includes
+ * the address that it was sent to.
+ */
 
 import { type Done, Failure } from '../../../platform/failure.ts';
 import type { Platform } from '../../../platform/platform.ts';
@@ -8,9 +11,12 @@ import { environmentOf } from './profiles.ts';
 
 export interface HttpRequest extends Pick<WebRequest, 'method' | 'headers' | 'body'> {
   readonly address: Address;
-  /** Without the question mark. */
+  /** The query string, without the question mark. */
   readonly query?: string;
-  /** Bypasses any proxy. A metadata service is only reachable from this machine. */
+  /**
+   * Bypasses any proxy. This is needed for a metadata service, which a proxy on another machine
+   * cannot reach.
+   */
   readonly isDirect?: boolean;
 }
 
@@ -45,7 +51,7 @@ export class Transport {
         done(response);
         return;
       }
-      // The URL of a proxy may contain a password.
+      // Remove the user information from the proxy's URL, because it may contain a password.
       const via = proxy === undefined ? '' : ` through proxy ${proxy.replace(/\/\/.*@/, '//')}`;
       done(new Failure(response.code, `Request to ${origin}${via} failed: ${response.message}`));
     });
