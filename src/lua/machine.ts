@@ -1,9 +1,10 @@
 /**
- * Runs scripts. The functions of a pausable script are generators, and their call stack is an array
- * here instead of JavaScript's stack. A script can therefore pause at any loop or call, at any
- * depth, and later be resumed or discarded.
+ * Runs Lua scripts. A pausable script is one whose functions are compiled to generators. The
+ * machine keeps their call stack in an array instead of on JavaScript's stack. Such a script can
+ * therefore pause at any loop or call, at any depth, and later be resumed or discarded.
  *
- * (1) One script runs at a time. None of it is on the JavaScript stack between calls of `run`.
+ * (1) One script runs at a time. Between calls of `run`, no function of the script is on the
+ *     JavaScript stack.
  * (2) A discarded script runs no more code, not even error handlers.
  */
 import { assert } from '../base/assert.ts';
@@ -13,7 +14,7 @@ import { type State, tail } from './state.ts';
 import { Switch, Thread } from './thread.ts';
 import { LuaFunction, type LuaValue, type Results, type Steps } from './value.ts';
 
-/** Loop iterations and calls between two clock checks; about 50 µs. */
+/** A script's budget: the loop iterations and calls between two clock checks (about 50 µs). */
 export const budgetMax = 10_000;
 
 /** The maximum call depth, as in Lua. */
@@ -42,7 +43,10 @@ export class Machine {
     return this.#results;
   }
 
-  /** Calls a function. Returns true if it has already finished; otherwise `run` continues it. */
+  /**
+   * Calls a function. Returns true if the function has already finished. Otherwise the caller must
+   * continue it with `run`.
+   */
   begin(called: LuaFunction, args: readonly LuaValue[]): boolean {
     this.#state.budget = budgetMax;
     this.#state.slots = 0;
@@ -59,9 +63,9 @@ export class Machine {
   }
 
   /**
-   * Runs the function that `begin` called. Returns true when it finishes, or throws its error. Each
-   * time the budget is used up it calls `shouldStop`, and if that is true it pauses and returns
-   * false.
+   * Runs the function that `begin` called. Returns true when the function finishes, and rethrows
+   * any error that the script does not catch. Calls `shouldStop` whenever the budget is used up. If
+   * `shouldStop` returns true, the script is paused and `run` returns false.
    */
   run(shouldStop: () => boolean): boolean {
     const state = this.#state;
@@ -147,8 +151,8 @@ export class Machine {
   }
 
   /**
-   * Discards the script. `error` is first thrown into the innermost function, only so that it
-   * records the current line. The script cannot catch it.
+   * Discards the script. `error` is first thrown into the innermost function, only so that the
+   * function records its current line in the error. The script cannot catch the error.
    */
   abort(error: LuaError): void {
     try {
@@ -195,7 +199,7 @@ export class Machine {
   }
 }
 
-/** The first frame of a coroutine. It is needed because the body may not be a generator. */
+/** The first frame of a coroutine. A frame must be a generator, and `body` might not be one. */
 function* coroutineEntry(body: LuaFunction, args: readonly LuaValue[]): Steps {
   const results = body.run(...args);
   return body.suspends ? ((yield results) as Results) : (results as Results);
@@ -222,6 +226,6 @@ export function runToCompletion(called: LuaFunction): LuaFunction {
 export function errorValue(thrown: unknown, heap: Heap): LuaValue {
   if (!(thrown instanceof LuaError)) throw thrown;
   const { value } = thrown.finalize();
-  // The position was concatenated with a string of any length, so count and flatten the result.
+  // The source position was prepended to a message of any length. Count and flatten the result.
   return typeof value === 'string' ? heap.flatten(value) : value;
 }

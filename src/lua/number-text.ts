@@ -20,7 +20,7 @@ export function numberText(value: number): string {
   return latin1(scratch, 0, writeNumber(value, scratch, 0));
 }
 
-/** Writes the same as `numberText`. Returns the position after it. */
+/** Writes the text that `numberText` would return into `target`. Returns the end position. */
 export function writeNumber(value: number, target: Uint8Array, start: number): number {
   if (Number.isNaN(value)) return writeLatin1('-nan', target, start);
   let at = start;
@@ -35,10 +35,10 @@ export function writeNumber(value: number, target: Uint8Array, start: number): n
 }
 
 /**
- * Writes a number with a fraction, rounding it by scaling it to a 14-digit integer. The scale
- * factor is exact and the product is off by less than 0.01, so the rounding can be wrong only if
- * the product is within that distance of a tie. In that case it returns -1, and the caller must use
- * the exact method.
+ * Writes a number that has a fractional part. To round the number, it is scaled to a 14-digit
+ * integer. The scale factor is exact and the product is off by less than 0.01, so the rounding can
+ * be wrong only if the product is within that distance of a tie. In that case the function returns
+ * -1, and the caller must use the exact method (`longText`).
  */
 function writeFixed(size: number, target: Uint8Array, at: number): number {
   let places = 0;
@@ -115,7 +115,8 @@ export function parseNumber(text: string): number | undefined {
 
 function hexNumber([, sign, whole, fraction, power]: RegExpExecArray): number | undefined {
   if (whole === '' && fraction === '') return undefined;
-  // Number() rounds a long run of hex digits once, as strtod does; the scale is exact.
+  // Number() rounds a long sequence of hex digits only once, as strtod does. Scaling by a power of
+  // two is exact.
   const digits = Number(`0x${whole}${fraction}`);
   const size = digits * 2 ** (Number(power ?? 0) - 4 * fraction.length);
   return sign === '-' ? -size : size;

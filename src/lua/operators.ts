@@ -1,10 +1,10 @@
 /**
- * The slow paths of Lua's operators: other types, metatables and string-to-number coercion.
- * Compiled code handles numbers inline and calls these for everything else.
+ * The slow paths of Lua's operators. Compiled code handles numbers inline and calls these functions
+ * for everything else: other types, metatables and string-to-number coercion.
  *
  * (1) An operator never runs the body of a metamethod that can suspend. Instead it stores the
- *     metamethod's generator in `State.steps` and returns `pending`. The caller runs that
- *     generator.
+ *     metamethod's generator in `State.steps` and returns the special value `pending`. The caller
+ *     then runs that generator to get the result.
  */
 import { LuaError } from './error.ts';
 import { flat } from './heap.ts';
@@ -45,7 +45,7 @@ export function toNumber(value: LuaValue): number | undefined {
   return typeof value === 'string' ? parseNumber(value) : undefined;
 }
 
-/** C's pow: 1 to the power of anything is 1, and so is -1 to an infinite one. */
+/** Follows C's pow: 1 to any power is 1, and -1 to an infinite power is also 1. */
 export function power(base: number, exponent: number): number {
   if (base === 1) return 1;
   if (base === -1 && (exponent === Infinity || exponent === -Infinity)) return 1;
@@ -87,7 +87,7 @@ export class Operators {
     return value instanceof LuaTable || value instanceof Userdata ? value.meta : undefined;
   }
 
-  /** Calls a metamethod: its first result, or `pending`. */
+  /** Calls a metamethod. Returns its first result, or `pending` if the metamethod can suspend. */
   invoke(called: LuaValue, ...args: LuaValue[]): LuaValue {
     const run = this.callable(called);
     const results = run.run(...args);
@@ -121,7 +121,7 @@ export class Operators {
     return this.#indexByMeta(object, key);
   }
 
-  /** As `index`, for a constant string. */
+  /** Like `index`, for a key that is a string constant with a precomputed hash. */
   field(object: LuaValue, key: string, hash: number): LuaValue {
     if (object instanceof LuaTable) {
       const value = object.getString(key, hash);
@@ -204,8 +204,9 @@ export class Operators {
   }
 
   /**
-   * Like `concat`, but does not flatten the result. It is used for the right operand of another
-   * `..`, so that a chain of concatenations is flattened only once, by the outermost one.
+   * Like `concat`, but leaves the result as a V8 rope instead of flattening it. It is used for the
+   * right operand of another `..`, so that a chain of concatenations is flattened only once, by the
+   * outermost `..`.
    */
   concatInner(a: LuaValue, b: LuaValue): LuaValue {
     if (isText(a) && isText(b)) {
@@ -230,7 +231,10 @@ export class Operators {
     throw LuaError.operand('get length of', typeName(value), 0);
   }
 
-  /** Returns true, false or `pending`. The caller must convert a pending result to a boolean. */
+  /**
+   * Returns true, false or `pending`. After `pending`, the caller must convert the metamethod's
+   * result to a boolean.
+   */
   equal(a: LuaValue, b: LuaValue): LuaValue {
     if (a === b) return true;
     const areTables = a instanceof LuaTable && b instanceof LuaTable;
@@ -246,8 +250,8 @@ export class Operators {
   }
 
   /**
-   * Like `less`, for `<=`. Without `__le` it computes `not (b < a)`. If that comparison is pending,
-   * its result is negated when it arrives.
+   * Like `less`, for `<=`. Without a `__le` metamethod, it computes `not (b < a)`. If `b < a`
+   * returns `pending`, the generator is wrapped so that its result is negated.
    */
   lessEqual(a: LuaValue, b: LuaValue): LuaValue {
     if (typeof a === 'number' && typeof b === 'number') return a <= b;

@@ -16,13 +16,13 @@ import type {
   Variable,
 } from './syntax.ts';
 
-/** The limit on an assignment's targets plus the current nesting depth. */
+/** The number of targets in an assignment plus the current nesting depth is limited to this. */
 const targetsMax = 200;
 
-/** The peak memory per token for generating and compiling the code. */
+/** The peak memory, per source token, needed to generate and compile a chunk's JavaScript. */
 const codeBytesPerToken = 400;
 
-/** `source`: the name of the chunk, as errors show it. */
+/** Parses `text`. `source` is the name of the chunk, as shown in error messages. */
 export function parse(text: string, source: string, heap: Heap): Chunk {
   const lexer = new Lexer(text, source, heap);
   const chunk = new Parser(lexer).chunk();

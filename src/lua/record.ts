@@ -1,12 +1,12 @@
 /**
- * Builds the tables of decoded JSON objects and MessagePack maps. Scripts can observe the order of
- * a table's keys, so the table must grow as it does in PUC Lua, with a rehash at each power of two.
- * Most documents have the same keys as an earlier document, so the resulting layout (the position
- * of each key in the hash part) is cached.
+ * Builds the Lua tables for decoded JSON objects and MessagePack maps. Scripts can observe the
+ * order of a table's keys, so the table must grow as it does in PUC Lua, with a rehash at each
+ * power of two. Most documents have the same keys as an earlier document. To avoid repeating the
+ * rehashes, the resulting layout (the position of each key in the hash part) is cached.
  *
  * (1) A layout depends only on the keys, their order, and which values are nil.
- * (2) A script cannot tell whether the cache was used: the same number of bytes is charged to its
- *     memory allowance either way.
+ * (2) A script cannot tell whether the cache was used: the same number of bytes counts towards its
+ *     memory limit either way.
  */
 import { type Heap, objectBytes } from './heap.ts';
 import { type Layout, LuaTable } from './table.ts';
@@ -19,9 +19,9 @@ const cacheSize = 64;
 const missesPerEntry = 17;
 
 interface CachedLayout extends Layout {
-  /** The keys, each followed by whether its value is nil. */
+  /** The keys, each followed by a boolean that is true if the key's value is nil. */
   readonly fields: readonly (string | boolean)[];
-  /** The memory that was counted while the hash part grew. */
+  /** The bytes that were charged to the script while the hash part grew to this layout. */
   readonly bytes: number;
 }
 

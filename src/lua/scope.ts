@@ -12,7 +12,7 @@ class FunctionScope {
   /** The variables in scope. A later one shadows an earlier one with the same name. */
   readonly visible: Variable[] = [];
   readonly upvalues: Set<Variable> = new Set();
-  /** Registers used by the control variables of loops. */
+  /** The number of registers that PUC Lua uses for the control variables of enclosing loops. */
   hidden = 0;
   loops = 0;
 
@@ -28,7 +28,7 @@ export interface ResolvedVariable {
 }
 
 export class Scopes {
-  /** The global variables that the chunk names. */
+  /** The names of the global variables that the chunk refers to. */
   readonly globalNames = new Set<string>();
   readonly #lexer: Lexer;
   #current: FunctionScope | undefined;
@@ -84,7 +84,7 @@ export class Scopes {
     return result;
   }
 
-  /** As `block`, for a loop that needs `hidden` variables of its own. */
+  /** Like `block`, for a loop. `hidden` is the number of the loop's internal control variables. */
   loop<T>(hidden: number, read: () => T): T {
     const scope = this.#scope;
     scope.loops++;
@@ -112,7 +112,10 @@ export class Scopes {
     return undefined;
   }
 
-  /** Adds the variable as an upvalue to every function between its use and its declaration. */
+  /**
+   * Adds the variable as an upvalue to every function between the variable's use and its
+   * declaration.
+   */
   #capture(variable: Variable, owner: FunctionScope): void {
     variable.isCaptured = true;
     for (let scope = this.#scope; scope !== owner; scope = scope.outer as FunctionScope) {

@@ -1,9 +1,10 @@
 /**
- * Terminates a script. It cannot be caught by the script, not even with `pcall`.
+ * Thrown to terminate a script. The script cannot catch it, not even with `pcall`. The reasons are:
  *
- * - `time`, `depth`, `coroutine`: a script in plain mode (`writer.ts`) ran too long, used too much
- *   of the JavaScript stack, or created a coroutine. It must be restarted in pausable mode.
- * - `memory`: the script exceeded its memory allowance.
+ * - `time`, `depth`, `coroutine`: a script ran too long, used too much of the JavaScript stack, or
+ *   created a coroutine. These apply only in plain mode, in which a script is compiled to ordinary
+ *   functions and cannot pause (`writer.ts`). The script must be restarted in pausable mode.
+ * - `memory`: the script exceeded its memory limit.
  */
 export class Stop {
   readonly reason: 'time' | 'depth' | 'coroutine' | 'memory';

@@ -6,7 +6,7 @@ import type { LuaValue } from './value.ts';
 
 export interface Chunk {
   readonly body: FunctionBody;
-  /** The global variables that it names. */
+  /** The names of the global variables that the chunk refers to. */
   readonly globalNames: ReadonlySet<string>;
 }
 
@@ -16,11 +16,14 @@ export interface Variable {
   readonly id: number;
   readonly name: string;
   readonly owner: FunctionBody;
-  /** True if it is assigned after its declaration. */
+  /** True if the variable is assigned after its declaration. */
   isAssigned: boolean;
-  /** True if an inner function uses it. */
+  /** True if an inner function uses the variable. */
   isCaptured: boolean;
-  /** True for the variable of a numeric loop that is never assigned, and so is always a number. */
+  /**
+   * True for the variable of a numeric `for` loop if the body never assigns to it. Such a variable
+   * is always a number.
+   */
   isCounter: boolean;
 }
 
@@ -32,7 +35,7 @@ export interface FunctionBody {
   usesVarargs: boolean;
   block: Block;
   readonly line: number;
-  /** The line of its last token, which is also that of the implicit return. */
+  /** The line of the function's last token, which is also the line of the implicit return. */
   endLine: number;
 }
 
@@ -72,7 +75,7 @@ export interface CallExpression {
   readonly method: string | undefined;
   readonly args: readonly Expression[];
   readonly line: number;
-  /** The line of its last token. */
+  /** The line of the call's last token. */
   readonly endLine: number;
 }
 
@@ -127,7 +130,7 @@ export type Statement =
       readonly values: readonly Expression[];
       readonly line: number;
     }
-  /** The variable is in scope inside the function. */
+  /** `local function`. The variable is already in scope inside the function's body. */
   | { readonly is: 'declare-function'; readonly variable: Variable; readonly body: FunctionBody }
   | {
       readonly is: 'assign';
@@ -142,7 +145,7 @@ export type Statement =
       readonly condition: Expression;
       readonly block: Block;
       readonly line: number;
-      /** Where the body ends and jumps back. */
+      /** The line where the body ends and jumps back to the condition. */
       readonly endLine: number;
     }
   | {
@@ -164,7 +167,7 @@ export type Statement =
 export interface Arm {
   readonly condition: Expression;
   readonly block: Block;
-  /** Where the block ends and jumps over the other arms. */
+  /** The line where the block ends and jumps over the remaining branches of the `if`. */
   readonly endLine: number;
 }
 

@@ -1,25 +1,26 @@
 /**
  * A Lua table has an array part for the keys 1 to n, and a hash part for all others.
  *
- * Scripts can observe its internals: `next` exposes the order, `#` of a table with holes depends on
- * the size of the array part, and `cjson.encode` writes objects in the order of `next`. Sizes, hash
- * values and positions therefore match PUC Lua 5.1, with Redis's string hash.
+ * Scripts can observe a table's internals: `next` exposes the order of the keys, `#` of a table
+ * with holes depends on the size of the array part, and `cjson.encode` writes objects in the order
+ * of `next`. Sizes, hash values and positions therefore match PUC Lua 5.1, with Redis's string
+ * hash.
  *
  * The hash part is a chained scatter table. `nodes` holds four elements per node: the key, the
  * value, the index of the next node in the chain, and the key's hash. A key's *main position* is
- * the node that its hash selects. The array part is allocated only as far as it was filled; `size`
- * is its logical length.
+ * the node that its hash selects. `size` is the logical length of the array part, but memory is
+ * allocated only up to the last element that was filled.
  *
  * (1) A key that belongs in the array part is never in the hash part.
  * (2) If a new key's main position is occupied by a key with a different main position, that other
  *     key is moved to a free node. Chains of different main positions therefore never merge.
- * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` needs
- *     it.
+ * (3) A key whose value becomes nil stays in its node until the next rehash, because `next` must
+ *     still be able to continue from that key.
  * (4) Every hash part is created by `new Array` or copied by `slice`, so all have the same V8
  *     elements kind. With a mix of packed and holey arrays, V8 14 deoptimizes lookups again and
  *     again.
- * (5) Sizes are stored as 32-bit integers, because one double would change V8's layout of all
- *     tables.
+ * (5) Sizes are stored as 32-bit integers. Storing a double in one table's field would make V8
+ *     change the object layout of all tables.
  */
 import { LuaError } from './error.ts';
 import { type Heap, objectBytes } from './heap.ts';
@@ -32,12 +33,13 @@ const none = -1;
 /** Templates of empty hash parts, with 2^i nodes at index i. */
 const emptyNodes = Array.from({ length: 7 }, (_, i) => clearNodes(new Array<LuaValue>(width << i)));
 
-/** The hash part of a table that has none. Never written. */
+/** A shared placeholder for tables that have no hash part. It is never modified. */
 const noNodes = emptyNodes[0];
 
 /**
- * Outgrown hash parts in this range of lengths are kept for reuse, 8 MiB at most. V8 allocates
- * fresh memory for each array of this size, and the first write to such memory is slow.
+ * When a table outgrows a hash part whose length is in this range, the old array is kept for reuse.
+ * The pool holds 8 MiB at most. V8 allocates fresh memory for each array of this size, and the
+ * first write to such memory is slow.
  */
 const pooledLengths = [2 ** 14, 2 ** 19] as const;
 
@@ -45,7 +47,7 @@ const pooledLengths = [2 ** 14, 2 ** 19] as const;
 const blank: readonly undefined[] = Array.from({ length: 4096 }, () => undefined);
 
 const arraySizeMax = 2 ** 26;
-/** More nodes do not fit one JavaScript array. */
+/** A hash part with more nodes would not fit in one JavaScript array. */
 const nodesMax = 2 ** 24;
 /** While a long array part is being filled, memory is counted once per this many slots. */
 const growthSlots = 2 ** 16;
@@ -73,7 +75,7 @@ function hashOfNumber(value: number): number {
 export interface Layout {
   readonly nodes: readonly LuaValue[];
   readonly free: number;
-  /** The node of each key, or -1 if it has none. */
+  /** The offset in `nodes` of each key's node, or -1 if the key has no node. */
   readonly nodeOffsets: readonly number[];
 }
 
@@ -86,7 +88,7 @@ export class LuaTable implements LuaObject {
   #hasHoles = false;
   #nodes: LuaValue[] = noNodes;
   #mask = 0;
-  /** All nodes from this index on are in use. It only decreases until the next rehash. */
+  /** All nodes from this index on are in use. Between rehashes, the index only decreases. */
   #free = 0;
   readonly #heap: Heap;
   meta: LuaTable | undefined = undefined;
@@ -99,7 +101,7 @@ export class LuaTable implements LuaObject {
     if (hashSize > 0) this.#newNodes(hashSize);
   }
 
-  /** Creates a list. The table takes over the array. */
+  /** Creates a list. The table takes ownership of `values` instead of copying it. */
   static ofList(heap: Heap, values: LuaValue[]): LuaTable {
     const table = new LuaTable(heap, values.length, 0);
     table.#adopt(values);
@@ -123,7 +125,7 @@ export class LuaTable implements LuaObject {
     return table;
   }
 
-  /** Returns the layout of a table that has no array part and no other keys than these. */
+  /** Returns this table's layout. The table must have no array part, and no keys besides `keys`. */
   layoutOf(keys: readonly LuaValue[]): Layout {
     const nodes = this.#nodes.slice();
     for (let at = 0; at < nodes.length; at += width) nodes[at + 1] = undefined;
@@ -229,8 +231,8 @@ export class LuaTable implements LuaObject {
   }
 
   /**
-   * Returns the position after `key`, from which `seek` continues: 0 for nil, or -1 if the key is
-   * not in the table.
+   * Returns the iteration position after `key`, from which `seek` continues. Returns 0 if the key
+   * is nil, and -1 if the key is not in the table.
    */
   positionAfter(key: LuaValue): number {
     if (key === undefined) return 0;
@@ -264,7 +266,7 @@ export class LuaTable implements LuaObject {
 
   /**
    * Assigns the values to the keys 1, 2 and so on, like the list part of a constructor. The table
-   * may take over the array.
+   * can take ownership of `values`, so the caller must not reuse the array.
    */
   fill(values: LuaValue[]): void {
     const count = values.length;
@@ -303,7 +305,8 @@ export class LuaTable implements LuaObject {
 
   #extend(index: number, value: LuaValue): void {
     const array = this.#array;
-    // V8 copies the array to grow it. Count that copy; the logical size was charged long before.
+    // V8 copies the array to grow it. Count the memory for that copy here, because only the logical
+    // size was counted when the array part was resized.
     if (index >= growthSlots && (index % growthSlots === 0 || index - array.length >= blank.length))
       this.#heap.reserve(index * objectBytes.slot);
     if (index > array.length) {
@@ -411,7 +414,7 @@ export class LuaTable implements LuaObject {
 
   /** Computes new sizes for both parts, with room for the key `extra`. */
   #rehash(extra: LuaValue): void {
-    // A loop is faster than the call of `fill`.
+    // A loop is faster than calling `slices.fill`.
     for (let i = 0; i < slices.length; i++) slices[i] = 0;
     let integers = this.#countArray();
     let all = integers + 1;
@@ -517,8 +520,8 @@ function padArray(array: LuaValue[], length: number): LuaValue[] {
 
 /**
  * Allocates a hash part that is larger than the `emptyNodes` templates. At this size, copying a
- * template would cost twice as much as filling the array. An outgrown hash part is reused if
- * possible, because writing to new memory takes several times as long.
+ * template would cost twice as much as filling the array. A discarded hash part from `nodePool` is
+ * reused if possible, because writing to new memory takes several times as long.
  */
 function allocateLargeNodes(count: number, { nodePool }: Heap): LuaValue[] {
   const length = count * width;
@@ -551,7 +554,7 @@ function hashOf(key: LuaValue, heap: Heap): number {
   return heap.addressOf(key as LuaObject);
 }
 
-/** Counts a key that could live in an array part. */
+/** If the key could be stored in an array part, counts it in `slices` and returns 1. */
 function countInteger(key: LuaValue): number {
   if (typeof key !== 'number' || key < 1 || key > arraySizeMax || (key | 0) !== key) return 0;
   slices[key === 1 ? 0 : 32 - Math.clz32(key - 1)]++;

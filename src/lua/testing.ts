@@ -1,4 +1,4 @@
-/** Test helpers that run a program like the `lua` interpreter and return its output. */
+/** Test helpers that run a program as the `lua` interpreter would, and return its output. */
 import { LuaError } from './error.ts';
 import { plain } from './library/arguments.ts';
 import { describe } from './library/base.ts';
@@ -25,11 +25,14 @@ export function newLua(options: Partial<LuaOptions>): Lua {
 
 export interface Printed {
   readonly output: string;
-  /** Why a plain script did not run to its end. */
+  /** The reason why the script was terminated early (`stop.ts`), or undefined if it was not. */
   readonly stopped: Stop['reason'] | undefined;
 }
 
-/** `name` is the file name for messages. An uncaught error is printed too. */
+/**
+ * Runs a program and returns its output, including any uncaught error. `name` is the file name for
+ * error messages.
+ */
 export function print(text: string, name: string, options: Partial<LuaOptions>): Printed {
   const lua = newLua(options);
   const lines: string[] = [];

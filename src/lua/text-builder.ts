@@ -49,7 +49,7 @@ export class TextBuilder {
     }
   }
 
-  /** The flat result. */
+  /** Returns the result as a flat string, not a rope. */
   finish(): string {
     if (this.#chunks === undefined) return this.#heap.flatten(this.#tail);
     this.#endChunk();

@@ -1,11 +1,12 @@
 /**
- * Generates the tracing code of a function (`trace.ts`): line events, and the variables in scope.
- * For a chunk that is not traced it generates nothing.
+ * Generates the code with which a function reports to the debugger (`trace.ts`). The code reports
+ * the variables in scope, and *line events*: the points at which PUC Lua would call its line hook.
+ * Nothing is generated for a chunk that is not traced.
  *
  * (1) Line events match PUC Lua, which skips two kinds of instruction and has no events for them.
- *     One loads nil into a register that is already nil. The other is a jump that is reached
- *     directly from another jump. To detect that case, the generated variable `J` records at run
- *     time whether control arrived by a jump.
+ *     The first kind loads nil into a register that is already nil. The second kind is a jump that
+ *     is reached directly from another jump. To detect the second kind, the generated variable `J`
+ *     records at run time whether control arrived by a jump.
  */
 import type { FunctionBody, Variable } from './syntax.ts';
 import type { ChunkWriter } from './writer.ts';
@@ -19,7 +20,7 @@ export class TraceWriter {
   readonly isOn: boolean;
   readonly #chunk: ChunkWriter;
   readonly #visible: VisibleVariable[] = [];
-  /** The kind of the last instruction. */
+  /** The kind of the last instruction that PUC Lua would have emitted. */
   #lastInstruction: 'none' | 'nil' | 'other' = 'none';
 
   constructor(chunk: ChunkWriter) {
@@ -68,14 +69,20 @@ export class TraceWriter {
     this.#lastInstruction = 'other';
   }
 
-  /** Generates the line event for variables that are declared as nil, unless Lua omits it. */
+  /**
+   * Generates the line event for a declaration that sets variables to nil, unless PUC Lua omits the
+   * instruction (1).
+   */
   nil(line: number): string {
     const isOmitted = this.#lastInstruction !== 'other';
     if (this.#lastInstruction === 'other') this.#lastInstruction = 'nil';
     return isOmitted ? '' : this.#chunk.mark(line, ';');
   }
 
-  /** Generates the line event for the jump at the end of a block, unless it is skipped (1). */
+  /**
+   * Generates the line event for the jump at the end of a block. The event is skipped if that jump
+   * is reached from another jump (1).
+   */
   jump(line: number): string {
     return this.isOn ? `${this.scope()}if(J)J=0;else ${this.mark(line)}` : '';
   }
@@ -90,7 +97,7 @@ export class TraceWriter {
     return this.scope() + this.setJumpFlag(false) + this.mark(line);
   }
 
-  /** Records whether the following code is reached by a jump. */
+  /** Generates code that records in `J` whether the following code is reached by a jump. */
   setJumpFlag(byJump: boolean): string {
     return this.isOn ? `J=${byJump ? 1 : 0};` : '';
   }

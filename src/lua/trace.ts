@@ -21,15 +21,15 @@ const noNames: readonly string[] = [];
 export class Frame {
   /** The current line, or 0 to force a line event at the next instruction. */
   line = 0;
-  /** The index of the current site in the chunk. */
+  /** The index in `chunk.sites` of the current site (a source position that errors can report). */
   site = 0;
   names: readonly string[] = noNames;
-  /** The values of `names`. */
+  /** Returns the current values of the variables in `names`. */
   values: () => readonly LuaValue[] = () => [];
   readonly chunk: ChunkTrace;
-  /** Its depth on the machine's stack, which also includes library functions. */
+  /** The call's depth on the machine's stack. That stack also includes library functions. */
   readonly depth: number;
-  /** True if it replaced its caller by a tail call. */
+  /** True if this call is a tail call, and so replaced its caller. */
   readonly isTail: boolean;
   readonly #stack: Frame[];
 
@@ -60,7 +60,7 @@ export class Tracer {
   readonly machine: Machine;
   readonly #listener: LineListener;
   readonly #stacks = new WeakMap<Thread, Frame[]>();
-  /** True if the next function to be entered is a tail call. */
+  /** True if the next function will be entered by a tail call. */
   isTail = false;
 
   constructor(machine: Machine, listener: LineListener) {
@@ -68,7 +68,7 @@ export class Tracer {
     this.#listener = listener;
   }
 
-  /** The functions of the running thread, the innermost last. */
+  /** The active calls of the running thread, with the innermost call last. */
   get frames(): Frame[] {
     const { thread } = this.machine;
     const known = this.#stacks.get(thread);

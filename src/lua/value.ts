@@ -32,12 +32,12 @@ export type Run = (this: LuaFunction, ...args: LuaValue[]) => Results | Steps;
 export class LuaFunction implements LuaObject {
   address = 0;
   /**
-   * Called with the function as `this`. Returns the results or, if `suspends` is set, the steps
-   * that compute them.
+   * Called with this `LuaFunction` as `this`. Returns the results. If `suspends` is set, it instead
+   * returns a generator that computes the results.
    */
   readonly run: Run;
   readonly suspends: boolean;
-  /** The table of its global variables. */
+  /** The function's environment: the table that holds its global variables. */
   env: LuaTable | undefined;
   /** True for a function written in TypeScript. It has no environment or line numbers. */
   readonly isNative: boolean;

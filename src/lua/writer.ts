@@ -1,26 +1,28 @@
 /**
- * Shared state for generating a chunk's JavaScript: constants, temporary variables and *sites*,
- * which are the source positions that errors report.
+ * Shared state for generating a chunk's JavaScript: constants, temporary variables and *sites*. A
+ * site is a source position that an error can report.
  *
  * (1) No name, string or number from the script ever appears in the generated code. Constants come
  *     from an array, locals are numbered, and everything else is a fixed template. This is what
  *     makes the code safe to run.
  *
- * In the code, `l5` is the chunk's fifth local variable, `k7` is constant 7 and `h7` its hash, and
- * `t2` is a temporary. `T` carries a value from one step of an expression to the next, `S` is the
- * number of the current site, and `V` holds the varargs. Other upper-case letters and words are the
- * names in `Linkage`. In a traced script, `D` is its `ChunkTrace` and `G` the `Frame` of the
- * running function. `c3` is a function that all runs of a script share, and `g0` is a global that
- * the host sets before each run (`bindings.ts`).
+ * In the generated code, `l5` is the chunk's fifth local variable, `k7` is constant 7, `h7` is the
+ * hash of that constant, and `t2` is a temporary. `T` holds an intermediate value of an expression,
+ * `S` is the number of the current site, and `V` holds the varargs. Other upper-case letters and
+ * words refer to the run-time support in `Linkage`. In a script that is traced for the debugger,
+ * `D` is the `ChunkTrace` and `G` is the `Frame` of the running function. `c3` is a function that
+ * all runs of a script share, and `g0` is a global that the host sets before each run
+ * (`bindings.ts`).
  *
  * A script's *budget* is the number of loop iterations and calls left until the next clock check. A
  * chunk is generated in one of two modes:
  *
- * - plain: functions are ordinary JavaScript functions, which is 3 to 10 times as fast. Such a
- *   script cannot pause. When its budget is used up, `tick` may abort it.
+ * - plain: functions are ordinary JavaScript functions, which run 3 to 10 times as fast as in
+ *   pausable mode. Such a script cannot pause. When its budget is used up, it calls `tick`, which
+ *   aborts the script if it has run too long.
  * - pausable: a function that calls anything is a generator, which `Machine` drives. To make a
- *   call, it yields the callee's generator (its *steps*) and receives the results. It yields
- *   undefined when the budget is used up.
+ *   call, the function yields the callee's generator (type `Steps`) and receives the results. It
+ *   yields undefined when the budget is used up.
  */
 import type { Bindings } from './bindings.ts';
 import type { Name, Site } from './error.ts';
@@ -33,11 +35,11 @@ export class ChunkWriter {
   readonly sites: Site[] = [];
   /** True if the script can pause and resume. */
   readonly canPause: boolean;
-  /** True if the script reports line events (`trace.ts`). Requires `canPause`. */
+  /** True if the script reports each line to the debugger (`trace.ts`). Requires `canPause`. */
   readonly traces: boolean;
   /** The names of the variables in each recorded scope. */
   readonly scopes: (readonly string[])[] = [];
-  /** Set only for the plain form of a script. */
+  /** Compile-time knowledge about the script's names (`bindings.ts`). Set only in plain mode. */
   readonly bindings: Bindings | undefined;
   readonly #constantIds = new Map<LuaValue, number>();
   readonly #siteIds = new Map<string, number>();
@@ -48,12 +50,15 @@ export class ChunkWriter {
     this.traces = traces;
   }
 
-  /** Generates a line event, at which the script may pause. Returns '' if it is not traced. */
+  /**
+   * Generates code that reports a line to the debugger, which can pause the script there. Returns
+   * '' if the script is not traced.
+   */
   mark(line: number, separator: ',' | ';'): string {
     return this.traces ? `G.line===${line}||G.begins(${line})&&(yield)${separator}` : '';
   }
 
-  /** The name of a constant in the code. */
+  /** Returns the expression that stands for a constant in the generated code. */
   constant(value: LuaValue): string {
     if (value === undefined) return 'void 0';
     if (typeof value === 'boolean') return value ? 'true' : 'false';
@@ -83,7 +88,7 @@ export class ChunkWriter {
     return this.#site({ line, first: called, second: undefined, isCall: true });
   }
 
-  /** Generates a pause. It records a site first, in case the script is aborted there. */
+  /** Generates a pause. The code records a site first, in case the script is aborted there. */
   pause(line: number): string {
     if (this.traces) return 'yield;';
     const site = { line: Math.max(line, 1), first: undefined, second: undefined, isCall: false };
@@ -147,7 +152,7 @@ export class Temporaries {
     return code;
   }
 
-  /** The maximum number in use at once. */
+  /** The largest number of temporaries that were in use at once. */
   get peak(): number {
     return this.#peak;
   }

@@ -1,21 +1,23 @@
 /**
- * The allocator divides the arena's pages into blocks.
+ * Allocates blocks from the arena's large buffers (chunks), which are divided into 4 KiB pages.
  *
- *   up to 32 KiB     a size-class block in a slab (a run of pages for blocks of one class)
- *   up to 32 MiB     a dedicated run of pages
- *   above            a dedicated chunk, returned to the system when freed
+ *   up to 32 KiB     a block in a slab (adjacent pages that hold blocks of one size class)
+ *   up to 32 MiB     a dedicated run (a range of adjacent pages)
+ *   above            a dedicated chunk without pages, returned to the system when freed
  *
  * A slab's free list is linked through the first word of each free block. Blocks that were never
- * used are not on the list; they lie above `fresh`, so a new slab touches no memory. Slabs with a
- * free block are linked by class, and a slab releases its pages when its last block is freed. Empty
- * chunks are kept, because new memory costs a page fault per page; `trim` releases them.
+ * used are not on the list (see `#slabFresh`), so a new slab touches no memory. Each size class has
+ * a list of its slabs that have a free block. A slab releases its pages when its last block is
+ * freed. Empty chunks are kept until `trim`, because new memory costs a page fault per page.
  *
- * A paged chunk is regular, fine (arena.ts) or a kernel chunk (kernel-memory.ts). Kernel chunks
- * hold only the blocks of `allocForKernels`.
+ * There are three kinds of paged chunks. *Regular* chunks align blocks to 16 bytes, and *fine*
+ * chunks align them to 8 (arena.ts). *Kernel* chunks can be read by WebAssembly code
+ * (kernel-memory.ts), and hold only the blocks allocated by `allocForKernels`.
  *
- * Single pages cannot be returned to the system. Instead, a chunk with many free pages is renewed:
- * its allocated pages are copied to new memory (renewals.ts). To free the pages of sparse slabs,
- * defragmentation evacuates their chunk: the owners of its blocks move them to other chunks.
+ * Single pages cannot be returned to the system. Instead, a chunk with many free pages is
+ * *renewed*: its allocated pages are copied to new memory (renewals.ts). To free the pages of
+ * mostly empty slabs, defragmentation *evacuates* their chunk: the data structures that own blocks
+ * in those slabs move the blocks to other chunks.
  *
  * The page table at the start of each paged chunk has one word per page:
  *   0                   free or reserved
@@ -81,15 +83,15 @@ const pagesLarge = 1 << 22;
 
 const slabPagesOf = Uint8Array.from(classBytes, slabPagesFor);
 const slabBlocksOf = classBytes.map((bytes, c) => Math.floor((slabPagesOf[c] * pageBytes) / bytes));
-/** The difference between the references of adjacent blocks, by class. */
+/** For each size class, the difference between the references of two adjacent blocks. */
 const classUnits = classBytes.map((bytes, c) => (isFineClass(c) ? bytes >>> 3 : bytes >>> 4));
-/** Chunks that the page-to-slab map covers initially. The last of them is a fine chunk. */
+/** The number of chunks that `#slabOf` covers initially. The last of them is a fine chunk. */
 const chunksFirst = 4;
 
 /** References have 10 bits for the chunk. */
 const chunkNumbers = 1024;
 
-/** How a chunk's slabs are used. */
+/** The memory usage of the slabs in one chunk. */
 export interface SlabUse {
   readonly usedBytes: number;
   /** Bytes in freed blocks, which stay resident while their slab has other blocks. */
@@ -106,9 +108,9 @@ export class Allocator {
   #slabOf = new Int32Array(0);
   #slabFirst = new Int32Array(slabsFirst);
   #slabClass = new Int32Array(slabsFirst);
-  /** The first free block, as a reference; 0 for none. */
+  /** Each slab's first free block, as a reference, or 0 if its free list is empty. */
   #slabFree = new Int32Array(slabsFirst);
-  /** Blocks from this index on have never been allocated. */
+  /** For each slab, the index of the first block that has never been allocated. */
   #slabFresh = new Int32Array(slabsFirst);
   #slabUsed = new Int32Array(slabsFirst);
   #slabNext = new Int32Array(slabsFirst);
@@ -122,7 +124,7 @@ export class Allocator {
   readonly #open = new Int32Array(3 * classCount).fill(none);
   readonly #isEvacuating = new Uint8Array(chunkNumbers);
   readonly #kinds = new Uint8Array(chunkNumbers);
-  /** For each kind, the chunk that supplied pages last. */
+  /** For each kind of chunk, the chunk from which pages were most recently allocated. */
   readonly #lastChunks = new Int32Array(3);
   /** True if the fine chunks ran out of room and no page has been freed in them since. */
   #isFineFull = false;
@@ -249,8 +251,8 @@ export class Allocator {
   }
 
   /**
-   * Adopts `memory` as a dedicated chunk. It already holds a block of more than `runBytesMax` bytes
-   * at offset `at`. The bytes after the block may still be in use.
+   * Takes over `memory` as a dedicated chunk. `memory` already holds a block of more than
+   * `runBytesMax` bytes at offset `at`. The caller can still be using the bytes after the block.
    */
   adopt(memory: SharedArrayBuffer, at: number, length: number): number {
     assert(length > runBytesMax, 'allocator: smaller blocks share their chunk');
@@ -308,7 +310,7 @@ export class Allocator {
     this.#givePages(page, pages);
   }
 
-  /** Takes a slab off the list of its class. */
+  /** Removes a slab from its size class's list of slabs that have a free block. */
   #close(slab: number): void {
     const next = this.#slabNext[slab];
     const previous = this.#slabPrevious[slab];
@@ -453,7 +455,7 @@ export class Allocator {
     return { usedBytes, holeBytes };
   }
 
-  /** Nothing is allocated in a chunk while it is being evacuated. */
+  /** Starts or ends a chunk's evacuation. During evacuation, nothing is allocated in the chunk. */
   setEvacuating(chunk: number, isEvacuating: boolean): void {
     if (this.#runs[chunk] === undefined || this.#isEvacuating[chunk] === Number(isEvacuating))
       return;

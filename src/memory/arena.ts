@@ -1,18 +1,19 @@
 /**
- * The arena stores all data outside the JavaScript heap, in chunks of shared memory addressed by
- * 32-bit references.
+ * The arena stores all data outside the JavaScript heap, in large shared buffers called *chunks*.
+ * Each allocation (a *block*) is addressed by a 32-bit reference.
  *
- *   ref (32 bits) = chunk (10 bits) | unit within the chunk (22 bits)
+ *   ref (32 bits) = chunk (10 bits) | offset within the chunk, in units (22 bits)
  *   regular chunks:  16-byte units, 64 MiB per chunk, 48 GiB in total
  *   fine chunks:     8-byte units, 32 MiB used per chunk, 8 GiB in total
  *
- * Every fourth chunk is a fine chunk, so its references have bits 22 and 23 set; hence the shifts
- * by `(ref >>> 22) & (ref >>> 23) & 1` below. Fine chunks hold the blocks whose size is an odd
- * multiple of 8. When they are full, such blocks are padded by 8 bytes and go to regular chunks.
+ * Every fourth chunk is a fine chunk, so its references have bits 22 and 23 set. The expression
+ * `(ref >>> 22) & (ref >>> 23) & 1` below tests for this. Fine chunks hold the blocks whose size is
+ * an odd multiple of 8. If all fine chunks are full, such a block is padded by 8 bytes and goes to
+ * a regular chunk.
  *
  * A chunk is divided into 4 KiB pages (page-runs.ts), which the allocator (allocator.ts) divides
- * into blocks. A block above 32 MiB has a dedicated chunk. Every other chunk starts with a page
- * table that records the use of each page, so that a snapshot can also find the size of a block.
+ * into blocks. A block above 32 MiB has a dedicated chunk. All other chunks start with a page table
+ * that records the use of each page, so that a snapshot can also find the size of a block.
  *
  * (1) Memory is modified only through the write methods of this class, which call the write barrier
  *     first. Reads need no barrier.
@@ -40,7 +41,7 @@ const chunkUnitMask = 0x3fffff;
 export interface WriteBarrier {
   /** Bytes [at, at + length) of the block are about to change. */
   before(ref: number, at: number, length: number): void;
-  /** Called before a chunk is released. Returns true if the snapshot still needs its memory. */
+  /** Called before a chunk is released. Returns true if the snapshot still needs the chunk. */
   removing(chunk: number): boolean;
 }
 
@@ -61,8 +62,8 @@ const fullFrom = 31 / 32;
 /** Words per CPU cache line. */
 const lineWords = 16;
 /**
- * Up to this length, a move over a distance of an odd number of words uses a loop, because the
- * native path needs three copies and takes 250 ns (base/shared-copy.ts).
+ * Up to this length, `move` uses a loop if the distance is an odd number of words. For such a
+ * distance, `moveShared` needs three copies and takes 250 ns (base/shared-copy.ts).
  */
 const wordMoveBytesMax = 512;
 
@@ -78,7 +79,7 @@ const noView = new DataView(noBytes.buffer);
 export class Arena implements View {
   /** The memory of each chunk, for readers in other threads. Undefined for a released chunk. */
   readonly memory: (SharedArrayBuffer | undefined)[] = [];
-  /** The WebAssembly kernels bound to each chunk. Cleared when the chunk's memory changes. */
+  /** Each chunk's WebAssembly vector routines. Cleared when the chunk's memory is replaced. */
   readonly kernels: (object | undefined)[] = [];
   readonly #bytes: Uint8Array[] = [];
   readonly #words: Int32Array[] = [];
@@ -94,9 +95,9 @@ export class Arena implements View {
   #fineChunks = 0;
   /** Called whenever `isLowOnMemory` changes. */
   onLowMemory: (isLowOnMemory: boolean) => void = () => {};
-  /** Bytes released, including request buffers, that may not have been garbage collected yet. */
+  /** Released bytes, including request buffers, that might still await garbage collection. */
   droppedBytes = 0;
-  /** Bytes released that the active snapshot still needs. */
+  /** Released bytes that stay in memory because the active snapshot still needs them. */
   #keptBytes = 0;
   #chunks = 0;
   #isLowOnMemory = false;
@@ -111,7 +112,7 @@ export class Arena implements View {
   #otherSource: Uint8Array = noBytes;
   #otherView: DataView = noView;
 
-  /** Chunks are taken from `spares`, and `end` returns them to it. */
+  /** Reuses chunk memory from the pool `spares`. `end` returns the chunks to that pool. */
   constructor(spares?: SpareChunks) {
     this.#allocator = new Allocator(this, spares);
   }
@@ -129,7 +130,7 @@ export class Arena implements View {
     return this.#allocator.alloc(length);
   }
 
-  /** Like `alloc`, but in a kernel chunk (kernel-memory.ts) unless it needs a dedicated chunk. */
+  /** Like `alloc`, but blocks up to 32 MiB go to chunks for WebAssembly (kernel-memory.ts). */
   allocForKernels(length: number): number {
     return this.#allocator.allocForKernels(length);
   }
@@ -144,22 +145,22 @@ export class Arena implements View {
   }
 
   /**
-   * Announces a block of `length` bytes whose content is still being received; `arrived` bytes are
-   * there so far. If the block will get a dedicated chunk, its memory is pre-faulted.
+   * Announces a block of `length` bytes whose content is still being received; `arrived` bytes have
+   * been received so far. If the block will get a dedicated chunk, its memory is pre-faulted.
    */
   expect(length: number, arrived: number): void {
     if (length > ownChunkBytes) this.#ready.expect(this.sizeFor(length), arrived);
   }
 
   /**
-   * Offers `bytes`, which must span a whole SharedArrayBuffer, for adoption. Until `endOffer`, the
-   * first large block created from it may take over that memory instead of copying it.
+   * Lets the arena take ownership of `bytes`, which must span a whole SharedArrayBuffer. Until
+   * `endOffer`, one `allocFrom` call for a block above 32 MiB can use that memory without copying.
    */
   offer(bytes: Uint8Array): void {
     this.#offered = bytes;
   }
 
-  /** Returns true if the arena adopted the offered memory. */
+  /** Ends the offer. Returns true if the arena took ownership of the offered memory. */
   endOffer(): boolean {
     const isTaken = this.#offered === undefined;
     this.#offered = undefined;
@@ -196,7 +197,7 @@ export class Arena implements View {
 
   /**
    * Returns a block of at least `length` bytes that starts with the first `kept` bytes of `ref`. If
-   * it is a different block, `ref` is freed.
+   * the result is a different block, `ref` is freed.
    */
   resize(ref: number, kept: number, length: number): number {
     if (this.sizeFor(length) === this.sizeOf(ref)) return ref;
@@ -211,7 +212,7 @@ export class Arena implements View {
     return this.#allocator.usedBytes;
   }
 
-  /** Bytes in all pages that belong to slabs and runs, including their free space. */
+  /** Bytes in all pages that the allocator has in use, including the free space in those pages. */
   get activeBytes(): number {
     return this.#allocator.activeBytes;
   }
@@ -226,9 +227,9 @@ export class Arena implements View {
   }
 
   /**
-   * Releases half of the empty chunks, and starts to release the free pages of one chunk that has
-   * used little of its memory since the last call. Call it every few seconds. With `isBusy`, work
-   * that would delay requests is postponed.
+   * Releases half of the empty chunks. Also starts to release the free pages of one chunk that has
+   * used little of its memory since the last call. Call `decay` every few seconds. If `isBusy` is
+   * true, work that would delay requests is postponed.
    */
   decay(isBusy = false): void {
     this.#ready.decay();
@@ -237,7 +238,7 @@ export class Arena implements View {
     this.#allocator.renewals.beginIdle(isBusy);
   }
 
-  /** Continues the work that `decay` started, until `isOver` returns true. Call it often. */
+  /** Continues the work that `decay` started, until `isOver` returns true. Call this often. */
   decaySlice(isOver: () => boolean = () => false): void {
     if (!this.#hasSnapshot) this.#allocator.renewals.slice(isOver);
   }
@@ -259,14 +260,14 @@ export class Arena implements View {
     this.forgetSources();
   }
 
-  /** For defragmentation. */
+  /** The part of the allocator that defragmentation uses. */
   get compaction(): Compaction {
     return this.#allocator;
   }
 
   // Reading.
 
-  /** Prefetches blocks. Independent loads overlap, whereas the loads of a search are serial. */
+  /** Prefetches blocks. These loads overlap in the CPU, unlike the dependent loads of a search. */
   prepare(refs: Int32Array, count: number, leadsTo: Lead | undefined): void {
     this.loadAll(refs, count);
     if (leadsTo === undefined) return;
@@ -279,10 +280,10 @@ export class Arena implements View {
   }
 
   /**
-   * Prefetches the cache line at each reference, which need not be a block, and the next line,
-   * because a record with a short value rarely ends in its first line. The CPU overlaps only loads
-   * that are within a few hundred instructions of each other, so the loop does nothing else and
-   * handles two blocks per iteration.
+   * Prefetches the cache line at each reference, which need not be the start of a block. Also
+   * prefetches the next line, because even a key with a short value rarely fits in one. The CPU
+   * overlaps only loads that are within a few hundred instructions of each other, so the loop does
+   * nothing else and handles two blocks per iteration.
    */
   loadAll(refs: Int32Array, count: number): void {
     const chunks = this.#words;
@@ -476,7 +477,7 @@ export class Arena implements View {
 
   // Chunks, for the allocator.
 
-  /** Like `setBarrier`, but for renewals.ts. It has no effect while a snapshot is active. */
+  /** Like `setBarrier`, for copying a chunk to new memory. Ignored while a snapshot is active. */
   watchWrites(barrier: WriteBarrier | null): void {
     if (!this.#hasSnapshot) this.#barrier = barrier;
   }
@@ -525,8 +526,8 @@ export class Arena implements View {
   }
 
   /**
-   * Replaces the chunk's memory with a copy. `touched` is the resident size of the old memory. It
-   * must not be called while a snapshot is active.
+   * Replaces the chunk's memory with the copy `memory`. `touched` is the resident size of the old
+   * memory. Must not be called while a snapshot is active.
    */
   renewChunk(chunk: number, memory: SharedArrayBuffer, touched: number): void {
     assert(!this.#hasSnapshot, 'arena: a snapshot reads the memory where it is');
@@ -536,9 +537,9 @@ export class Arena implements View {
   }
 
   /**
-   * True if few chunks are left. Callers must then refuse new writes, because a change cannot fail
-   * halfway. The remaining chunks are a reserve for changes in progress: one request with its
-   * arguments can take 1 GiB, plus a chunk for each value above 32 MiB.
+   * True if few chunks are left. Callers must then refuse new writes, because a write must not run
+   * out of memory halfway. The remaining chunks are a reserve for writes in progress: one request
+   * with its arguments can take 1 GiB, plus a chunk for each value above 32 MiB.
    */
   get isLowOnMemory(): boolean {
     return this.#isLowOnMemory;

@@ -1,13 +1,16 @@
 /**
- * Memory for kernel chunks: arena chunks that WebAssembly code can read in place. The buffer of a
- * shared `WebAssembly.Memory` is a SharedArrayBuffer, so the arena and snapshot threads treat it
- * like any other chunk (docs/decisions/vector-kernels.md).
+ * Provides the memory for *kernel chunks*. A chunk is one of the 64 MiB buffers in which the arena
+ * stores data, and a kernel is a WebAssembly routine for vector arithmetic. A kernel chunk is
+ * backed by a shared `WebAssembly.Memory`, so kernels can read it without copying. The buffer of
+ * such a memory is a SharedArrayBuffer, so the arena and snapshot threads treat it like any other
+ * chunk (docs/decisions/vector-kernels.md). The layout by offset is:
  *
  *   0        the chunk's pages
  *   64 MiB   scratch space for kernels, which belongs to no block and is not part of a snapshot
  *
- * (1) Each memory reserves about 10 GiB of address space. If that is not available, the chunk is a
- *     plain SharedArrayBuffer, and kernels must copy from it.
+ * (1) Each `WebAssembly.Memory` reserves about 10 GiB of address space. If that much is not
+ *     available, the chunk is a plain SharedArrayBuffer, and its data must be copied for kernels to
+ *     read it.
  */
 import { chunkPages, pageBytes } from './page-runs.ts';
 
@@ -16,7 +19,7 @@ export interface KernelMemory {
   readonly buffer: SharedArrayBuffer;
 }
 
-/** The part of the WebAssembly global that is used. It is missing if Node runs without a JIT. */
+/** The part of the WebAssembly API used here. The global is missing if Node runs without a JIT. */
 declare const WebAssembly: {
   readonly Memory: new (limits: { initial: number; maximum: number; shared: true }) => KernelMemory;
 };
@@ -25,7 +28,7 @@ const chunkBytes = chunkPages * pageBytes;
 const scratchBytes = 2 << 20;
 const wasmPageBytes = 65_536;
 const reservedBytes = 10 * 2 ** 30;
-/** Kernel memories take at most this share of a limited address space. */
+/** If the process's address space is limited, kernel memories take at most this share of it. */
 const addressShareMax = 1 / 4;
 /**
  * After a failed reservation, this many attempts are skipped, because each failure costs several
@@ -43,7 +46,10 @@ export function newKernelChunk(): SharedArrayBuffer {
   return newKernelMemory()?.buffer ?? new SharedArrayBuffer(chunkBytes);
 }
 
-/** Returns undefined if the runtime or the address space does not allow another memory. */
+/**
+ * Creates a WebAssembly memory. Returns undefined if the runtime cannot create one, or if there is
+ * not enough address space.
+ */
 export function newKernelMemory(): KernelMemory | undefined {
   if (skipsLeft > 0) {
     skipsLeft--;
@@ -68,8 +74,9 @@ export function kernelMemoryOf(chunk: SharedArrayBuffer): KernelMemory | undefin
 }
 
 /**
- * Sets the function that returns the process's address space limit in bytes (`ulimit -v`). If the
- * limit is unknown, reservations could succeed and leave too little address space for the data.
+ * Sets the function that returns the process's address space limit in bytes (`ulimit -v`). Without
+ * this information, WebAssembly memories could reserve so much address space that too little is
+ * left for the data.
  */
 export function setAddressSpaceLimit(limit: () => number): void {
   addressSpace = limit;

@@ -1,19 +1,20 @@
 /**
- * Replacement memory for a chunk with many free pages. The allocated pages are copied to the same
- * offsets, so all references stay valid, and the old memory is returned to the system.
+ * Replacement memory for a chunk (a 64 MiB buffer of the arena) that has many free pages. The
+ * allocated pages are copied to the same offsets, so all references stay valid, and the old memory
+ * is returned to the system.
  *
  * The first write to a page causes a page fault that takes up to 5 µs, 30 times as long as copying
- * the page. The pages are therefore touched in advance, in slices, while the chunk is in use. After
- * that, 32 MiB are copied in 4 ms.
+ * the page. The new pages are therefore touched (written to) in advance, a few at a time, while the
+ * old memory is still in use. Copying 32 MiB to touched pages takes 4 ms.
  */
 import { newKernelChunk } from './kernel-memory.ts';
 import { chunkPages, pageBytes, tablePages } from './page-runs.ts';
 
-/** Pages touched between two clock checks; this takes 0.1 to 0.3 ms. */
+/** The number of pages touched between two clock checks. Touching them takes 0.1 to 0.3 ms. */
 const pagesPerCheck = 16;
 /** The cost of skipping a free page, relative to copying a page. */
 const freePageWork = 1 / 64;
-/** The last slice of an incremental copy takes at most this many pages, in 0.1 to 0.7 ms. */
+/** The last step of an incremental copy handles at most this many pages, in 0.1 to 0.7 ms. */
 const lastPagesMax = 128;
 
 export class NewMemory {
@@ -27,7 +28,7 @@ export class NewMemory {
   /** The dirty pages that `copySome` must copy again, as a list and as flags. */
   readonly #changed: number[] = [];
   readonly #isChanged = new Uint8Array(chunkPages);
-  /** The next page to visit, and the end of the current run. */
+  /** The next page to visit, and the end of the current range of allocated pages. */
   #next = 0;
   #runEnd = 0;
 
@@ -53,14 +54,14 @@ export class NewMemory {
     return this.#next === chunkPages;
   }
 
-  /** Copies the allocated pages of the chunk. */
+  /** Copies the allocated pages from the old memory `had`. `table` is the chunk's page table. */
   copy(had: Uint8Array, table: Int32Array): void {
     copyTaken(had, table, this.#bytes, (page) => this.#touched(page));
   }
 
   /**
-   * Copies allocated pages and then dirty ones, until `isOver` returns true. Returns true if the
-   * copy is complete, which holds only until the next write.
+   * Copies the allocated pages and then the dirty pages, until `isOver` returns true. Returns true
+   * if the copy is complete. The copy stays complete only until the next write to the chunk.
    */
   copySome(had: Uint8Array, table: Int32Array, isOver: () => boolean): boolean {
     for (let work = 0; this.#next < chunkPages; this.#next++) {
@@ -129,9 +130,9 @@ export function copyTaken(
 }
 
 /**
- * Returns the number of pages from `page` on that are known to be allocated. The table records a
- * run's length at its first page and has a word for each slab page. The table itself occupies the
- * first pages of the chunk.
+ * Returns the number of pages from `page` on that are known to be allocated. In the page table, a
+ * positive word marks one page of small blocks. A negative word is the negated page count of a
+ * large block that starts at that page. The table itself occupies the first pages of the chunk.
  */
 function takenFrom(table: Int32Array, page: number): number {
   if (page < tablePages) return tablePages - page;

@@ -1,10 +1,13 @@
-/** Blocks that are too large for a paged chunk. Each has a chunk of its own. */
+/**
+ * Tracks the blocks above 32 MiB. Each has a chunk (a buffer of the arena) of its own, whereas
+ * smaller blocks share a chunk.
+ */
 import { assert } from '../base/assert.ts';
 import type { Arena } from './arena.ts';
 import { pageBytes, tablePages } from './page-runs.ts';
 
 const chunkShift = 22;
-/** A block in adopted memory must start before this offset. */
+/** If the caller of `add` supplies the memory, the block must start before this offset. */
 const adoptedAtMax = tablePages * pageBytes;
 
 export class OwnChunks {
@@ -27,7 +30,7 @@ export class OwnChunks {
     return ref;
   }
 
-  /** Returns undefined for a block in a paged chunk. */
+  /** Returns the size of the block, or undefined if the block has no chunk of its own. */
   sizeOf(ref: number): number | undefined {
     return this.#sizes.get(ref);
   }
@@ -38,7 +41,7 @@ export class OwnChunks {
     this.#arena.removeChunk(ref >>> chunkShift, size);
   }
 
-  /** Copies the records of `other`. The caller copies the chunks. */
+  /** Copies the block sizes that `other` has recorded. The caller copies the chunks themselves. */
   become(other: OwnChunks): void {
     this.#sizes.clear();
     for (const [ref, size] of other.#sizes) this.#sizes.set(ref, size);

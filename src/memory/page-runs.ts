@@ -1,13 +1,16 @@
 /**
- * Manages the 4 KiB pages of one chunk. Runs are allocated from the smallest bin that fits.
+ * Manages the 4 KiB pages of one chunk (a 64 MiB buffer of the arena).
  *
- * A run is a range of adjacent pages that is either free or allocated. `head` is its first page.
+ * A *run* is a range of adjacent pages that is either free or allocated. `head` is its first page.
+ * Free runs are kept in lists by length, called *bins*. An allocation uses the smallest bin that
+ * has a long enough run.
  *
  * (1) Free runs are never adjacent: a freed run is merged with its free neighbours.
  * (2) A free run's length is stored at its first and last page.
- * (3) Free runs are linked in bins, indexed by the highest set bit of their length.
- * (4) A page that was allocated once counts as touched until the chunk is renewed (copied to new
- *     memory; see renewals.ts), because freeing a page does not return it to the system.
+ * (3) The index of a free run's bin is the position of the highest set bit of its length.
+ * (4) Freeing a page does not return it to the system. A page that has ever been allocated
+ *     therefore counts as *touched* (resident) until the chunk is copied to new memory
+ *     (renewals.ts).
  */
 import { assert } from '../base/assert.ts';
 
@@ -17,7 +20,10 @@ const chunkShift = 22;
 const chunkPageShift = 14;
 const chunkUnitMask = 0x3fffff;
 export const chunkPages = 16_384;
-/** Usable pages of a fine chunk. References cannot address more. */
+/**
+ * The usable pages of a *fine* chunk. References into such a chunk count 8-byte instead of 16-byte
+ * units, so they can address only half of its pages.
+ */
 export const fineChunkPages: number = chunkPages / 2;
 /** Pages occupied by the page table at the start of each chunk. */
 export const tablePages = (chunkPages * 4) / pageBytes;
@@ -66,7 +72,10 @@ export class PageRuns {
 
   readonly #pages: number;
 
-  /** `pages` is the number of usable pages. `had` lists the touched pages of reused memory. */
+  /**
+   * `pages` is the number of usable pages. If the chunk reuses memory, `had` lists the pages that
+   * are already touched.
+   */
   constructor(pages: number, had?: Pick<SpareChunk, 'isTouched' | 'touchedPages'>) {
     this.#pages = pages;
     this.#isTouched = had?.isTouched ?? new Uint8Array(chunkPages);

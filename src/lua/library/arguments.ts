@@ -26,13 +26,12 @@ export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
 }
 
 /**
- * Like `plain`, but prevents V8 from inlining `run`. Otherwise V8 would compile a large function
- * again into each Lua function that calls it. To prevent this, `run` is read from an array and
- * called in `callFirst`. V8 cannot inline that call once it has seen several different targets
- * there.
+ * Like `plain`, but prevents V8 from inlining `run`. Otherwise V8 would compile a copy of a large
+ * function into each Lua function that calls it. `run` is read from an array and called in
+ * `callFirst`. V8 cannot inline that call once it has seen several different targets there.
  */
 export function large(run: (args: Args) => Results): LuaFunction {
-  // Call two other targets first. Repeat this, because V8 does not record the first few calls.
+  // Make V8 see two other targets first. Loop, because V8 does not record the first few calls.
   for (let i = 0; i < 16; i++) callFirst(i % 2 === 0 ? [emptyResults] : [first], []);
   const holder = [run];
   return plain((...args) => callFirst(holder, args));

@@ -1,6 +1,4 @@
-/**
- * Lua's basic functions, without those that reach files or the console.
- */
+/** Lua's basic functions, except those that access files or the console. */
 import { type Compiler, compile, functionOf } from '../compiler.ts';
 import { LuaError } from '../error.ts';
 import { type Heap, objectBytes } from '../heap.ts';
@@ -43,7 +41,7 @@ export interface BaseParts {
   readonly operators: Operators;
   readonly next: LuaFunction;
   readonly inext: LuaFunction;
-  /** A getter, because the compiler needs functions of this library and is created after it. */
+  /** A getter, because the compiler is created after this library, whose functions it needs. */
   readonly compiler: () => Compiler;
   readonly globals: LuaTable;
   /** Maps an error to the value that `pcall` returns for it. */
@@ -139,7 +137,10 @@ function collectGarbage(args: Args, state: State): LuaValue {
   return option === 'step' ? true : 0;
 }
 
-/** Resolves the first argument to a function: the argument itself, or the caller for level 1. */
+/**
+ * Resolves the first argument of `getfenv` or `setfenv`, which is a function or a stack level.
+ * Level 1 means the calling function. Returns undefined for level 0.
+ */
 function functionAt(args: Args, state: State): LuaFunction | undefined {
   const given = args[0];
   if (given instanceof LuaFunction) return given;
@@ -209,7 +210,7 @@ function* protectedCall(args: Args, { operators, caught, state }: BaseParts): St
 }
 
 /**
- * Like `protectedCall`, for scripts in plain mode (`writer.ts`), whose functions cannot suspend.
+ * Like `protectedCall`, for scripts whose functions cannot suspend (plain mode, see `writer.ts`).
  */
 function protectedPlainCall(args: Args, { operators, caught, state }: BaseParts): Results {
   const called = operators.callable(anyArg(args, 0));
@@ -233,7 +234,7 @@ function* callWithHandler(args: Args, { operators, state }: BaseParts): Steps {
   }
 }
 
-/** An error in the handler is passed to the handler again, up to this many times. */
+/** An error in an `xpcall` handler is passed to the handler again, up to this many times. */
 const handlersMax = 200;
 
 function* handle(error: LuaValue, handler: LuaValue, heap: Heap): Steps {

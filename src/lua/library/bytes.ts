@@ -1,4 +1,6 @@
-/** Converts between numbers and binary strings, for the packing libraries. */
+/**
+ * Converts between numbers and binary strings, for the `struct`, `cmsgpack` and `bit` libraries.
+ */
 
 const view = new DataView(new ArrayBuffer(8));
 
@@ -12,7 +14,7 @@ function take(text: string, at: number, count: number): void {
   for (let i = 0; i < count; i++) view.setUint8(i, text.charCodeAt(at + i));
 }
 
-/** The low `size` bytes, at most 4. */
+/** Encodes the low `size` bytes of `value` in big-endian order. */
 export function bigEndian(value: number, size: 1 | 2 | 4): string {
   view.setUint32(0, value);
   return textOf(4).slice(4 - size);
@@ -43,14 +45,14 @@ export function doubleAt(text: string, at: number, isLittle: boolean): number {
   return view.getFloat64(0, isLittle);
 }
 
-/** An unsigned big-endian number of up to 6 bytes. */
+/** Reads an unsigned big-endian number of up to 6 bytes. */
 export function numberAt(text: string, at: number, size: number): number {
   let value = 0;
   for (let i = 0; i < size; i++) value = value * 256 + text.charCodeAt(at + i);
   return value;
 }
 
-/** The low 32 bits of a number, rounded to the nearest integer, halves to even. */
+/** Rounds a number to the nearest integer (ties to even), and returns the low 32 bits. */
 export function lowBits(value: number): number {
   view.setFloat64(0, value + 6755399441055744);
   return view.getInt32(4);

@@ -1,6 +1,6 @@
 /**
- * Lua's `coroutine` library. Each coroutine has its own stack, and the machine switches between
- * them.
+ * Lua's `coroutine` library. Each coroutine has its own stack, and `Machine` switches between the
+ * stacks.
  */
 import { LuaError } from '../error.ts';
 import { type Heap, objectBytes } from '../heap.ts';
@@ -11,8 +11,9 @@ import { isTrue, LuaFunction, type LuaValue, type Steps } from '../value.ts';
 import { type Args, type Library, plain, suspendingFunction } from './arguments.ts';
 
 /**
- * Only a pausable script (`writer.ts`) can switch stacks. If `canPause` is false, creating a
- * coroutine stops the script, so that the host can restart it in pausable mode.
+ * Only a script that is compiled to generators (pausable mode, see `writer.ts`) can switch stacks.
+ * If `canPause` is false, creating a coroutine stops the script, so that the host can restart it in
+ * pausable mode.
  */
 export function coroutineLibrary(machine: () => Machine, canPause: boolean, heap: Heap): Library {
   const create = (args: Args): Thread => {

@@ -11,7 +11,7 @@ import { type Args, integerArg, numberArg, stringArg } from './arguments.ts';
 /** Flags, width, precision. */
 const specification = /([-+ #0]*)(\d{0,2})(?:(\.)(\d{0,2}))?/y;
 const flagsMax = 5;
-/** A string of at least this length without a precision is copied as is, ignoring the width. */
+/** If `%s` has no precision, a string of at least this length is copied as is, without padding. */
 const plainLength = 100;
 
 interface Item {

@@ -1,6 +1,6 @@
 /**
- * Decodes JSON like lua-cjson. Errors use its token names, and numbers may have any form that C's
- * strtod accepts.
+ * Decodes JSON as lua-cjson does. Error messages use lua-cjson's token names, and numbers can have
+ * any form that C's strtod accepts.
  */
 import { utf8Of } from '../../base/byte-text.ts';
 import { LuaError } from '../error.ts';
@@ -26,7 +26,7 @@ type Token =
   | 'T_END'
   | 'T_ERROR';
 
-/** Tokens, indexed by their character's code. As in C, the input ends at a zero byte. */
+/** Single-character tokens, indexed by character code. As in C, the input ends at a zero byte. */
 const signs: (Token | undefined)[] = Array.from({ length: 256 }, (_, code) => {
   const tokens = [
     'T_OBJ_BEGIN',
@@ -43,7 +43,7 @@ const quote = 34;
 const comma = 44;
 const colon = 58;
 const backslash = 92;
-/** A longer string is scanned faster by a regular expression. */
+/** Strings longer than this are scanned with a regular expression, which is faster for them. */
 const shortStringMax = 48;
 const escapes: Readonly<Record<string, string>> = {
   '"': '"',
@@ -57,7 +57,7 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 const plainText = /[^"\\\0]*/y;
-/** The prefix that strtod consumes. */
+/** Matches the characters that C's strtod would consume. */
 const number =
   /[+-]?(?:0[xX](?:[\da-fA-F]+\.?[\da-fA-F]*|\.[\da-fA-F]+)(?:[pP][+-]?\d+)?|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?|inf(?:inity)?|nan)/iy;
 /** Forms that strtod accepts but JSON does not. */
@@ -156,7 +156,7 @@ export class JsonReader {
     }
   }
 
-  /** Reads a plain decimal of few digits. Returns false if the number has another form. */
+  /** Reads a decimal number with few digits and no exponent. Returns false for any other form. */
   #shortNumber(): boolean {
     const text = this.#text;
     const start = this.#at;
@@ -276,7 +276,7 @@ export class JsonReader {
     }
   }
 
-  /** Consumes the next character if it has this code, which is faster than reading a token. */
+  /** Consumes the next character if its code is `code`. This is faster than reading a token. */
   #accept(code: number): boolean {
     if (this.#at >= this.#text.length || this.#text.charCodeAt(this.#at) !== code) return false;
     this.#at++;
@@ -306,7 +306,7 @@ function isSpace(code: number): boolean {
   return code === 32 || code === 10 || code === 9 || code === 13;
 }
 
-/** A digit, `-` or `.`. */
+/** Returns true for a digit, `-` or `.`. */
 function isInNumber(code: number): boolean {
   return code >= 45 && code <= 57 && code !== 47;
 }

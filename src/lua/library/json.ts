@@ -1,4 +1,7 @@
-/** The encoder and settings of `cjson`, compatible with lua-cjson 2.1. `json-reader.ts` decodes. */
+/**
+ * The encoder and settings of `cjson`, compatible with lua-cjson 2.1. The decoder is in
+ * `json-reader.ts`.
+ */
 import { formatGeneral } from '../../base/decimal.ts';
 import { ByteBuilder } from '../byte-builder.ts';
 import { LuaError } from '../error.ts';
@@ -29,7 +32,10 @@ type Names<T> = {
 
 const intMax = 0x7fffffff;
 
-/** See `Heap.pinnedInstances`. */
+/**
+ * Returns a reader and a writer to keep alive, so that V8 does not discard their hidden classes and
+ * optimized code. See `Heap.pinnedInstances`.
+ */
 export function jsonPinnedInstances(settings: JsonSettings, heap: Heap): object[] {
   return [new JsonReader('', settings, heap), new JsonWriter(settings, heap)];
 }
@@ -265,7 +271,10 @@ class JsonWriter {
     output.byte(closeBrace);
   }
 
-  /** Returns the largest key if all keys are positive integers, or -1 for an object. */
+  /**
+   * Returns the largest key if all keys are positive integers. Returns -1 if the table must be
+   * encoded as an object.
+   */
   #arrayLength(table: LuaTable): number {
     const { sparseConvert, sparseRatio, sparseSafe } = this.#settings;
     let largest = 0;

@@ -1,6 +1,6 @@
 /**
- * Lua's `math`. The random numbers are those of Redis (drand48's generator), the same for the same
- * seed on every machine.
+ * Lua's `math` library. Random numbers come from the drand48 generator, as in Redis, so a given
+ * seed produces the same sequence on every machine.
  */
 import { LuaError } from '../error.ts';
 import { power } from '../operators.ts';
@@ -12,7 +12,7 @@ const half = 2 ** 24;
 /** The seed that drand48 uses by default. */
 const firstSeed = 0x1234abcd;
 
-/** A linear congruential generator of 48 bits, held in two halves. */
+/** A linear congruential generator. Its 48-bit state is stored as two 24-bit halves. */
 export class Random {
   #high = 0;
   #low = 0;
@@ -37,9 +37,9 @@ export class Random {
     this.#low = low;
   }
 
-  /** The next 31 bits. */
+  /** Advances the generator and returns 31 random bits. */
   next(): number {
-    // 0x5deece66d in two halves of 24 bits; the products stay below 2^53.
+    // The multiplier 0x5deece66d is split into 24-bit halves, so the products stay below 2^53.
     const low = this.#low * 0xece66d + 0xb;
     const high = this.#high * 0xece66d + this.#low * 0x5de + Math.floor(low / half);
     this.#low = low % half;
@@ -124,7 +124,7 @@ function modf(value: number): LuaValue[] {
   return [whole, fraction === 0 && (value < 0 || Object.is(value, -0)) ? -0 : fraction];
 }
 
-/** value = fraction * 2^exponent, with a fraction from 0.5 to 1. */
+/** Splits `value` into fraction * 2^exponent, where 0.5 <= |fraction| < 1. */
 function frexp(value: number): LuaValue[] {
   if (value === 0 || !Number.isFinite(value)) return [value, 0];
   let exponent = Math.max(-1023, Math.floor(Math.log2(Math.abs(value))) + 1);
@@ -140,7 +140,7 @@ function frexp(value: number): LuaValue[] {
   return [fraction, exponent];
 }
 
-/** value * 2^exponent, rounded once. */
+/** Returns value * 2^exponent, with only one rounding. */
 function ldexp(value: number, exponent: number): number {
   const steps = Math.max(-2200, Math.min(2200, exponent));
   if (steps > 1023) return ldexp(value * 2 ** 1023, steps - 1023);

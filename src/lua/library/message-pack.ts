@@ -25,7 +25,7 @@ import {
 } from './bytes.ts';
 import { resultsMax } from './string.ts';
 
-/** Deeper tables are encoded as nil, because a table may contain itself. */
+/** Tables nested deeper than this are encoded as nil, because a table can contain itself. */
 const nestingMax = 16;
 /** The memory charged per decoded value. A string's bytes are shared with the input. */
 const valueBytes = 40;
@@ -89,7 +89,10 @@ function packInteger(value: number): string {
   return value >= -(2 ** 31) ? `\xd2${bigEndian(value, 4)}` : `\xd3${bigEndian64(BigInt(value))}`;
 }
 
-/** Encodes an array or map header: one byte if it is short, else a type and 2 or 4 bytes. */
+/**
+ * Encodes an array or map header. A length up to 15 fits in the type byte. A larger length follows
+ * the type byte in 2 or 4 bytes.
+ */
 function packLength(length: number, short: number, long: number): string {
   if (length <= 15) return String.fromCharCode(short | length);
   return length <= 0xffff
@@ -127,7 +130,7 @@ function packMap(output: ByteBuilder, table: LuaTable, level: number): void {
 
 /**
  * Returns all values if `limit` and `offset` are 0. Otherwise the first result is the offset at
- * which to continue, or -1 at the end.
+ * which to continue (-1 at the end of the input), and up to `limit` values follow.
  */
 function unpack(args: Args, limit: number, offset: number, heap: Heap): Results {
   const text = stringArg(args, 0);

@@ -1,6 +1,6 @@
 /**
- * A backtracking matcher for Lua patterns. As in PUC Lua, the pattern is interpreted at each step,
- * so a malformed pattern is detected at exactly the same point.
+ * A backtracking matcher for Lua patterns. The pattern is not compiled but interpreted while
+ * matching, so a malformed pattern is detected at exactly the same point as in PUC Lua.
  *
  * As in C, the pattern ends at its first zero byte, and reading past the end of a string gives
  * zero.
@@ -81,7 +81,10 @@ export class Matcher {
     this.#pattern = end < 0 ? pattern : pattern.slice(0, end);
   }
 
-  /** Matches the text at `at` against the pattern from index `from`. Returns the end, or -1. */
+  /**
+   * Matches the text from index `at` against the pattern from index `from`. Returns the end of the
+   * match in the text, or -1.
+   */
   match(at: number, from: number): number {
     this.#level = 0;
     return this.#match(at, from);
@@ -101,7 +104,7 @@ export class Matcher {
     return Array.from({ length: this.#level }, (_, i) => this.#captured(i));
   }
 
-  /** Returns one capture. If the pattern has none, capture 0 is the whole match. */
+  /** Returns one capture. If the pattern has no captures, capture 0 is the whole match. */
   capture(index: number, matchStart: number, matchEnd: number): LuaValue {
     if (index < this.#level) return this.#captured(index);
     if (index === 0) return this.#text.slice(matchStart, matchEnd);
@@ -115,7 +118,7 @@ export class Matcher {
     return length === position ? start + 1 : this.#text.substr(start, length);
   }
 
-  /** A character of the pattern; 0 beyond its end. */
+  /** Returns the code of the pattern's character at `at`, or 0 beyond the end of the pattern. */
   #code(at: number): number {
     return at < this.#pattern.length ? this.#pattern.charCodeAt(at) : 0;
   }
@@ -180,7 +183,7 @@ export class Matcher {
     return isFrontier ? at : -1;
   }
 
-  /** The end of the single item that begins at `p`. */
+  /** Returns the end of the character class that begins at `p`, such as `a`, `%d` or `[a-z]`. */
   #classEnd(p: number): number {
     const code = this.#code(p);
     if (code === percent) {
@@ -206,7 +209,7 @@ export class Matcher {
     return item === bracket ? this.#isInSet(code, p, end - 1) : item === code;
   }
 
-  /** `end` is the index of the closing bracket. */
+  /** Tests `code` against the set that begins at `p`. `end` is the index of the closing bracket. */
   #isInSet(code: number, p: number, end: number): boolean {
     const pattern = this.#pattern;
     const isNegated = pattern.charCodeAt(p + 1) === caret;
@@ -288,7 +291,8 @@ export class Matcher {
       throw LuaError.runtime('invalid capture index');
     }
     const length = this.#lengths[index];
-    // A position capture never matches; in PUC Lua its length is larger than any string.
+    // A back reference to a position capture never matches, because PUC Lua treats the length of
+    // such a capture as larger than any string.
     if (length < 0) return -1;
     const captured = this.#text.substr(this.#starts[index], length);
     return this.#text.startsWith(captured, at) ? at + length : -1;

@@ -17,7 +17,10 @@ import {
 } from '../value.ts';
 import { type Args, functionArg, isAbsent, tableArg } from './arguments.ts';
 
-/** After this many comparisons, the sort yields before its next range so the script can pause. */
+/**
+ * After this many comparisons, the sort yields before it partitions the next range, so that the
+ * script can pause.
+ */
 const comparisonsMax = 10_000;
 
 export function* sort(args: Args, state: State, operators: Operators): Steps {
@@ -107,7 +110,10 @@ class Sorting {
     table.setNumber(b, value);
   }
 
-  /** Returns true if a sorts before b, or the steps that compute the result. */
+  /**
+   * Returns true if `a` sorts before `b`. If the comparison can suspend, returns a generator that
+   * computes the result instead.
+   */
   #less(a: LuaValue, b: LuaValue): boolean | Steps {
     const order = this.#order;
     this.#comparisons++;

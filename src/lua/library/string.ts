@@ -1,5 +1,6 @@
 /**
- * Lua's `string`. `pattern.ts` matches, `format.ts` formats.
+ * Lua's `string` library. Pattern matching is in `pattern.ts`, and `string.format` is in
+ * `format.ts`.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
 import { finalized, LuaError } from '../error.ts';
@@ -124,7 +125,10 @@ function character(args: Args, heap: Heap): string {
   return String.fromCharCode(...codes);
 }
 
-/** Implements `find`, which returns the position and captures, and `match` (captures only). */
+/**
+ * Implements `find` and `match`. `find` returns the position and the captures, whereas `match`
+ * returns only the captures.
+ */
 function find(args: Args, returnsPosition: boolean): Results {
   const text = stringArg(args, 0);
   const pattern = stringArg(args, 1);
@@ -163,7 +167,10 @@ function matches(args: Args, heap: Heap): LuaFunction {
   });
 }
 
-/** The replacement for `gsub`: a template string, or a function or table that supplies it. */
+/**
+ * The replacement argument of `gsub`: a template string, or a function or table that supplies the
+ * text for each match.
+ */
 type Replacement = string | LuaFunction | LuaTable;
 
 function replacementArg(args: Args): Replacement {
@@ -227,7 +234,10 @@ function expand(
   result.add(replacement.slice(copied));
 }
 
-/** Returns the replacement value for a match, or `pending`. */
+/**
+ * Returns the replacement value for a match. Returns `pending` if a function that can suspend must
+ * run first; that function's generator is then in `State.steps`.
+ */
 function lookUp(
   replacement: LuaFunction | LuaTable,
   matcher: Matcher,

@@ -56,7 +56,7 @@ class Format {
     this.#text = text.split('\0', 1)[0];
   }
 
-  /** Reads the next option; false at the end. */
+  /** Reads the next option. Returns false at the end of the format string. */
   next(): boolean {
     if (this.#at >= this.#text.length) return false;
     this.option = this.#text[this.#at++];
@@ -105,7 +105,8 @@ class Format {
 
 function pack(given: Args, heap: Heap): string {
   const format = new Format(stringArg(given, 0));
-  // The C library pushes a nil after the arguments, so an error for a missing one says "got nil".
+  // Redis's C version pushes a nil after the arguments, so the error for a missing argument says
+  // "got nil".
   const args = [...given, undefined];
   const result = new TextBuilder(heap);
   let used = 1;
@@ -130,7 +131,7 @@ function pack(given: Args, heap: Heap): string {
 /** Encodes an integer. Bytes beyond the eighth are zero, even for negative numbers. */
 function integerText(value: number, size: number, isLittle: boolean): string {
   let bits = 0n;
-  // Values outside 64 bits are converted as on x86-64.
+  // Values that do not fit in 64 bits give the same result as a C cast on x86-64.
   if (!(value >= -(2 ** 63))) bits = 1n << 63n;
   else if (value < 2 ** 64) bits = BigInt.asUintN(64, BigInt(Math.trunc(value)));
   const bytes: number[] = [];
@@ -156,7 +157,7 @@ function unpack(args: Args, heap: Heap): Results {
   const format = new Format(stringArg(args, 0));
   const data = stringArg(args, 1);
   const start = isAbsent(args, 2) ? 1 : integerArg(args, 2);
-  // The C library interprets a negative offset as a very large one.
+  // Redis's C version interprets a negative offset as a very large positive offset.
   if (start === 0) throw LuaError.argument(3, 'offset must be 1 or greater');
   let at = start < 0 ? Number.MAX_SAFE_INTEGER : start - 1;
   const values: LuaValue[] = [];

@@ -1,6 +1,4 @@
-/**
- * Lua's `table`.
- */
+/** Lua's `table` library. */
 import { LuaError } from '../error.ts';
 import type { Heap } from '../heap.ts';
 import { numberText } from '../number-text.ts';
