@@ -2,7 +2,7 @@
  * DUMP and RESTORE, which serialize and deserialize single values.
  *
  * The structure of a payload's listpacks is always validated (rdb/value-reader.ts).
- * `sanitize-dump-payload` controls whether they are also checked for duplicates.
+ * `sanitize-dump-payload` controls whether the listpacks are also checked for duplicate elements.
  */
 import { hiOfBigint, loOfBigint } from '../base/number.ts';
 import { type CommandDefinition, family } from '../engine/command.ts';
@@ -82,7 +82,7 @@ class Dumps {
     ctx.reply.ok();
   }
 
-  /** Decodes the payload into a record that is not yet in a database. */
+  /** Decodes the payload into a record (a key with its value) that is not yet in a database. */
   #read({ args, engine, keyspace }: Context): number {
     const { bytes } = args;
     const from = args.start(3);
@@ -135,7 +135,7 @@ function readOptions({ args }: Context): RestoreOptions {
   return options;
 }
 
-/** Reports that the old key was deleted, because its replacement had already expired. */
+/** Propagates and notifies the deletion of the old key when its replacement has already expired. */
 function announceLoss(ctx: Context): void {
   const { args, keyspace } = ctx;
   ctx.propagateAs(keyspace.settings.lazyServerDel ? 'UNLINK' : 'DEL', args.copy(1));

@@ -1,15 +1,16 @@
 /**
- * Group commit: decides how long to collect changes that share one fsync. That period is called a
- * turn, and it can span several event loop iterations.
+ * Group commit: decides how long to collect changes that share one fsync. This file calls that
+ * period a turn. It can span several event loop iterations.
  *
  * One fsync takes as much time as many requests do, so it should cover as many requests as
- * possible. Clients that just got a reply usually send again at once, but the event loop may go
- * idle before all of them have. A turn therefore continues:
+ * possible. Clients that just got a reply usually send their next request at once, but the event
+ * loop may go idle before all of those requests arrive. A turn therefore continues in two cases:
  *
- * (1) while each event loop iteration brings new events, for up to `roundsMax` iterations;
- * (2) without new events, as long as the number of waiting clients is below the number that the
- *     previous turn replied to. This wait is limited to 1/8 of that turn's fsync time. A single
- *     client never waits.
+ * (1) The last event loop iteration brought new events. This extends the turn by up to `roundsMax`
+ *     iterations.
+ * (2) There are no new events, but fewer clients are waiting than the previous turn replied to.
+ *     This wait is limited to 1/8 of the previous turn's fsync time. If there is only one client,
+ *     this case never applies.
  */
 
 const roundsMax = 20;
@@ -23,8 +24,8 @@ export class GroupCommit {
   /** When the idle period began, or -1 if the last iteration brought events. */
   #quietFromUs = -1;
   /**
-   * The number of clients that the last writing turn replied to, and how long the next turn may
-   * wait without new events.
+   * The number of clients that got a reply in the last turn that wrote to the AOF, and how long the
+   * next turn may wait without new events.
    */
   #answered = 0;
   #quietUs = 0;

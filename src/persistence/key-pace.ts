@@ -1,12 +1,12 @@
 /**
- * Throttles a job that writes keys according to `rdb-key-save-delay`, which tests use. The value is
- * in shared memory, so a change also affects running jobs.
+ * Applies `rdb-key-save-delay`, which tests use to slow down background jobs that write keys. The
+ * setting is in shared memory, so changing it also affects running jobs.
  *
- * (1) A job sleeps for at most `sleepUs` at a time, so that it notices a change quickly.
+ * (1) A job sleeps for at most `sleepUs` at a time, so that it quickly notices a changed setting.
  */
 const sleepUs = 10_000;
 
-/** Returns the delay per key in microseconds. A negative directive -n means 1 µs per n keys. */
+/** Returns the delay per key in microseconds. A negative setting, -n, means 1 µs per n keys. */
 export function keyDelayUs(directive: number): number {
   return directive < 0 ? -1 / directive : directive;
 }
@@ -22,7 +22,7 @@ export class KeyPace {
     this.#pause = pause;
   }
 
-  /** Returns how many units of work to do before checking the delay again. */
+  /** Returns how many of the requested `units` of work to do before checking the delay again. */
   unitsOf(units: number): number {
     return this.#delayUs >= 1 ? 1 : units;
   }
@@ -35,7 +35,7 @@ export class KeyPace {
     this.#owedUs += keys * this.#delayUs;
   }
 
-  /** Sleeps briefly if a delay is outstanding. Returns false if there is none. */
+  /** Sleeps for all or part of the accumulated delay. Returns false if no delay is due. */
   sleepIfDue(): boolean {
     if (!this.isSlow) this.#owedUs = 0;
     if (this.#owedUs <= 0) return false;

@@ -1,11 +1,14 @@
 /**
  * The loading state. While a data set is being read from files, most commands are refused and no
- * key expires. The loader works in slices so that clients are served in between.
+ * key expires. The loader works in short steps so that clients are served in between.
  */
 import type { Engine } from '../engine/engine.ts';
 import type { ExpiryMode } from '../keyspace/settings.ts';
 
-/** A point in an AOF file at which one file of the backup change log ends and the next begins. */
+/**
+ * The position of a `#CUT` annotation in an AOF file. At this point, one file of the backup's
+ * change log (the writes between snapshots) ends and the next begins.
+ */
 export interface LogCut {
   readonly path: string;
   readonly mark: string;
@@ -23,7 +26,7 @@ export class Loading {
   /** Total size of all files; 0 if unknown. */
   totalBytes = 0;
   loadedBytes = 0;
-  /** Memory usage at the time the file was written, as recorded in the file. */
+  /** The memory usage of the server that wrote the file, as recorded in the file. */
   memoryBytes = 0;
   /** Counters for the most recent RDB file. */
   keysLoaded = 0;
@@ -34,7 +37,7 @@ export class Loading {
   slotImport: (text: string) => void = () => undefined;
   /** Called when the current data set is about to be replaced. */
   replaces: () => void = () => undefined;
-  /** Receives a Starling-specific aux field. */
+  /** Receives an RDB aux field that only Starling writes. */
   memo: (name: string, text: string) => void = () => {};
   readonly #engine: Engine;
   #expiryMode: ExpiryMode = 'delete';

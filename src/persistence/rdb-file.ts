@@ -20,11 +20,11 @@ import { RdbWriter, type RdbWriterOptions } from './rdb/rdb-writer.ts';
 /** Bytes written between incremental syncs (REDIS_AUTOSYNC_BYTES). */
 const syncedBytes = 4 * 1024 * 1024;
 
-/** RDB format, or commands for an AOF base. */
+/** The options for one of two formats: RDB, or the commands of an AOF base file. */
 export type SnapshotFormat = RdbWriterOptions | BaseCommandsOptions;
 
 export interface RdbFilePlan {
-  /** Absolute. */
+  /** An absolute path. */
   readonly directory: string;
   /** The temporary and final file names within the directory. */
   readonly temporary: string;
@@ -96,7 +96,10 @@ export class RdbFile {
     return this.#writer?.keys ?? 0;
   }
 
-  /** Writes up to `units` units. Returns true when finished or failed; see `error`. */
+  /**
+   * Writes up to `units` units, each a key or a part of a large value. Returns true once the file
+   * is complete or writing has failed. After a failure, `error` is set.
+   */
   step(units: number): boolean {
     const sink = this.#sink;
     const writer = this.#writer;

@@ -1,5 +1,5 @@
 /**
- * Loads an RDB file into a keyspace in slices, by feeding chunks of the file to the reader.
+ * Loads an RDB file into a keyspace step by step, by feeding chunks of the file to an `RdbReader`.
  *
  *   open ──▶ step, step, ... ──▶ 'done' | 'failed'
  *
@@ -9,7 +9,7 @@ import type { Disk, File } from '../platform/disk.ts';
 import { Failure } from '../platform/failure.ts';
 import { RdbReader, type RdbReaderOptions } from './rdb/rdb-reader.ts';
 
-/** A file that a restore is still writing. */
+/** An RDB file that is still being written by a restore from a backup. */
 export interface ArrivingFile {
   readonly path: string;
   /** Upper bound on the final size. */
@@ -18,7 +18,7 @@ export interface ArrivingFile {
 }
 
 const pieceBytes = 1024 * 1024;
-/** Added to the buffer size, because a pipe or a growing file holds more than its reported size. */
+/** Extra buffer space, because a pipe or a growing file holds more than its reported size. */
 const pieceBytesMin = 16 * 1024;
 
 export class RdbLoad {
@@ -88,7 +88,7 @@ export class RdbLoad {
       : [`Error reading the RDB file: ${unread.message}`, ...lines];
   }
 
-  /** Feeds the next chunk. Returns false if it has not been written yet. */
+  /** Feeds the next chunk to the reader. Returns false if that chunk has not been written yet. */
   #feed(): boolean {
     const piece = this.#piece;
     const isWhole = this.#arriving?.isWhole !== false;

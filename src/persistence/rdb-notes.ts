@@ -35,7 +35,7 @@ export function auxTaker(log: EngineLog, loading: Loading, nowMs: number) {
   };
 }
 
-/** Aux fields that only Starling writes. */
+/** The name prefix of the aux fields that only Starling writes. */
 export const ownPrefix = 'starling-';
 
 const knownNames = new Set(['redis-bits', 'repl-stream-db', 'repl-id', 'repl-offset', 'lua']);

@@ -1,7 +1,7 @@
 /**
  * The background job that writes a snapshot to a temporary file. On failure it reports a log
- * message. The job does not rename the file. Its owner does, because the owner may have cancelled
- * the save in the meantime.
+ * message. The code that started the job, not the job itself, renames the file, because that code
+ * may have cancelled the save in the meantime.
  */
 
 import { type FrozenAuxiliary, frozenBulk } from '../keyspace/auxiliary.ts';
@@ -25,7 +25,7 @@ export interface SaveJobData {
   readonly plan: ThreadPlan;
   /** One int32 in which the job publishes the number of keys written. */
   readonly progress: SharedArrayBuffer;
-  /** See key-pace.ts. */
+  /** One int32 that holds `rdb-key-save-delay`; see key-pace.ts. */
   readonly keyDelay: SharedArrayBuffer;
   readonly [name: string]: ThreadData;
 }

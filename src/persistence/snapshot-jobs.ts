@@ -1,15 +1,16 @@
 /**
- * Runs jobs on a snapshot: a point-in-time view of all databases that another thread reads while
- * the server continues.
+ * Runs background jobs on a snapshot: a point-in-time view of all databases that another thread
+ * reads while the server continues.
  *
  *   run ──▶ the snapshot begins ──▶ the job works ──▶ the snapshot ends ──▶ `done`
- *              └──▶ cancel: it ends at once, the job soon ──────────────────┘
+ *              └──▶ cancel ──▶ the snapshot ends ──▶ the job stops ─────────┘
  *
  * (1) Only one job runs at a time. A cancelled job counts as running until its thread has stopped.
- * (2) During a snapshot, access clocks are not updated, so reads copy no pages. A write copies each
- *     page once. Flushed data is freed only after the snapshot, so freeing it copies no pages
- *     either.
- * (3) Anything that a job reads after cancellation is invalid, and its owner discards the output.
+ * (2) A snapshot is copy-on-write: each memory page is copied before the first write to it. To
+ *     avoid needless copies, reads do not update LRU and LFU clocks during a snapshot, and flushed
+ *     databases are freed only after it ends.
+ * (3) Anything that a job reads after cancellation is invalid, so the code that started the job
+ *     discards the output.
  */
 import { assert } from '../base/assert.ts';
 import type { FrozenAuxiliary } from '../keyspace/auxiliary.ts';
@@ -23,7 +24,7 @@ export interface SnapshotHost {
   readonly keyspace: Keyspace;
   readonly threads: Threads;
   readonly monotonicUs: () => number;
-  /** Runs `work` as a separate event. */
+  /** Runs `work` as a separate server event, like the handling of a socket read or a timer. */
   event(work: () => void): void;
 }
 
@@ -33,7 +34,7 @@ export interface Snapshot {
   readonly databases: readonly DatabaseRoots[];
   /**
    * Adds the large items of auxiliary state (state that is not stored in keys) to the snapshot.
-   * They are written only to RDB files.
+   * These items are written only to RDB files.
    */
   readonly freezeAuxiliary: () => readonly FrozenAuxiliary[];
   /** One int32 in which the job publishes the number of keys processed. */
@@ -45,7 +46,7 @@ export interface Snapshot {
 /** What the snapshot is for. */
 export type SnapshotPurpose = 'rdb' | 'aof' | 'replicas' | 'slots' | 'backup';
 
-/** `done` carries the job's reports. */
+/** How a job ended. For a completed job, `reports` holds the messages that the job sent. */
 export type SnapshotOutcome =
   | { readonly is: 'done'; readonly reports: readonly ThreadData[] }
   | { readonly is: 'failed'; readonly why: string }
@@ -75,7 +76,7 @@ export class SnapshotJobs {
     this.#copies = new PageCopies(host.keyspace.arena);
   }
 
-  /** What the running job is for. */
+  /** The purpose of the running job, or undefined if no job is running. */
   get running(): SnapshotPurpose | undefined {
     return this.#running?.purpose;
   }
@@ -95,8 +96,8 @@ export class SnapshotJobs {
   }
 
   /**
-   * Starts a job whose input is built by `data`. No other job may be running. Returns a failure,
-   * with nothing started, if the thread cannot be created.
+   * Starts a job whose input is built by `data`. The caller must ensure that no other job is
+   * running. If the thread cannot be created, nothing is started and the failure is returned.
    */
   run<Data extends ThreadData>(
     purpose: SnapshotPurpose,
@@ -109,7 +110,7 @@ export class SnapshotJobs {
       readonly kind: JobKind<Data>;
       readonly data: (snapshot: Snapshot) => Data;
       readonly done: (outcome: SnapshotOutcome) => void;
-      /** Receives the job's reports as they arrive. They are then not passed to `done`. */
+      /** Receives the job's messages as they arrive. If set, `done` does not get the messages. */
       readonly reported?: (message: ThreadData) => void;
     },
   ): Failure | undefined {
@@ -198,7 +199,7 @@ function outcomeOf(running: Running, result: Failure | undefined): SnapshotOutco
   return { is: 'done', reports: running.reports };
 }
 
-/** Returns the current roots of all databases. */
+/** Returns the roots of each database: the references through which a job finds its keys. */
 export function rootsOf({ databases }: Keyspace): DatabaseRoots[] {
   return databases.map(({ roots }) => roots);
 }

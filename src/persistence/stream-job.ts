@@ -1,12 +1,14 @@
 /**
- * The job that streams a snapshot, as RDB or as commands, to replicas and other nodes. It reports
- * each chunk to its owner, which acknowledges the chunks that it has consumed.
+ * The background job that streams a snapshot, as RDB or as commands, to replicas and other nodes.
+ * It reports each chunk to its owner, the code that started the job. The owner acknowledges the
+ * chunks that it has consumed.
  *
- * Chunks are passed in reusable slots of shared memory. Sending each one as a message would trigger
- * a full GC marking in the owner for every 32 MB.
+ * Chunks are passed in reusable buffers of shared memory, called slots (unrelated to hash slots).
+ * Sending each chunk as a message would make the owner's thread run a full GC marking pass for
+ * every 32 MB.
  *
- * (1) At most `aheadMax` chunks are unacknowledged, plus the output of one step. If that step fills
- *     all slots, the remaining chunks are sent as copies.
+ * (1) The job takes no further step while more than `aheadMax` chunks are unacknowledged. If a
+ *     single step fills all slots, its remaining chunks are copied into messages.
  * (2) A slot is reused only after its chunk was acknowledged.
  */
 
@@ -24,19 +26,19 @@ import type { Plain } from './save-job.ts';
 const pieceBytes = 256 * 1024;
 const slotsMax = 40;
 const aheadMax = 32;
-/** How long the job sleeps when it is too far ahead. */
+/** How long the job sleeps when too many chunks are unacknowledged. */
 const waitUs = 500;
 
 /**
- * Allocates the slots for a job that writes about `dataBytes`. The memory has to be zeroed, so
- * allocating all slots would dominate the time of a small full sync.
+ * Allocates only as many slots as a job that writes about `dataBytes` needs. The memory has to be
+ * zeroed, so allocating `slotsMax` slots would dominate the time of a small full sync.
  */
 export function pieceMemory(dataBytes: number): SharedArrayBuffer {
   const slots = Math.min(slotsMax, 2 + Math.ceil(dataBytes / pieceBytes));
   return new SharedArrayBuffer(slots * pieceBytes);
 }
 
-/** Returns the chunk that a report refers to. It is valid until it is acknowledged. */
+/** Returns the chunk that a report refers to. The chunk is valid until it is acknowledged. */
 export function pieceOf(report: ThreadData, memory: SharedArrayBuffer): Uint8Array {
   if (report instanceof Uint8Array) return report;
   const [slot, length] = report as readonly [number, number];
@@ -51,7 +53,7 @@ export interface StreamJobData {
   readonly format: Plain<RdbWriterOptions> | Plain<BaseCommandsOptions>;
   /** One int32 in which the job publishes the number of keys written. */
   readonly progress: SharedArrayBuffer;
-  /** See key-pace.ts. */
+  /** One int32 that holds `rdb-key-save-delay`; see key-pace.ts. */
   readonly keyDelay: SharedArrayBuffer;
   readonly [name: string]: ThreadData;
 }
@@ -141,8 +143,8 @@ export const streamJob: JobKind<StreamJobData> = {
 };
 
 /**
- * The same job for slot migration. It runs at normal instead of low thread priority, because
- * changes accumulate until it finishes, and low priority would double its duration on a busy
- * machine.
+ * The same job, used for cluster slot migration. It runs at normal instead of low thread priority,
+ * because changes accumulate until it finishes, and low priority would double its duration on a
+ * busy machine.
  */
 export const slotJob: JobKind<StreamJobData> = { ...streamJob, name: 'slotJob', isUrgent: true };

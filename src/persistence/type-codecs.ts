@@ -1,4 +1,7 @@
-/** How the values of registered types are written to and read from RDB files and the AOF. */
+/**
+ * The interfaces for saving and loading values of registered types in RDB files and the AOF.
+ * Registered types are the value types that types/registry.ts adds, such as those of Redis modules.
+ */
 import type { View } from '../memory/view.ts';
 import type { Element } from '../structures/element.ts';
 import type { TypeTag } from '../values/value.ts';
@@ -7,20 +10,25 @@ import type { ModuleId, ModuleInput, ModuleOutput } from './rdb/module-codec.ts'
 import type { RdbVersion } from './rdb/types.ts';
 import type { ValueBuilder } from './rdb/value-builder.ts';
 
-/** Reads one value after another. For a module value, the caller reads the ID and the end tag. */
+/**
+ * Reads values of one type, one after another. For a module value, the caller reads the module ID
+ * before the value and the end tag after it.
+ */
 export interface TypeReader {
   /** `version` is the version in the module ID. It is 0 if the type has its own RDB type number. */
   begin(version: number): void;
   /**
-   * Reads one unit and returns `more`, `whole`, `empty`, `missing` or `broken`. After `missing`
-   * the same unit is read again, so nothing may change before all of its bytes have been read.
+   * Reads the next part of the value. Returns `more` if parts remain, `whole` if the value is
+   * complete, `empty` if it has no elements, or `broken` if the data is invalid. Returns `missing`
+   * if the bytes have not arrived yet. The same part is then read again later, so a step must
+   * change nothing until it has read all of its bytes.
    */
   step(): number;
 }
 
-/** Writes a value from a view, which may be a snapshot in the saving thread. */
+/** Writes a value. It reads from a `View`, which is either the live data or a snapshot. */
 export interface TypeWriter {
-  /** The module version in which the value is written, if that depends on the value. */
+  /** Returns the encoding version for the module ID. Needed only if that depends on the value. */
   versionOf?(root: number): number;
   begin(root: number): void;
   /** Writes about `elements` more elements; true once the value is complete. */

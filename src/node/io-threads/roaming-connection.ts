@@ -1,10 +1,12 @@
 /**
  * A connection that can move between the main thread and I/O threads while in use. It delegates to
- * a `HandleConnection` or an `IoThreadConnection`, and no data is lost or reordered:
+ * a `HandleConnection` on the main thread, or to an `IoThreadConnection` while an I/O thread has
+ * the socket's handle. A move neither loses nor reorders data:
  *
- *   out    Reading stops and the handle goes to the I/O thread. Unread data stays in the kernel.
- *   home   The I/O thread sends its output, reports its input and returns the handle. Writes
- *          during the move are queued on the main thread.
+ *   moveTo     Reading stops and the handle goes to the I/O thread. Unread data stays in the
+ *              kernel.
+ *   moveHome   The I/O thread writes its remaining output, passes on the input that it has read,
+ *              and returns the handle. Writes during the move are queued on the main thread.
  *
  * A connection does not move while output is pending.
  */
@@ -35,7 +37,7 @@ export class RoamingConnection implements Connection {
   #take: TakeShortRead | undefined;
   #token = 0;
   #isPaused = false;
-  /** Data that an I/O thread received during a pause that is still in effect. */
+  /** Input that an I/O thread read before it learned of a pause. It is delivered after `resume`. */
   #kept: Uint8Array[] = [];
 
   constructor(handle: Handle, host: RoamingHost) {
@@ -51,7 +53,7 @@ export class RoamingConnection implements Connection {
     if (this.#now instanceof HandleConnection) this.#now.start();
   }
 
-  // Moving.
+  // Moving between threads.
 
   /** Moves the connection to an I/O thread. Returns false if it cannot move. */
   moveTo(ioThread: IoThread): boolean {

@@ -1,12 +1,13 @@
 /**
- * The I/O thread's side of a connection. Input goes into the report ring, and output from the main
- * thread goes to the socket.
+ * The I/O thread's side of a connection. Input from the socket goes into the report ring, the ring
+ * buffer that carries messages to the main thread. Output from the main thread goes to the socket.
  *
  *     output ──▶ kernel
  *       └──▶ #waiting: copies, while the socket is full or the handle has not arrived
  *
- * (1) After a partial write, all later output is queued here in exactly sized copies, so a slow
- *     reader retains no more memory than its pending data.
+ * (1) After a partial write, later output is copied into `#waiting` until the socket drains. Each
+ *     copy is exactly as large as its data, so a slow client retains no more memory than its
+ *     pending output needs.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { ConnectionHandler } from '../../platform/network.ts';
@@ -41,7 +42,7 @@ export class Served implements ConnectionHandler {
     this.#id = id;
   }
 
-  /** Called when the handle has arrived. */
+  /** Called when the socket's handle has arrived from the main thread. */
   start(connection: HandleConnection | TlsConnection): void {
     this.#connection = connection;
     if (connection instanceof HandleConnection) {
@@ -74,7 +75,10 @@ export class Served implements ConnectionHandler {
     this.countTaken();
   }
 
-  /** The socket stays open until the main thread has replied to pending requests and closes it. */
+  /**
+   * Handles the peer's EOF. The socket stays open until the main thread has replied to the pending
+   * requests and asks to close the connection.
+   */
   finished(): void {
     this.#isFinished = true;
     this.#thread.report(report.finished, this.#id);
@@ -87,7 +91,10 @@ export class Served implements ConnectionHandler {
 
   // Orders from the main thread.
 
-  /** The caller may reuse the range after this turn, unless `IoThread.lose` was called for it. */
+  /**
+   * Writes or queues bytes[start, end). The caller may reuse that memory after this event loop
+   * turn, unless a pending write still needs it, which is reported through `IoThread.lose`.
+   */
   send(bytes: Uint8Array, start: number, end: number): void {
     this.#sentBytes = (this.#sentBytes + end - start) | 0;
     this.#write(bytes, start, end);
@@ -102,7 +109,10 @@ export class Served implements ConnectionHandler {
     }
   }
 
-  /** Publishes the write progress. Called after each turn that sent output. */
+  /**
+   * Tells the main thread how many output bytes the kernel has accepted. Called at the end of each
+   * event loop turn that sent output.
+   */
   countTaken(): void {
     const pending = this.#waitingBytes + (this.#connection?.pendingBytes ?? 0);
     this.#thread.reportTaken(this.#id, (this.#sentBytes - pending) | 0);
@@ -146,7 +156,10 @@ export class Served implements ConnectionHandler {
     else if (!this.#isPaused) this.#connection?.resume();
   }
 
-  /** Gives up the handle, or returns undefined if output is pending. */
+  /**
+   * Gives up the handle so that it can return to the main thread. Returns undefined if the
+   * connection cannot move, for example because output is pending.
+   */
   leave(): Handle | undefined {
     if (this.#isDraining || this.#isAsked || this.#isEnding || this.#isDestroyed) return undefined;
     return this.#connection instanceof HandleConnection ? this.#connection.leave() : undefined;

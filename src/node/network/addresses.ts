@@ -1,12 +1,12 @@
 /**
- * Connection options for host names with several addresses. Node tries them in turn and allows 250
- * ms for each, which is too short for a distant host. These options allow longer and try IPv4
- * first, because it is the family most likely to work.
+ * Connection options for host names with several addresses. Node tries the addresses one after
+ * another and allows 250 ms for each, which is too short for a distant host. These options allow
+ * more time and try IPv4 first, because IPv4 is more likely to work than IPv6.
  */
 import { lookup, setDefaultResultOrder } from 'node:dns';
 import { type LookupFunction, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 
-/** Long enough for one lost SYN, which is retransmitted after 1 s. */
+/** The time allowed for each address. It covers one lost SYN, which is retransmitted after 1 s. */
 const attemptMs = 2500;
 
 const ipv4First: LookupFunction = (name, options, done) =>

@@ -3,7 +3,7 @@ import type { TLSSocket } from 'node:tls';
 import { byteText } from '../../base/byte-text.ts';
 import type { CertificateNames } from '../../platform/network.ts';
 
-/** One subjectAltName entry in Node's format. Ambiguous values are quoted. */
+/** Matches one subjectAltName entry as Node formats it. Node quotes values that are ambiguous. */
 const alternativeName = /([^:,"]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/y;
 
 /** Returns undefined unless the client has presented a valid certificate. */

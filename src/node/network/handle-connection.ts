@@ -1,9 +1,10 @@
 /**
- * Implements the `Connection` of `platform/network.ts` directly on a Node handle, without a
- * `net.Socket` (see `socket-internals.ts`).
+ * Implements the `Connection` of `platform/network.ts` on a handle, Node's internal object for a
+ * socket, without a `net.Socket` (see `socket-internals.ts`).
  *
- * States: open, optionally ending (`end` was called with output pending), destroyed, closed. Data
- * is received and writes are accepted only in the open state.
+ * A connection is first open, then destroyed, and finally closed. If `end` is called while output
+ * is pending, the connection is in an ending state before it is destroyed. Data is received and
+ * writes are accepted only in the open state.
  */
 import type { Failure } from '../../platform/failure.ts';
 import type {
@@ -26,8 +27,8 @@ import {
 } from './socket-internals.ts';
 
 /**
- * The maximum size of a write that is held back until the end of the turn. Sockets usually accept
- * this many bytes at once.
+ * The maximum size of a write that may be queued in the outbox, which sends the writes of many
+ * connections as one batch. Sockets usually accept this many bytes at once.
  */
 const waitingBytesMax = 64 * 1024;
 
@@ -44,7 +45,7 @@ export class HandleConnection implements Connection, Owner {
   #windowBytes: number;
   /** The number of writes that the kernel has not fully accepted. */
   #writesPending = 0;
-  /** The outbox round in which this connection last queued a write. */
+  /** The value of `outbox.round`, the batch number, when this connection last queued a write. */
   #round = -1;
   #isOpen = true;
   #isEnding = false;
@@ -55,9 +56,10 @@ export class HandleConnection implements Connection, Owner {
   /** Whether the connection stays writable after the peer's EOF, until `end` or `destroy`. */
   staysHalfOpen = false;
   /**
-   * Receives all short reads except the first. The first goes through `read`, so that V8 has seen
-   * `onread` call `read` before it optimizes `onread`. Otherwise that call would first occur when a
-   * connection closes, and V8 would recompile `onread` into slower code.
+   * Receives all short reads (below `shortReadBytesMax` bytes) except the first. The first goes
+   * through `read`, so that V8 has seen `onread` call `read` before it optimizes `onread`.
+   * Otherwise that call would first occur when a connection closes, and V8 would recompile `onread`
+   * into slower code.
    */
   #take: TakeShortRead | undefined;
   #failure: Failure | undefined;
@@ -114,8 +116,8 @@ export class HandleConnection implements Connection, Owner {
   }
 
   /**
-   * Handles a read that filled the window. Then yields to the event loop, because Node would
-   * otherwise read this socket up to 32 times in a row.
+   * Handles a read that filled the read window, and then yields to the event loop. Without
+   * yielding, Node would read this socket up to 32 times in a row.
    */
   #readMuch(): Uint8Array | undefined {
     if (!this.#isOpen) return undefined;
@@ -123,7 +125,7 @@ export class HandleConnection implements Connection, Owner {
     const startMs = monotonicMs();
     this.handler.received(bytes, this.#windowBytes);
     window.took(monotonicMs() - startMs);
-    // A direct handle reads only once per turn anyway.
+    // A handle with `release` bypasses libuv and reads only once per turn, so it need not yield.
     if (this.#isOpen && !this.#isPaused && this.#handle.release === undefined) {
       this.#handle.readStop();
       setImmediate(() => {
@@ -139,7 +141,10 @@ export class HandleConnection implements Connection, Owner {
     if (this.#isOpen && !this.#isFinished) this.#handle.readStart();
   }
 
-  /** The window is never smaller than a short read, so a read that fills it goes to `read`. */
+  /**
+   * Passes short reads to `take`. A read that fills the read window never counts as short, because
+   * the window is at least `shortReadBytesMax` bytes. Such a read therefore still goes to `read`.
+   */
   giveShortReads(take: TakeShortRead, token: number): void {
     this.#take = take;
     this.#handle.token = token;
@@ -152,7 +157,7 @@ export class HandleConnection implements Connection, Owner {
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (!this.#isOpen || start === end) return true;
     const { outbox } = this.#internals;
-    // Flush first, to keep this connection's writes in order or to make space.
+    // Flush the outbox if it is full, or if it holds an earlier write that must precede this one.
     if (this.#round === outbox.round || outbox.isFull) outbox.send();
     if (outbox.isOpen && end - start <= waitingBytesMax && this.#writesPending === 0) {
       this.#round = outbox.round;
@@ -164,7 +169,7 @@ export class HandleConnection implements Connection, Owner {
   }
 
   wasCut(range: Uint8Array, result: WriteRequest | number): void {
-    // After `destroy` the outbox may still hold a write of this connection. It no longer matters.
+    // After `destroy`, the outbox may still hold a write of this connection. Ignore its result.
     if (!this.#isDestroyed && this.#isPending(result)) this.handler.cut?.(range);
   }
 
@@ -209,8 +214,8 @@ export class HandleConnection implements Connection, Owner {
   }
 
   /**
-   * Gives up the handle for another thread without closing it; this object is then unusable.
-   * Returns undefined and keeps the handle if output or input is pending.
+   * Gives up the handle, without closing it, so that another thread can use it. This object is then
+   * unusable. Returns undefined and keeps the handle if output or input is pending.
    */
   leave(): Handle | undefined {
     if (!this.#isOpen || this.#isFinished || this.#writesPending > 0) return undefined;
@@ -251,15 +256,15 @@ export class HandleConnection implements Connection, Owner {
   }
 
   /**
-   * Tells the handler that the connection is closed. If the peer closed it, this is called
-   * immediately, because Node's close callback runs only after all reads of the turn. A command in
-   * one of those reads could otherwise serve the departed client: a push, for example, would hand
-   * its element to that client's BLPOP.
+   * Tells the handler that the connection is closed. If the peer closed the connection, this method
+   * is called immediately instead of from Node's close callback, which runs only after all reads of
+   * the event loop turn. A command in one of those reads could otherwise serve the disconnected
+   * client. For example, LPUSH would hand its element to that client's BLPOP.
    */
   #reportClosed(): void {
     const { handler } = this;
     this.handler = noHandler;
-    // Drop the handle's references, as `closeListener` does.
+    // The closed handle can stay in memory for a while, so drop its references to other objects.
     this.#handle.owner = noOwner;
     this.#handle.take = undefined;
     handler.closed(this.#failure?.message ?? '');

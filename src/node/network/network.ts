@@ -63,7 +63,7 @@ export interface NetworkOptions {
   readonly directory?: WorkingDirectory;
   /** Whether sockets keep the process alive. Default: true. */
   readonly keepsProcess?: boolean;
-  /** Shared with the platform's clock. */
+  /** Tracks the current event loop turn. The platform's clock uses the same object. */
   readonly turn?: Turn;
   /** Called with each new set of TLS settings. */
   readonly secured?: (tls: Tls) => void;
@@ -161,7 +161,8 @@ class NodeNetwork implements Network {
         const refused = (why: Failure) => at.refused?.(why);
         acceptHandles(server, (result) => {
           if (typeof result === 'number') refused(failureOfNumber(result));
-          // I/O threads do not report the names in client certificates.
+          // If the names in client certificates are needed, the main thread does the handshake,
+          // because I/O threads do not report them.
           else if (
             this.#tls?.namesClients === true ||
             this.#ioThreads?.openTls(result, accepted, refused) !== true
@@ -189,7 +190,10 @@ class NodeNetwork implements Network {
     withMode(at.mode, () => server.listen({ path: file, backlog: queueOf(at) }));
   }
 
-  /** Accepts connections without creating sockets. Returns a function that stops listening. */
+  /**
+   * Accepts connections as bare handles, without `net.Socket` objects. Returns a function that
+   * stops listening.
+   */
   #acceptHandles(server: Server, at: ListenAt, accepted: (connection: Connection) => void) {
     const internals = this.#internals as SocketInternals;
     const take = (result: Handle | number): void => {
@@ -198,7 +202,8 @@ class NodeNetwork implements Network {
         this.#start(result, internals, 'path' in at ? at.path : '', accepted);
       } else this.#ioThreads.open(result, accepted);
     };
-    // Node keeps accepting on a Unix socket, because closing its listener would remove the file.
+    // Only TCP connections are accepted by direct system calls. That requires closing Node's
+    // listener, which for a Unix socket would remove the socket file.
     const direct = 'host' in at ? internals.direct : undefined;
     const listener = direct && listenDirectly(direct, descriptorOf(server), take);
     if (listener === undefined) {
@@ -224,7 +229,7 @@ class NodeNetwork implements Network {
     return undefined;
   }
 
-  /** Returns a function that runs the TLS handshake on a socket and then announces it. */
+  /** Returns a function that runs the TLS handshake on a socket and then calls `accepted`. */
   #handshakes(at: ListenAt, accepted: (connection: Connection) => void): (socket: Socket) => void {
     let tls: Tls | undefined;
     let server: TlsServer | undefined;
@@ -404,15 +409,16 @@ function connectOptions(to: ConnectTo, directory: WorkingDirectory): SocketConne
 /**
  * Returns the listen backlog, which is at least `queueMin`. Node accepts one connection per event
  * loop turn, whereas Redis accepts up to 1000. A backlog that suits Redis would therefore overflow
- * in a burst, and most clients would retry after 1 or 3 s. The kernel applies its own limit.
+ * in a burst of connections, and most clients would have to wait 1 or 3 s to retry. The kernel
+ * applies its own limit to the backlog.
  */
 function queueOf({ backlog }: ListenAt): number {
   return Math.max(backlog, queueMin);
 }
 
 /**
- * Deno binds `::` for IPv4 as well, which fails if 0.0.0.0 is already bound. The server then runs
- * without IPv6, as on a machine that lacks it.
+ * Returns true if listening on `::` failed because Deno binds that address for IPv4 as well, and
+ * 0.0.0.0 is already bound. In that case the server runs as it would on a machine without IPv6.
  */
 function isTakenByIpv4(at: ListenAt, error: NodeJS.ErrnoException): boolean {
   return (
@@ -421,7 +427,8 @@ function isTakenByIpv4(at: ListenAt, error: NodeJS.ErrnoException): boolean {
 }
 
 function listenOptions(at: Exclude<ListenAt, { path: string }>): ListenOptions {
-  // Only IPv6 addresses contain a colon. The first call of Node's `isIPv6` takes milliseconds.
+  // Only IPv6 addresses contain a colon. Avoid Node's `isIPv6`, whose first call takes
+  // milliseconds.
   const ipv6Only = at.host.includes(':');
   return { host: at.host, port: at.port, backlog: queueOf(at), ipv6Only };
 }

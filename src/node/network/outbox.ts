@@ -1,11 +1,12 @@
 /**
- * Collects a batch of writes and sends them back to back.
+ * Collects a batch of socket writes and sends them back to back.
  *
- * A system call leaves the TLB cold, and preparing a write touches about a dozen pages (session,
- * writer, buffers). All writes are therefore prepared first, so that as little work as possible
- * remains between the system calls (docs/internals/network.md).
+ * A system call leaves the TLB cold, and preparing a write touches about a dozen memory pages
+ * (session, writer, buffers). All writes are therefore prepared first, so that as little work as
+ * possible remains between the system calls (docs/internals/network.md).
  *
- * (1) A range must not change until it has been sent; see platform/network.ts (7).
+ * (1) The bytes of a queued write must not change until they have been sent; see invariant (7) in
+ *     platform/network.ts.
  * (2) Writes are sent in the order in which they were added.
  */
 import type { DirectSockets } from '../direct/direct-sockets.ts';
@@ -29,8 +30,8 @@ export class Outbox {
     const handles = this.#handles;
     const ranges = this.#ranges;
     let request = new WriteRequest();
-    // The recursion loads all handles and ranges before the first write. It is a closure because V8
-    // compiles captured values as constants, which need no loads.
+    // The recursion loads all handles and ranges from memory before the first write. The function
+    // is a closure because V8 compiles captured values as constants, which need no memory loads.
     const sendUntil = (i: number): void => {
       const handle = handles[i];
       const range = ranges[i];

@@ -10,7 +10,7 @@ import { win32 } from 'node:path';
 const pipes = '\\\\.\\pipe\\';
 const isPipe = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
 
-/** Includes the prefix. */
+/** The maximum length of a pipe name, including the prefix. */
 const nameLengthMax = 256;
 
 /** Returns the pipe name for a path relative to `directory`. A pipe name maps to itself. */

@@ -1,15 +1,16 @@
 /**
- * Adapts the number of bytes that are read from a connection at once. The requests of one read run
- * together while other clients wait, so the window is sized to about 1 ms of work. It covers the
- * whole buffer when the code is optimized and requests are cheap. It is small when requests are
- * expensive, and at start-up, when they take 30 times as long.
+ * Adapts the read window: the maximum number of bytes that are read from a connection at once. The
+ * requests of one read run together while other clients wait, so the window is sized to hold about
+ * 1 ms of work. It covers the whole buffer once V8 has optimized the code, if requests are cheap.
+ * It is small when requests are expensive, and also at start-up, when requests take 30 times as
+ * long.
  *
- * (1) Only reads that fill the window are measured; short reads have no overhead.
+ * (1) Only reads that fill the window are timed, so shorter reads have no overhead.
  */
 
 /**
- * The window doubles if processing a read that filled it takes less time than this, and halves if
- * it takes longer than `tooLongMs`.
+ * After a read that filled the window, the window doubles if processing took less than
+ * `longEnoughMs`, and halves if processing took more than `tooLongMs`.
  */
 const longEnoughMs = 1;
 const tooLongMs = 4;

@@ -1,8 +1,9 @@
 /**
  * A connection on Node's documented `net.Socket`, used if the internal socket API is unavailable.
  *
- * States: open, optionally ending (`end` was called with output pending), destroyed, closed. Data
- * is received and writes are accepted only in the open state.
+ * A connection is first open, then destroyed, and finally closed. If `end` is called while output
+ * is pending, the connection is in an ending state before it is destroyed. Data is received and
+ * writes are accepted only in the open state.
  */
 import type { Socket } from 'node:net';
 import type { Failure } from '../../platform/failure.ts';
@@ -42,7 +43,8 @@ export class SocketConnection implements Connection {
       if (this.isOpen) this.handler.finished?.();
       if (this.isOpen && this.staysHalfOpen) return;
       this.finish();
-      // Close before the other reads of this turn, which could otherwise serve this client.
+      // Report the close immediately. Otherwise a command that is read later in this event loop
+      // turn could still serve the disconnected client.
       this.#close();
     });
     socket.on('close', () => this.#close());
@@ -55,7 +57,7 @@ export class SocketConnection implements Connection {
     else this.socket.resume();
   }
 
-  /** Copies the data into the inbox, so that handlers always see the same array type. */
+  /** Copies the data into the shared receive buffer, so that handlers always see one array type. */
   #receive(received: Buffer): void {
     const { bytes } = this.#inbox;
     for (let at = 0; at < received.length && this.isOpen; at += bytes.length) {
@@ -81,7 +83,8 @@ export class SocketConnection implements Connection {
       isDone = true;
       if (isCounted) this.#completed();
     });
-    // The callback runs a tick later even if the kernel accepted everything at once.
+    // The callback runs a tick later even if the kernel accepted everything at once, so also check
+    // `writableLength`.
     if (isDone || this.socket.writableLength === 0) return true;
     isCounted = true;
     this.#writesPending++;

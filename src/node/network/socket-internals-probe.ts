@@ -1,11 +1,13 @@
 /**
- * Tests Node's internal socket API once, on a loopback connection, before it is used for clients.
- * The API is undocumented, so its functions may exist but behave differently.
+ * Tests Node's internal socket API once, on a loopback connection, before the API is used for
+ * clients. The API is undocumented, so its functions might exist but behave differently than
+ * expected. `near` is the connecting end of the connection, and `far` is the accepted end.
  *
  *   near ── write before connecting ──▶ far     must be pending, then complete
  *   near ── write after connecting ───▶ far     must complete immediately
  *
- * (1) If the system does not permit the connection, the test is inconclusive and the API is used.
+ * (1) If the system does not permit the connection, the test is inconclusive and the API is used
+ *     anyway.
  */
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { clearTimeout, setTimeout } from '../timers.ts';
@@ -13,7 +15,7 @@ import { acceptHandles, type Handle, type SocketInternals } from './socket-inter
 
 const host = '127.0.0.1';
 const message = Uint8Array.of(0, 255, 13, 10, 42);
-/** Reached only if nothing arrives; the test normally takes less than 1 ms. */
+/** This timeout expires only if nothing arrives. The test normally takes less than 1 ms. */
 const probeTimeoutMs = 2000;
 
 type OnVerdict = (areGood: boolean) => void;

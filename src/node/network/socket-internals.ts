@@ -1,16 +1,17 @@
 /**
- * Node's undocumented internal socket API, which is faster than `net.Socket`. The handle underneath
- * a socket provides everything that a connection needs.
+ * Node's undocumented internal socket API, which is faster than `net.Socket`. Each `net.Socket`
+ * wraps a native object called a handle, which provides everything that a connection needs.
  *
- *   accept    Handles are accepted and connected without creating a socket, in a third of the time.
+ *   accept    Accepting or connecting without creating a `net.Socket` takes a third of the time.
  *   receive   All handles read into one static buffer instead of allocating 64 KiB per read.
  *   send      One write request is reused while the kernel accepts every write in full. This avoids
  *             the stream machinery and a tick per write. Related writes are batched (outbox.ts).
  *
- * Every part is checked before use. If one is missing, the server falls back to `net.Socket`, which
- * is only slower.
+ * Every part of the API is checked before use. If a part is missing, the server falls back to
+ * `net.Socket`, which behaves the same but is slower.
  *
- * (1) A request with a write in progress is never used for another write; the process would abort.
+ * (1) A write request that is in progress is never reused for another write, because that would
+ *     abort the process.
  */
 import { type Server, Socket } from 'node:net';
 import { shortReadBytesMax, type TakeShortRead } from '../../platform/network.ts';
@@ -27,7 +28,10 @@ export interface Handle {
   onread: (this: Handle) => Uint8Array | undefined;
   /** Added by Starling: the connection that owns the handle. */
   owner: Owner;
-  /** Added by Starling: the receiver of short reads, if any, and the token passed to it. */
+  /**
+   * Added by Starling: the function, if any, that receives reads below `shortReadBytesMax` bytes,
+   * and the token that identifies the connection to that function.
+   */
   take: TakeShortRead | undefined;
   token: number;
   useUserBuffer(bytes: Uint8Array): void;
@@ -39,8 +43,9 @@ export interface Handle {
   /** Stops the handle from keeping the process alive. */
   unref(): void;
   /**
-   * Exists only on direct handles, which cannot be passed to another thread. Returns Node's handle
-   * for the socket, or undefined if that is not possible.
+   * Exists only on direct handles, which bypass libuv and make their own system calls. A direct
+   * handle cannot be passed to another thread, so this method exchanges it for Node's handle for
+   * the same socket. Returns undefined if that is not possible.
    */
   release?(): Handle | undefined;
   /** The remaining methods exist only on TCP handles. */
@@ -53,7 +58,10 @@ export interface Handle {
 export interface Owner {
   /** Receives the length of a read, or a negative error number. May return a new read buffer. */
   read(length: number): Uint8Array | undefined;
-  /** Called if a write from the outbox is incomplete (`result` is its request) or has failed. */
+  /**
+   * Called if a batched write was only partly sent or has failed. For a partial write, `result` is
+   * the pending request. For a failed write, it is the error number.
+   */
   wasCut(range: Uint8Array, result: WriteRequest | number): void;
 }
 
@@ -87,9 +95,9 @@ export interface Parts {
   readonly WriteRequest: new () => WriteRequest;
   /** Node's `streamBaseState`: the results of this thread's last read and write. */
   readonly numbers: Int32Array;
-  /** The index of the last read's length or negative error number. */
+  /** The index in `numbers` of the last read's length or negative error number. */
   readonly readAt: number;
-  /** The index of the flag that says whether the last write is still in progress. */
+  /** The index in `numbers` of the flag that says whether the last write is still in progress. */
   readonly isPendingAt: number;
 }
 
@@ -103,8 +111,9 @@ export function findSocketInternals(): SocketInternals | undefined {
 }
 
 /**
- * Reserves a port without listening on it: clients are refused, and a listener can still bind it.
- * Returns a function that releases it. Does nothing on Windows or without the internal API.
+ * Reserves a port without listening on it: clients are refused, and a listener can still bind the
+ * port. Returns a function that releases the port. Does nothing on Windows or without the internal
+ * API.
  */
 export function holdPort(host: string, port: number): () => void {
   const parts = withBindings((binding) => partsOf(binding('stream_wrap'), binding('tcp_wrap')));
@@ -121,7 +130,8 @@ type Binding = (name: string) => Record<string, unknown>;
 export function withBindings<Found>(look: (binding: Binding) => Found): Found | undefined {
   const holder = process as unknown as { binding?: (name: string) => Record<string, unknown> };
   // Suppress the deprecation warning of `process.binding`, which is useless to an embedding
-  // application. With `--no-deprecation` it is already off and the property is read-only.
+  // application. With `--no-deprecation`, warnings are already off and `noDeprecation` is
+  // read-only.
   const warnsNot = process.noDeprecation === true;
   if (!warnsNot) process.noDeprecation = true;
   try {
@@ -158,7 +168,10 @@ function partsOf(stream: Record<string, unknown>, tcp: Record<string, unknown>):
   };
 }
 
-/** Returns the view that a write needs. Creating one costs 100 ns, so writers cache theirs. */
+/**
+ * Returns bytes[start, end) as the typed array that a write needs. Creating a subarray costs 100
+ * ns, so writers cache their subarrays and pass them whole.
+ */
 export function rangeOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end);
 }
@@ -167,7 +180,10 @@ export class SocketInternals {
   readonly parts: Parts;
   readonly inbox = new Inbox();
   readonly outbox: Outbox;
-  /** Dispatches a read to the handle's owner. Shared by all handles, so its data stays cached. */
+  /**
+   * Dispatches a read to the handle's owner. All handles share this one function, so the data that
+   * it uses stays in the CPU cache.
+   */
   readonly onread: (this: Handle) => Uint8Array | undefined;
   #idle: WriteRequest;
 
@@ -188,7 +204,7 @@ export class SocketInternals {
     };
   }
 
-  /** If set, connections that are opened from now on use these direct sockets. */
+  /** If set, connections that are opened later bypass libuv and use direct system calls. */
   get direct(): DirectSockets | undefined {
     return this.outbox.direct;
   }
@@ -219,9 +235,10 @@ export class SocketInternals {
   }
 
   /**
-   * Makes a TLS socket decrypt into the inbox, instead of allocating a buffer for each read. `take`
-   * receives the length of a read. While the socket is paused or has buffered data, reads still go
-   * through its stream, as do errors and the end of the input.
+   * Makes a TLS socket decrypt into `inbox`, the shared receive buffer, instead of allocating a
+   * buffer for each read. `take` receives the length of each read. While the socket is paused or
+   * has buffered data, reads still go through its Node stream. Errors and the end of the input
+   * always do.
    */
   divertReads(socket: Socket, take: (length: number) => void): void {
     const handle = (socket as unknown as { _handle: (Handle & { reading: boolean }) | null })
@@ -292,9 +309,9 @@ export function descriptorOf(server: Server): number {
 }
 
 /**
- * Closes a listening server and drops its callbacks. A minor garbage collection does not free the
- * handle or anything that it references. In a test, the callbacks would therefore keep every server
- * that was started in memory.
+ * Closes a listening server and drops its callbacks. A minor garbage collection frees neither the
+ * listener's handle nor anything that the handle references. In a test that starts many servers,
+ * the callbacks would therefore keep all of those servers in memory.
  */
 export function closeListener(server: Server): void {
   const listener = (server as unknown as { _handle: Record<string, unknown> | null })._handle;

@@ -1,10 +1,11 @@
 /**
  * A TLS connection. Node completes a TLS write only in a later event loop turn, while a plain
  * socket completes most writes immediately. Short writes are therefore copied and treated as
- * complete. Only long writes and the backlog of a slow reader count as pending.
+ * complete. A write counts as pending only if it is long, or if a slow client has let earlier
+ * output accumulate.
  *
- * (1) Every close that is not forced sends `close_notify`. Without it the peer cannot distinguish
- *     the close from a truncation attack, and clients report an error.
+ * (1) Every close that is not forced sends `close_notify`. Without that alert the peer cannot
+ *     distinguish the close from a truncation attack, and clients report an error.
  */
 import type { TLSSocket } from 'node:tls';
 import type { CertificateNames } from '../../platform/network.ts';
@@ -20,7 +21,7 @@ const timeoutMs = 1000;
 export class TlsConnection extends SocketConnection {
   readonly isTls = true;
 
-  /** Speeds up receiving. Call it before `start`. */
+  /** Speeds up receiving by using Node's internal socket API. Call this method before `start`. */
   useInternals(internals: SocketInternals): void {
     const { bytes } = internals.inbox;
     internals.divertReads(this.socket, (length) => {

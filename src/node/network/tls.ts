@@ -67,7 +67,7 @@ export class Tls {
         ...common,
         ...reader.identity(settings.own),
         ...reader.serverOnly(),
-        // Shared keys let every thread resume the sessions of the others.
+        // All threads share these keys, so each can resume a TLS session that another thread began.
         ticketKeys: randomBytes(ticketKeysBytes),
       },
       clientCertificates: settings.clientCertificates,
@@ -102,7 +102,10 @@ export class Tls {
   }
 }
 
-/** Creates the server of (2). Exactly one of the two callbacks runs for each socket. */
+/**
+ * Creates a TLS server that does not listen itself; see (2). For each socket, exactly one of
+ * `accepted` and `refused` is called.
+ */
 export function tlsServer(
   { clientCertificates, options }: TlsServerParts,
   accepted: (socket: TLSSocket) => void,

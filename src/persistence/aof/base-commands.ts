@@ -1,12 +1,13 @@
 /**
- * Writes a data set as commands, for an AOF base that is not in RDB format. This is an incremental
- * writer over a View and its database roots, which must not change until it finishes.
+ * Writes a data set as commands, for an AOF base file that is not in RDB format. The writer works
+ * in steps and reads from a `View` (the live data or a snapshot). The databases in that view must
+ * not change until the writer finishes.
  *
  *   begin(databases) ──▶ step(units) until it returns true
  *
  *   SELECT 0 ∙ SET a 1 ∙ PEXPIREAT a … ∙ RPUSH l … (64 elements) ∙ RPUSH l … ∙ SELECT 3 ∙ …
  *
- * A unit is one key, or 64 elements of a large value.
+ * A unit of work is one key, or 64 elements of a large value.
  */
 import { unreachable } from '../../base/assert.ts';
 import { type DatabaseRoots, KeyWalk } from '../../keyspace/key-walk.ts';
@@ -53,7 +54,10 @@ const stringsPerCommand = 32;
 const joinedBytesMax = 1900;
 
 export interface BaseCommandsOptions {
-  /** Whether XNACK and IDMP state is also written, using the commands of Redis 8.8. */
+  /**
+   * Whether to use the commands of Redis 8.8 to also write a stream's idempotent producer (IDMP)
+   * state and the pending entries that XNACK released.
+   */
   readonly usesRedis88?: boolean;
   /** Unix seconds for a leading timestamp annotation; 0 for none. */
   readonly stampSeconds: number;
@@ -61,13 +65,13 @@ export interface BaseCommandsOptions {
   readonly libraries?: readonly string[];
   /** Commands that recreate the state that is not stored in keys. */
   readonly auxiliaryCommands?: readonly (readonly string[])[];
-  /** PING payloads that carry metadata about the data set. */
+  /** Metadata about the data set. Each string is written as the argument of a PING command. */
   readonly pings?: readonly string[];
   /** Slot imports in progress, as arguments of CLUSTER SYNCSLOTS ESTABLISH. */
   readonly slotImports?: readonly (readonly string[])[];
   /**
-   * Batch strings without expiry into MSET commands. All keys must be in one slot. This saves a
-   * receiving Valkey a third of its CPU time.
+   * Batch strings that have no expiry into MSET commands. All keys must be in one hash slot.
+   * Batching saves a Valkey node that receives the commands a third of its CPU time.
    */
   readonly joinsStrings?: boolean;
 }
@@ -97,15 +101,15 @@ export class BaseCommands {
   #next = 0;
   #isInDatabase = false;
   #work: Work = 'none';
-  /** The record being written and its number of remaining elements. */
+  /** The record (key and value) being written, and the number of its elements still to write. */
   #ref = 0;
   #left = 0;
-  /** Position of the next element in a listpack list. */
+  /** Position of the next element, if the value is a list in listpack encoding. */
   #at = 0;
   #produced: Iterator<string> | undefined;
   /**
-   * Arguments of the next MSET. Each pair is encoded here while its record is accessible, and all
-   * are written out after the command's header.
+   * The arguments of the next MSET. Each key and value is encoded into this buffer as soon as it is
+   * read. The buffer is written out after the MSET header, once the number of arguments is known.
    */
   readonly #pairs: RequestOutput | undefined;
   #pairCount = 0;
@@ -437,7 +441,9 @@ export class BaseCommands {
     }
   }
 
-  /** Writes one field of a hash with field TTLs, and its expiry time if it has one. */
+  /**
+   * For a hash that has field TTLs, writes one field, followed by its expiry time if it has one.
+   */
   #timedField(): void {
     const view = this.#view;
     const output = this.#output;

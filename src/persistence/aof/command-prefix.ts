@@ -1,12 +1,13 @@
 /**
- * Classifies an unparsable tail of an AOF file. It is either the prefix of a command, left by a
- * crash, or bytes that no server writes. Only a prefix may be truncated.
+ * Classifies an unparsable tail of an AOF file. The tail is either the prefix of a command, left by
+ * a crash, or bytes that no server writes. The file may be truncated only in the first case.
  *
  *   *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nva        a prefix
  *   *3\n$3\nSET\n$1\nk\n$5\nvalue\n               an altered file, whose data may be intact
  *
- * (1) Like Redis, the request parser is lenient about line endings, so it would wait for more input
- *     in the second case. This check requires the exact bytes that a server writes.
+ * (1) Like Redis, the request parser is lenient about line endings, so it would treat the second
+ *     example as incomplete and wait for more input. This check is stricter: it requires the exact
+ *     bytes that a server writes.
  */
 
 const star = 42;

@@ -25,7 +25,10 @@ export class AofDirectory {
   readonly path: string;
   readonly logName: string;
   readonly disk: Disk;
-  /** Whether an old single-file AOF exists next to the directory. Set by `read`. */
+  /**
+   * Whether a single-file AOF (the format before Redis 7) exists next to the directory. Set by
+   * `read`.
+   */
   hasOldLog = false;
   readonly #log: EngineLog;
 
@@ -58,7 +61,10 @@ export class AofDirectory {
     return false;
   }
 
-  /** Returns the manifest, an empty one if it does not exist, or undefined if it is unreadable. */
+  /**
+   * Returns the manifest. Returns an empty manifest if the file does not exist, and undefined if
+   * the file is unreadable or invalid.
+   */
   read(): Manifest | undefined {
     const name = manifestName(this.logName);
     const old = this.disk.statNow(this.logName);

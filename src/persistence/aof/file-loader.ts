@@ -1,14 +1,15 @@
 /**
  * Loads one AOF file by reading it in chunks and executing its commands. An incomplete tail means
- * that the server died during a write. It is truncated if `aof-load-truncated` allows it.
+ * that the server died during a write. The tail is removed if `aof-load-truncated` is enabled.
  *
  *   … SET a 1 ∙ SET b 2 ∙ MULTI ∙ SET c 3 ∙ SET d          truncated after `SET b 2`
- *   … SET a 1 ∙ SET b ∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅          zeros left by the file system: likewise
+ *   … SET a 1 ∙ SET b ∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅∅          zero-filled: truncated after `SET a 1`
  *
- * (1) A file is truncated only if its tail is the start of a valid command. The cut is made after a
- *     complete command or transaction, so that later appends are parsed correctly. With any other
- *     tail the file is left unchanged and the server does not start.
- * (2) Each chunk is a separate event, so clients are served in between.
+ * (1) A file is truncated only if its tail is the start of a valid command, possibly followed by
+ *     zeros that the file system left. The cut is made after a complete command or transaction, so
+ *     that later appends are parsed correctly. With any other tail the file is left unchanged and
+ *     the server does not start.
+ * (2) Each chunk is processed in a separate callback, so clients are served in between.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Config } from '../../engine/config/config.ts';
@@ -34,7 +35,7 @@ export interface LoaderHost {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly loading: Loading;
-  /** Runs `work` as a separate event. */
+  /** Runs `work` as a separate server event, like the handling of a socket read or a timer. */
   event(work: () => void): void;
 }
 
@@ -169,7 +170,7 @@ export class FileLoader {
     this.#preamble = new RdbReader({
       keyspace,
       nowMs: keyspace.nowMs,
-      // A later command may depend on an expired key.
+      // Keep expired keys, because a later command in the AOF may depend on them.
       dropsExpired: false,
       checksSum: config.bool('rdbchecksum') && !engine.switches.skipsChecksums,
       sanitizes: config.enumeration('sanitize-dump-payload') === 'yes',
@@ -271,7 +272,7 @@ export class FileLoader {
     this.#finish('failed');
   }
 
-  /** Logs the likely cause and then Redis's message, which tools expect on the last line. */
+  /** Logs the likely cause of the damage, then Redis's message, which tools expect to come last. */
   #logBadFormat(): void {
     const { log } = this.#host;
     const offset = this.#position - (this.#end - this.#start);

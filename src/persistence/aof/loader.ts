@@ -1,9 +1,10 @@
 /**
  * Loads all AOF files in order: the base, then the incremental files.
  *
- * (1) A file may be truncated only if no data follows it. Either it is the last file, or the later
- *     ones are empty, as after a crash at the start of a rewrite.
- * (2) A missing file that the manifest lists is an error. The server never starts empty instead.
+ * (1) A file with an incomplete tail is accepted only if no data follows it. It must be the last
+ *     file, or all later files must be empty, as they are after a crash at the start of a rewrite.
+ * (2) If a file that the manifest lists is missing, loading fails. The server does not start with
+ *     an empty data set instead.
  */
 import { FileLoader, type FileOutcome, type LoaderHost, lengthUnknown } from './file-loader.ts';
 import { type LogFile, loadedFiles, type Manifest } from './manifest.ts';
@@ -13,7 +14,7 @@ export type LoadOutcome = 'ok' | 'truncated' | 'empty' | 'none' | 'failed';
 
 export interface Loaded {
   readonly outcome: LoadOutcome;
-  /** File sizes before loading, which may truncate a file. */
+  /** The file sizes as measured before loading, and so before any truncation. */
   readonly totalBytes: number;
   readonly baseBytes: number;
 }

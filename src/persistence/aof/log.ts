@@ -31,13 +31,15 @@ import {
 import { LogWriter, type WriterHost } from './writer.ts';
 
 export interface AofHost extends LoaderHost, WriterHost {
-  /** The engine's change feed. */
+  /**
+   * The change feed, which passes every write command to consumers such as the AOF and replicas.
+   */
   readonly feed: ChangeFeed;
   /** Makes the names of temporary files unique among running servers. */
   readonly fileMark: string;
-  /** Called when a stream is added to or removed from the feed. */
+  /** Called when the AOF subscribes to or unsubscribes from the change feed. */
   feedChanged(): void;
-  /** Writes a base for an empty data set. */
+  /** Writes a base file for an empty data set. */
   writeEmptyBase(path: string): Failure | undefined;
 }
 
@@ -77,7 +79,7 @@ export class AppendOnlyLog {
     });
   }
 
-  /** Returns true if the AOF is synced up to position `at`. */
+  /** Returns true if the AOF is synced up to `at`, a byte position counted across all files. */
   hasSynced(at: number): boolean {
     return this.state === 'on' && this.writer.syncedAt >= at;
   }
@@ -151,7 +153,10 @@ export class AppendOnlyLog {
     return this.#host.config.bool('aof-use-rdb-preamble');
   }
 
-  /** Returns true if the AOF is still in the old single-file format, without a manifest. */
+  /**
+   * Returns true if the AOF is still in the old single-file format. That is the case if there is no
+   * manifest, or if an upgrade wrote the manifest but stopped before it moved the file.
+   */
   #isUpgrade(): boolean {
     const { directory, manifest } = this;
     if (!directory.hasOldLog) return false;
@@ -184,9 +189,9 @@ export class AppendOnlyLog {
     return true;
   }
 
-  // The feed.
+  // The change feed.
 
-  /** Subscribes the stream to the change feed. */
+  /** Subscribes `stream`, the buffer of unwritten changes, to the change feed. */
   subscribe(): void {
     this.stream.forgetDatabase();
     if (this.#isFed) return;
@@ -196,8 +201,8 @@ export class AppendOnlyLog {
   }
 
   /**
-   * Writes an annotation at the point where one file of the backup change log ends and the next
-   * begins. See docs/formats/aof.md.
+   * Writes a `#CUT` annotation, which marks where one file of the backup's change log ends and the
+   * next begins. See docs/formats/aof.md.
    */
   cutAt(mark: string, atMs: number): void {
     if (!this.#isFed) return;
@@ -257,7 +262,8 @@ export class AppendOnlyLog {
     }
     const stat = disk.statNow(path);
     if (stat instanceof Failure) {
-      // Do not guess the length: undoing a short write truncates to it, which could lose data.
+      // Do not guess the file's length. After a short write, the file is truncated back to its
+      // known length, so a wrong guess could lose data.
       log('warning', lengthUnknown(name, stat));
       file.closeNow();
       return false;

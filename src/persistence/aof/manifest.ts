@@ -3,11 +3,12 @@
  *
  *   file appendonly.aof.2.base.rdb seq 2 type b      base: the data set at the last rewrite
  *   file appendonly.aof.1.incr.aof seq 1 type h      history: to be deleted
- *   file appendonly.aof.2.incr.aof seq 2 type i      incremental: the commands since then
+ *   file appendonly.aof.2.incr.aof seq 2 type i      incremental: the commands since that rewrite
  *
  * (1) A manifest is immutable. Each change creates a new one, which takes effect once it is on
  *     disk.
- * (2) The format is byte-for-byte that of Redis, so each can read the other's AOF directory.
+ * (2) The format is byte-for-byte that of Redis, so Starling and Redis can read each other's AOF
+ *     directories.
  */
 import { asciiLower, isWhitespace } from '../../base/ascii.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
@@ -230,7 +231,8 @@ function fileOf(line: string): LogFile | string {
       role = value.slice(0, 1);
     }
   }
-  // Beyond 2^53, adding 1 may not change the number, so the next file would overwrite this one.
+  // Reject a sequence number of 2^53 or more. Adding 1 might not change such a number, and the next
+  // file would then overwrite this one.
   const isNumbered = sequence !== 0 && Number.isSafeInteger(sequence);
   if (name === undefined || name === '' || !isNumbered || role === '') return bad;
   return isRole(role) ? { name, sequence, role } : 'Unknown AOF file type';

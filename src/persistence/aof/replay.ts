@@ -33,7 +33,7 @@ const star = 42;
 const hash = 35;
 const newline = 10;
 const carriageReturn = 13;
-/** Includes the line ending. */
+/** The maximum length of an annotation, including the line ending. */
 const annotationBytesMax = 127;
 /** See docs/formats/aof.md. */
 const offsetAnnotationPattern = /^#REPL:(\d{1,16})(?::-?\d+:([0-9a-f]{40}))?\r$/;
@@ -60,7 +60,7 @@ export class Replay {
   /** File offset of the next byte to process. */
   #position: number;
   #transaction: Transaction | undefined;
-  /** See `recordsMissingEntry`. */
+  /** True once the AOF is known to lack stream entries; see `recordsMissingEntry`. */
   #lacksEntries = false;
 
   /** `position` is the file offset of the first command. */
@@ -93,7 +93,10 @@ export class Replay {
     return from;
   }
 
-  /** Processes one annotation or command. Returns its end, or a negative code if it cannot. */
+  /**
+   * Processes one annotation or command and returns the position after it. Returns `needMore` if it
+   * is incomplete, and `protocolError` if it is invalid or has failed.
+   */
   #one(bytes: Uint8Array, at: number, end: number): number {
     const first = bytes[at];
     if (first === hash) {
@@ -189,9 +192,9 @@ export class Replay {
 
 /**
  * Returns true if the current command is a PING that carries idempotent producer (IDMP) state, and
- * that state refers to a stream entry that the AOF never added. Earlier releases wrote such files
- * while replicating from Redis 8.8. These files must still load, although the stream commands that
- * depend on the missing entries fail.
+ * that state refers to a stream entry that the AOF never added. Earlier Starling releases wrote
+ * such files while replicating from Redis 8.8. These files must still load, although the stream
+ * commands that depend on the missing entries fail.
  */
 function recordsMissingEntry({ context: { args }, keyspace }: Engine, session: Session): boolean {
   const text = args.count === 2 ? args.longText(1) : '';

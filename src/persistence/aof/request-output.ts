@@ -32,7 +32,7 @@ export class RequestOutput {
     this.#header(star, count);
   }
 
-  /** An argument, one byte per character. */
+  /** Writes a string as an argument, one byte per character. */
   text(text: string): void {
     if (text.length > bufferBytes - frameBytesMax) {
       this.bytes(latin1Bytes(text), 0, text.length);

@@ -5,11 +5,12 @@
  *                                                             older files become history
  *
  * (1) The snapshot is taken at the instant the new incremental file starts, so the two together
- *     always equal the data set. No rewrite starts while changes cannot be written to the old file.
+ *     always equal the data set. A rewrite therefore cannot start until all pending changes have
+ *     been written to the old incremental file.
  * (2) The old files remain authoritative until the manifest with the new base is on disk.
  * (3) After a failed fsync the AOF may have lost data, so it is rewritten immediately.
  * (4) After three consecutive failures, automatic attempts back off for 1, 2, 4, … up to 60
- *     minutes. An explicit command does not wait.
+ *     minutes. BGREWRITEAOF is not subject to this backoff.
  */
 import { Failure } from '../../platform/failure.ts';
 import type { AofHost, AppendOnlyLog } from './log.ts';
@@ -44,7 +45,7 @@ export interface RewriteHost extends AofHost {
   readonly pid: number;
 }
 
-/** What BGREWRITEAOF replies. */
+/** The reply to BGREWRITEAOF. */
 export type RewriteReply = { readonly status: string } | { readonly error: string };
 
 const never = -1;
@@ -54,7 +55,7 @@ const limitMinutesMax = 60;
 export class LogRewrite {
   /** True if a rewrite should start as soon as possible. */
   isScheduled = false;
-  /** Unix seconds; -1 while no rewrite runs. */
+  /** When the running rewrite started, in Unix seconds; -1 while no rewrite runs. */
   startedSeconds = never;
   /** Duration of the last rewrite; -1 before the first. */
   lastSeconds = never;
@@ -190,7 +191,10 @@ export class LogRewrite {
 
   // Scheduling.
 
-  /** Returns the growth since the last rewrite if it warrants an automatic rewrite. */
+  /**
+   * Returns the AOF's growth since the last rewrite, in percent. Returns undefined unless the
+   * growth calls for an automatic rewrite.
+   */
   #growthPercent(): number | undefined {
     const { config } = this.#host;
     const { baseBytes, state, writer } = this.#log;

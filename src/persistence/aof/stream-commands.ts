@@ -102,7 +102,7 @@ export class StreamCommands {
     const output = this.#output;
     const entries = this.#entries;
     if (streamLength(this.#view, this.#root) === 0) {
-      // Add and trim in one command, which is the only way to create an empty stream here.
+      // Create the empty stream by adding a dummy entry and trimming it in the same command.
       output.head(7);
       this.#text('XADD');
       output.element(key);
@@ -168,8 +168,8 @@ export class StreamCommands {
   }
 
   /**
-   * Creates the next consumer. If it has pending entries, its first XCLAIM creates it. Otherwise
-   * XGROUP CREATECONSUMER does.
+   * Writes the command that creates the next consumer. A consumer with pending entries is created
+   * by the XCLAIM for its first entry. Any other consumer is created by XGROUP CREATECONSUMER.
    */
   #createConsumer(key: Element): boolean {
     const view = this.#view;
@@ -206,8 +206,8 @@ export class StreamCommands {
   }
 
   /**
-   * Reads the group and consumer names again. Each command needs this, because a name is valid only
-   * while its block is accessible in the view.
+   * Reads the group and consumer names again. This is needed before each command, because the names
+   * point into the view's memory, and other operations on the view can invalidate them.
    */
   #readNames(): void {
     readName(this.#view, this.#groupRef, this.#group);
@@ -232,7 +232,7 @@ export class StreamCommands {
   }
 }
 
-/** Formats the int64 stored in two words of the cursor's current entry. */
+/** Formats the int64 stored in two 32-bit words of the cursor's current entry. */
 function wordsText(ids: IdCursor, word: number): string {
   return String(bigintOf(ids.word(word), ids.word(word + 1)));
 }

@@ -1,6 +1,6 @@
 /**
- * The commands of Redis 8.8 that restore a stream's idempotent producer (IDMP) state and the
- * pending entries that XNACK released.
+ * Generates the Redis 8.8 commands that restore two parts of a stream: its idempotent producer
+ * (IDMP) state, and the pending entries that XNACK released.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { bigintOf } from '../../base/number.ts';
@@ -15,7 +15,7 @@ import { groupWords, releasedIds } from '../../values/stream/stream-groups.ts';
 import { streamIdText } from '../../values/stream/stream-id.ts';
 import { memoryWords, messageWords, producerStats } from '../../values/stream/stream-producers.ts';
 
-/** A command without its key, one character per byte. */
+/** A command's name and arguments, without the key. Each character stands for one byte. */
 export type StateCommand = readonly string[];
 
 export function* stateCommands(view: View, root: number): Generator<StateCommand> {

@@ -9,8 +9,8 @@ export interface SwitchedLog {
 }
 
 /**
- * Starts writing the first base file, or schedules that for later. Logs the error and returns false
- * on failure.
+ * Starts writing the first base file, or schedules the write for later. Logs the error and returns
+ * false on failure.
  */
 export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boolean {
   const { log, rewrite, host } = switched;
@@ -38,8 +38,8 @@ export function switchOn(switched: SwitchedLog, isInTransaction: boolean): boole
 }
 
 /**
- * Starts writing the first base. Returns true if it started, or if it will start as soon as the
- * running rewrite has stopped.
+ * Starts writing the first base file. Returns true if the write has started, or if it will start as
+ * soon as the running rewrite has stopped.
  */
 function beginBase({ rewrite, host }: SwitchedLog): boolean {
   if (rewrite.isRunning) {

@@ -1,22 +1,23 @@
 /**
- * Writes the changes buffered in a feed stream to the incremental file, and syncs the file
- * according to `appendfsync`.
+ * Writes the changes that are buffered in a `FeedStream` to the incremental AOF file, and syncs the
+ * file according to `appendfsync`.
  *
  *   always     one write and one fsync per event loop turn; the turn's replies are sent afterwards
  *   everysec   one write per turn, before its replies; one background fsync per second
  *   no         one write per turn; the operating system decides when to sync
  *
- * A write would block on a running `everysec` fsync, so it is postponed for up to 2 seconds. A
- * write is also postponed while the previous file is being synced, so that a crash cannot keep
- * later data and lose earlier data.
+ * A write would block while an `everysec` fsync is running, so the write is postponed for up to 2
+ * seconds. A write is also postponed while the previous incremental file is being synced, so that a
+ * crash cannot keep later data and lose earlier data.
  *
  * (1) The file contains only complete commands and transactions, except after a short write that
  *     could not be undone.
- * (2) With `always`, no client sees an acknowledgement or value that is not on disk, and a failed
- *     write or fsync exits the process. With the other policies, write commands are refused until
- *     the disk recovers, and nothing is dropped.
+ * (2) With `always`, no client sees an acknowledgement or value that is not on disk, and the
+ *     process exits if a write or fsync fails. With the other policies, such a failure makes the
+ *     server refuse write commands until the disk recovers, and no buffered change is dropped.
  * (3) After a failed fsync the kernel may have dropped the dirty pages, and later fsyncs do not
- *     report that. Earlier data counts as synced only once a new base contains it.
+ *     report the loss. Data written before the failure therefore counts as synced only once a new
+ *     base file contains it.
  * (4) Intervals use the monotonic clock, because the wall clock can go backwards.
  */
 import type { Config } from '../../engine/config/config.ts';
@@ -32,10 +33,10 @@ export interface WriterHost {
   readonly config: Config;
   readonly log: EngineLog;
   readonly latency: LatencyMonitor;
-  /** The cached time that the commands of this event see. */
+  /** The cached current time, as the commands that are running see it. */
   readonly time: StreamClock;
   readonly monotonicUs: () => number;
-  /** DEBUG AOF-FLUSH-SLEEP. */
+  /** Sleeps before a write if DEBUG AOF-FLUSH-SLEEP has set a delay. */
   stallBeforeWrite(): void;
   /** Whether a snapshot is being written. */
   isSaving(): boolean;
@@ -69,9 +70,9 @@ interface Sync {
 const writeBytesMax = 1024 * 1024 * 1024;
 
 export class LogWriter {
-  /** Number of writes that stopped waiting for a slow fsync. */
+  /** Number of postponed writes that went ahead because an fsync took too long. */
   delayedSyncs = 0;
-  /** Bytes of the incremental file. */
+  /** Size of the current incremental file. */
   fileBytes = 0;
   /** Total size of all AOF files. */
   logBytes = 0;
@@ -91,15 +92,18 @@ export class LogWriter {
   #lastErrorSeconds = Number.NEGATIVE_INFINITY;
   /** Everything up to this position is on disk. */
   #synced: LogPosition = { at: 0, offset: 0 };
-  /** The position of the latest successful fsync, regardless of earlier failures. */
+  /** The position covered by the latest successful fsync, even if an earlier fsync failed. */
   #reached: LogPosition = { at: 0, offset: 0 };
   /** The position at which the current file starts. */
   #begun: LogPosition = { at: 0, offset: 0 };
   /** Data written up to this position may be missing from the disk; see (3). */
   #doubtfulAt = never;
-  /** Fsyncs in position order. A result counts only after all earlier fsyncs have finished. */
+  /**
+   * Outstanding fsyncs, ordered by position. The result of an fsync is applied only after all
+   * earlier fsyncs have finished.
+   */
   #syncs: Sync[] = [];
-  // Cached directives, which are read on every turn.
+  // Cached configuration settings, which are read on every event loop turn.
   #policy: Choice<'appendfsync'> = 'everysec';
   #skipsSyncDuringRewrite = false;
 
@@ -158,7 +162,9 @@ export class LogWriter {
     return this.#postponedSeconds !== never || this.#writeProblem !== undefined;
   }
 
-  /** Switches to a file of `fileBytes` bytes. Syncs and closes the previous file. */
+  /**
+   * Switches to `file`, which already holds `fileBytes` bytes. Syncs and closes the previous file.
+   */
   use(file: File, fileBytes: number): void {
     const old = this.#file;
     this.#begun = this.#position;
@@ -224,7 +230,10 @@ export class LogWriter {
     this.#setProblems(this.#writeProblem, undefined);
   }
 
-  /** Call before sending the replies of a turn, and on each tick. */
+  /**
+   * Writes the buffered changes, and syncs if an fsync is due. Call this before sending the replies
+   * of an event loop turn, and periodically. If `isForced` is set, the write is never postponed.
+   */
   flush(isForced: boolean): void {
     const file = this.#file;
     if (file === undefined) return;
@@ -332,7 +341,10 @@ export class LogWriter {
     this.#setProblems(problem, this.#syncProblem);
   }
 
-  /** Removes a short write from the file. Returns 0, or `written` if the truncation failed. */
+  /**
+   * Removes the bytes of a short write from the file. Returns how many of them remain: 0, or
+   * `written` if the truncation failed.
+   */
   #undo(file: File, written: number, say: (text: string) => void): number {
     say(
       'Short write while writing to the AOF file: ' +

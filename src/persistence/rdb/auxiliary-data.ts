@@ -1,6 +1,7 @@
 /**
- * The auxiliary data of modules in RDB files. The items of an unknown module are skipped:
- * Redis Stack writes such data for every module that it has loaded, even if none was ever used.
+ * Reads and writes the auxiliary data of modules in RDB files, which is state that is not stored in
+ * keys. The data of an unknown module is skipped instead of rejected, because Redis Stack writes
+ * such data for every module that it has loaded, even for an unused one.
  */
 
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
@@ -43,8 +44,8 @@ export function encodeAuxiliary(states: readonly SavedAuxiliary[]): string {
 }
 
 /**
- * Writes an item of private auxiliary state, which is state for which Redis has no module. The item
- * is stored in an aux field. It is not compressed, because it can be large.
+ * Writes an item of private auxiliary state, which is state that belongs to no Redis module. The
+ * item is stored in an RDB aux field. It can be large, so it is written without compression.
  */
 export function writePrivate(output: RdbOutput, name: string, item: Uint8Array): void {
   const field = latin1Bytes(privatePrefix + name);
@@ -93,7 +94,10 @@ export class AuxiliaryReader {
     return more;
   }
 
-  /** Reads one item: `more`, `whole`, `missing` or `broken`. */
+  /**
+   * Reads one item. Returns `more` after an item, `whole` at the end tag, `missing` if the bytes
+   * have not arrived yet, or `broken` if they are invalid.
+   */
   step(): number {
     const outcome = this.#input.item();
     if (outcome < 0) return outcome;

@@ -9,7 +9,7 @@ import {
 
 export interface RdbHeader {
   readonly version: number;
-  /** Valkey's format diverges from version 80 on and gives some type numbers other meanings. */
+  /** From RDB version 80 on, Valkey has its own format, in which some type numbers differ. */
   readonly isValkey: boolean;
 }
 

@@ -1,9 +1,10 @@
 /**
- * Inserts records into a database in batches. A key's slot in a large table is rarely in the CPU
- * cache, so the slots of a whole batch are prefetched before the first insert (bench/rdb.ts).
+ * Inserts loaded records (keys with their values) into a database in batches. A key's slot in a
+ * large hash table is rarely in the CPU cache, so the slots of a whole batch are prefetched before
+ * the first insert (bench/rdb.ts).
  *
- * (1) The batch owns its records. `flush` passes them to the database. If it finds a duplicate key,
- *     it frees the records after that one.
+ * (1) The batch owns its records until `flush` passes them to the database. If `flush` finds a
+ *     duplicate key, it frees the records that follow the duplicate.
  */
 import type { Database } from '../../keyspace/database.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -22,8 +23,8 @@ export class KeyBatch {
   readonly #hashes = new Int32Array(keysMax);
   readonly #refs = new Int32Array(keysMax);
   /**
-   * The records that `prefetchRecords` found for the keys. They are not used, because a key that
-   * occurs twice in the batch can make them stale.
+   * Receives the existing records that `prefetchRecords` finds for the keys. These results are
+   * ignored, because a key that occurs twice in the batch can make them stale.
    */
   readonly #likely = new Int32Array(keysMax);
   readonly #places = new Int32Array(keysMax);
@@ -45,8 +46,8 @@ export class KeyBatch {
   }
 
   /**
-   * Inserts all records. At the first duplicate key, it passes that record to the caller in
-   * `duplicate` and frees the remaining records.
+   * Inserts all queued records. If a key already exists and cannot be replaced, stores the new
+   * record in `duplicate` for the caller, and frees the remaining records.
    */
   flush(): void {
     const { values } = this.#keyspace;
@@ -65,7 +66,10 @@ export class KeyBatch {
     }
   }
 
-  /** Returns true if the key does not exist, or was deleted so that it can be replaced. */
+  /**
+   * Returns true if the record can be inserted. If its key exists and `#replaces` is set, the
+   * existing key is deleted first.
+   */
   #isNew(ref: number, hash: number): boolean {
     const { arena } = this.#keyspace;
     const start = arena.base(ref) + keyAt(arena, ref);

@@ -57,7 +57,7 @@ export class KeyMetadata {
     return this.expires && joinInt64(this.#expiryLow, this.#expiryHigh) < nowMs;
   }
 
-  /** Sets the expiry and access clock of the record that was just read. */
+  /** Sets the expiry and the LRU or LFU clock of the key that was just read. */
   apply(target: Target, ref: number, nowMs: number): void {
     if (this.expires) setExpiryHalves(target.arena, ref, this.#expiryLow, this.#expiryHigh);
     setAccessClock(target.arena, ref, this.#accessClock(target, nowMs));

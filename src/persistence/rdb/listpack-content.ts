@@ -1,7 +1,7 @@
 /**
- * Validates the content of an external listpack whose structure has already been checked
- * (structures/listpack-check.ts): members and fields must be unique, and a sorted set must be in
- * order.
+ * Validates the content of a listpack from an RDB file or a RESTORE payload. Members and fields
+ * must be unique, and a sorted set must be in order. The listpack's structure must already have
+ * been checked (structures/listpack-check.ts).
  */
 import { bytesEqual, compareBytes } from '../../base/bytes.ts';
 import type { View } from '../../memory/view.ts';
@@ -72,7 +72,7 @@ export class ListpackContent {
     else this.#slots = new Int32Array(slots);
   }
 
-  /** Adds the element that was read at `at`. Returns false if it is a duplicate. */
+  /** Adds the element that was read at `at` to `#slots`. Returns false if it is a duplicate. */
   #enter(ref: number, at: number): boolean {
     const slots = this.#slots;
     const mask = slots.length - 1;

@@ -24,7 +24,7 @@ const doubleBytes = 8;
 const floats = new Float32Array(1);
 const floatBits = new Int32Array(floats.buffer);
 
-/** Reads a module ID, or returns `missing` or `broken`. */
+/** Reads a module ID. Returns `missing` if bytes are still to come, or `broken` if invalid. */
 export function readModuleId(input: RdbInput): ModuleId | number {
   const outcome = input.unsigned();
   if (outcome < 0) return outcome;
@@ -36,7 +36,10 @@ export function readModuleId(input: RdbInput): ModuleId | number {
   return { name, version: Number(BigInt.asUintN(Number(versionBits), id)) };
 }
 
-/** Every method returns `missing` or `broken`, both negative, if it cannot read its item. */
+/**
+ * Reads tagged items. Every method returns a negative code if it cannot read its item: `missing` if
+ * the bytes have not arrived yet, or `broken` if they are invalid.
+ */
 export class ModuleInput {
   readonly input: RdbInput;
   /** The result of the last `double()`. */
@@ -49,7 +52,10 @@ export class ModuleInput {
     this.input = input;
   }
 
-  /** An unsigned integer, rounded above 2^53. Its exact halves are `input.low` and `input.high`. */
+  /**
+   * Reads an unsigned integer. The result is rounded if it is above 2^53, but `input.low` and
+   * `input.high` hold the exact 32-bit halves.
+   */
   unsigned(): number {
     const { input } = this;
     let outcome = this.#expect(itemTags.unsigned, 'an integer');
@@ -129,7 +135,7 @@ export class ModuleOutput {
     this.output.unsigned(loOfBigint(id), hiOfBigint(id));
   }
 
-  /** A safe integer. Negative ones are stored in two's complement, as Redis does. */
+  /** Writes a safe integer. A negative value is stored in two's complement, as in Redis. */
   unsigned(value: number): void {
     this.unsigned64(loOf(value), hiOf(value));
   }

@@ -1,5 +1,5 @@
 /**
- * Names the server that wrote an RDB file in a newer, unsupported format, because the version
+ * Explains which server wrote an RDB file that is in a newer, unsupported format. The RDB version
  * number alone means little to users.
  */
 import { headerBytes, readableVersionMax, signature } from './types.ts';
@@ -9,7 +9,8 @@ const valkey = /^VALKEY(\d{3})$/;
 const valkeyVersions: Readonly<Record<string, string>> = { '081': '9.2' };
 
 /**
- * Returns the explanation for a file with this header, or undefined if it is not a newer format.
+ * Returns the explanation for a file that starts with `beginning`, or undefined if the file is not
+ * in a newer format.
  */
 export function newerFile(beginning: string): string | undefined {
   const header = beginning.slice(0, headerBytes);

@@ -1,6 +1,7 @@
 /**
- * Builds collections that are stored as a single string: listpacks, intsets, and the zipmaps and
- * ziplists of older versions. A valid listpack or intset is copied into the arena unchanged.
+ * Builds the collections that an RDB file stores as a single string: listpacks, intsets, and the
+ * zipmaps and ziplists of older versions. A valid listpack or intset is copied unchanged into the
+ * arena, the memory that holds the data set.
  */
 import { unreachable } from '../../base/assert.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -38,7 +39,10 @@ export class PackedReader {
     this.#ziplists = new ZiplistReader(values.listpacks);
   }
 
-  /** Builds the value. Returns `whole`, `empty` or `broken`. */
+  /**
+   * Builds the value. Returns `whole` on success, `empty` if the value has no elements, or `broken`
+   * if the data is invalid.
+   */
   build(type: PackedType, packed: RdbString): number {
     switch (type) {
       case valueTypes.setIntset:
@@ -132,7 +136,8 @@ export class PackedReader {
     if (count < 0 || (isPairs && count % 2 === 1)) return this.#input.fail(reason);
     const ref = this.#values.listpacks.adopt(bytes, start, end);
     if (this.sanitizes) this.sanitized++;
-    // Duplicates are harmless in a listpack but would corrupt a table.
+    // Duplicates are harmless in a listpack but would corrupt a hash table. A listpack that is
+    // large enough to be converted is therefore always checked.
     const isChecked = this.sanitizes || count > this.#entriesMax(type);
     if (isChecked && this.#content.hasDuplicates(ref, isPairs)) {
       this.#arena.free(ref);
