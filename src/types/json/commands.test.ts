@@ -166,6 +166,15 @@ test('regular expressions match Unicode text without backtracking', () => {
   assert.deepEqual(matching('a'.repeat(5000)), { error: limitErrors.pattern });
 });
 
+test('a regular expression that would take too long to compile is refused', () => {
+  const { run } = newServer('["Ab"]');
+  const matching = (pattern: string) => run('JSON.GET', 'k', `$[?(@ =~ "${pattern}")]`);
+  assert.equal(matching('(?i)^[a-\xef\xbd\x9a]{1,1000}$'), '["Ab"]');
+  for (const pattern of ['.{0,1000}'.repeat(400), `(?i)${'[B-\xef\xbd\x9a]'.repeat(500)}`]) {
+    assert.deepEqual(matching(pattern), { error: limitErrors.steps });
+  }
+});
+
 test('a large document takes little more memory than its text, also after it has shrunk', () => {
   const record = (i: number) => `{"id":${i},"name":"user number ${i}","tags":["a","b"]}`;
   const { run } = newServer(`[${repeated(3000, record)}]`);

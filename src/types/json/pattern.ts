@@ -3,8 +3,8 @@
  * let one command stall the server.
  */
 import { RE2JS, RE2JSException } from 're2js';
-import { unicodeText } from '../../base/byte-text.ts';
 import { patternsKeptMax } from './limits.ts';
+import { patternText } from './pattern-text.ts';
 
 export interface Pattern {
   /** Matching takes at most this many steps per byte. */
@@ -22,7 +22,7 @@ export function compilePattern(source: string): Pattern | undefined {
   if (cached !== undefined) return cached;
   let compiled: RE2JS;
   try {
-    compiled = RE2JS.compile(withoutVerboseMode(unicodeText(source)));
+    compiled = RE2JS.compile(patternText(source));
   } catch (error) {
     if (error instanceof RE2JSException) return undefined;
     throw error;
@@ -34,16 +34,4 @@ export function compilePattern(source: string): Pattern | undefined {
   if (cache.size === patternsKeptMax) cache.clear();
   if (pattern.instructions <= cachedInstructionsMax) cache.set(source, pattern);
   return pattern;
-}
-
-/**
- * Emulates the flag `x`, which RE2 lacks, by removing whitespace and comments. The flag is
- * recognized only at the start of the pattern.
- */
-function withoutVerboseMode(source: string): string {
-  const [head, flags] = /^\(\?([imsUx]+)\)/.exec(source) ?? [];
-  if (head === undefined || !flags.includes('x')) return source;
-  const others = flags.replaceAll('x', '');
-  const body = source.slice(head.length).replace(/(\\.)|[ \t-\r]+|#.*/g, '$1');
-  return others === '' ? body : `(?${others})${body}`;
 }

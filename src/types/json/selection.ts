@@ -21,6 +21,7 @@ import {
 import { JsonNode } from './node.ts';
 import type { Comparator, JsonPath, Operand, Step, Test } from './path.ts';
 import type { Pattern } from './pattern.ts';
+import { compileSteps } from './pattern-cost.ts';
 import { loadPattern } from './tag.ts';
 
 /** Receives a match. Returning true ends the evaluation. */
@@ -28,11 +29,6 @@ type Visitor = (match: JsonNode) => boolean;
 
 /** Scanning or comparing this many bytes counts as one step. */
 const bytesPerStep = 32;
-/**
- * The steps charged for compiling a regular expression, for each byte of its source and for each
- * compiled instruction.
- */
-const compileSteps = 32;
 /** This many instructions of a regular expression, each applied to one byte, count as one step. */
 const instructionsPerStep = 8;
 
@@ -207,9 +203,8 @@ class Evaluation {
     this.#patterns ??= new Map();
     if (!this.#patterns.has(source)) {
       if (this.#patterns.size === patternsKeptMax) this.#patterns.clear();
-      const compiled = loadPattern(source);
-      this.#patterns.set(source, compiled);
-      this.#spend(compileSteps * (1 + source.length + (compiled?.instructions ?? 0)));
+      this.#spend(compileSteps(source));
+      this.#patterns.set(source, loadPattern(source));
     }
     const pattern = this.#patterns.get(source);
     if (pattern === undefined) return false;
