@@ -23,6 +23,8 @@ import { answerShard, type ShardRequest, type ShardResult } from './shard.ts';
 import { type LinkHost, protocolVersion, resultBytesMax, ShardLinks } from './shard-links.ts';
 import { ClusterShards } from './shards.ts';
 
+const needsAllKeys = 'NOPERM SHARDSCOPE requires read access to all keys';
+
 interface FanOutHost extends LinkHost {
   readonly engine: Engine;
 }
@@ -53,7 +55,7 @@ export class FanOut {
     }
     // Require read access to all keys. Otherwise the results would silently omit unreadable keys.
     if (session.user?.selectors.some((one) => one.hasFullAccess(access.read)) === false) {
-      fail('NOPERM SHARDSCOPE requires read access to all keys');
+      fail(needsAllKeys);
     }
     const request = args.count === 3 ? decodeRequest(args.copy(2)) : undefined;
     if (args.count === 3 && request === undefined) fail('ERR invalid shard request');
@@ -69,6 +71,9 @@ export class FanOut {
     const role = this.shards.roleOf(session);
     if (role === 'shard') {
       const request = this.#requests.get(session) ?? fail('ERR invalid shard request');
+      if (session.user?.mayAccessAllKeys(request.database, access.read) === false) {
+        fail(needsAllKeys);
+      }
       const bytes = encodePlain(answerShard(this.#node, request, query));
       if (bytes.length > resultBytesMax) fail('ERR The result of one shard exceeds 256 MB');
       reply.bulk(bytes, 0, bytes.length);

@@ -236,6 +236,11 @@ export class Selector {
     return this.#patterns.some(({ access, text }) => text === '*' && (access & wanted) === wanted);
   }
 
+  /** Returns true if the selector's database rules permit access to the database. */
+  allowsDatabase(database: number): boolean {
+    return this.#databases?.has(database) !== false;
+  }
+
   /** Whether it grants read access to a key in a database, regardless of command rules. */
   mayRead(key: Uint8Array, database: number): boolean {
     return this.mayAccess(key, database, access.read);
@@ -243,7 +248,7 @@ export class Selector {
 
   /** Like `mayRead`, for any bits of `access`. */
   mayAccess(key: Uint8Array, database: number, wanted: number): boolean {
-    if (this.#databases?.has(database) === false) return false;
+    if (!this.allowsDatabase(database)) return false;
     return this.#hasAllKeys || this.#allowsKey(key, 0, key.length, wanted);
   }
 

@@ -187,6 +187,11 @@ export class User {
     return this.selectors.some((selector) => selector.mayRead(key, database));
   }
 
+  /** Returns true if a selector grants the `wanted` access to every key in the database. */
+  mayAccessAllKeys(database: number, wanted: number): boolean {
+    return this.selectors.some((one) => one.allowsDatabase(database) && one.hasFullAccess(wanted));
+  }
+
   /** Returns true if the user may run a request that also accesses keys not known in advance. */
   hasFullAccess(
     command: Command,

@@ -458,3 +458,14 @@ function compareWithScan(seed: number): void {
 test('random queries agree with a scan while slots move', () => {
   for (let seed = 1; seed <= seeds; seed++) compareWithScan(seed);
 });
+
+test('a selector for another database does not permit deleting documents', () => {
+  const cluster = filled();
+  const [first] = cluster.members;
+  cluster.ok(first, 'ACL SETUSER app on nopass +@all %R~* (~* resetdbs)');
+  const ask = cluster.login(first, 'app');
+  assert.match(String(ask(...'FT.CREATE t TEMPORARY 1 SCHEMA a TAG'.split(' '))), /^-NOPERM/);
+  assert.equal(ask('SHARDSCOPE', '1'), 'OK');
+  assert.match(String(ask('FT._SYNC', 'PURGE', 'idx')), /^-NOPERM/);
+  assert.deepEqual(cluster.run(first, countAll), [12]);
+});

@@ -6,7 +6,8 @@ import { stepsBase } from './limits.ts';
 import { compilePattern } from './pattern.ts';
 import { compileSteps } from './pattern-cost.ts';
 
-const tokens = String.raw`a . \d \( \x{41} [(] []{] [[:alpha:])] \Q()\E \Q\E (?i) ( ( (?: ) ) ) | * +? ?
+const tokens =
+  String.raw`a . \d \( \x{41} [(] []{] [[:alpha:])] \Q()\E \Q\E (?i) ( ( (?: ) ) ) | * +? ?
   {9} {2,12} {0,} {7,}`.split(/\s+/);
 
 test('the estimate is at least 16 steps for each compiled instruction', () => {

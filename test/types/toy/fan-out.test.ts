@@ -95,6 +95,21 @@ test("every shard applies the user's key patterns", () => {
   assert.equal(cluster.ask(second, 'SHARDSCOPE', '1', 'nonsense'), 'ERR invalid shard request');
 });
 
+test('the user that nodes log in with must be able to read all keys of the database', () => {
+  const cluster = filled(0);
+  const [first] = cluster.members;
+  const allow = (...rules: string[]): void => {
+    for (const member of cluster.members) {
+      assert.equal(cluster.ask(member, 'ACL', 'SETUSER', 'node', ...rules), 'OK');
+    }
+  };
+  allow('on', '>secret', '+@all', '~*1', '(+@all ~* resetdbs)');
+  cluster.ask(first, 'CONFIG', 'SET', 'masteruser', 'node', 'masterauth', 'secret');
+  assert.match(cluster.ask(first, 'TOY.KEYS'), /NOPERM SHARDSCOPE requires read access to all/);
+  allow('(+@all ~* db=0)');
+  assert.equal(cluster.ask(first, 'TOY.KEYS'), all);
+});
+
 test('a shard that refuses the login is named, and the shared password is used', () => {
   const cluster = filled(0);
   const [first, second] = cluster.members;

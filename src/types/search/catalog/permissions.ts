@@ -42,7 +42,7 @@ export function writeTest({
  * Requires write access to all keys. A TEMPORARY index deletes its documents when it expires, and
  * their keys are not known in advance.
  */
-export function checkMayWriteAll({ session: { user } }: Context): void {
-  if (user === undefined || user.selectors.some((one) => one.hasFullAccess(access.write))) return;
+export function checkMayWriteAll({ db, session: { user } }: Context): void {
+  if (user === undefined || user.mayAccessAllKeys(db.index, access.write)) return;
   fail('NOPERM A TEMPORARY index deletes keys, so it needs write access to all keys');
 }

@@ -1,9 +1,11 @@
 /** FT._SYNC, which the nodes of a cluster use to compare and copy their definitions. */
+
+import { access } from '../../../engine/acl/selector.ts';
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { immediateKeysMax } from '../catalog/access.ts';
 import { indexerOf, keysOf } from '../catalog/indexer.ts';
-import { checkMayWrite } from '../catalog/permissions.ts';
+import { checkMayWrite, keyRefused } from '../catalog/permissions.ts';
 import { integerAt, keywordAt } from '../query/arguments.ts';
 import { adopt, parseSnapshot, snapshotOf } from './snapshot.ts';
 import { compareStamps, setVersion, stampOf } from './stamp.ts';
@@ -64,6 +66,7 @@ function purge(ctx: Context, deletes: boolean): void {
   const entry = indexer.catalog.find(db.index, args.text(2));
   const content = entry && (indexer.complete(entry, immediateKeysMax) ?? fail(building));
   const keys = (): string[] => (content === undefined ? [] : keysOf(content));
+  if (ctx.session.user?.mayAccessAllKeys(db.index, access.write) === false) fail(keyRefused);
   if (args.count > 3) {
     const user = engine.acl.users.get(args.text(3)) ?? fail('NOPERM The user is missing');
     checkMayWrite({ db, session: { user } }, keys());

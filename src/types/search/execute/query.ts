@@ -143,11 +143,7 @@ export class Query {
 }
 
 export function readsAllKeys({ db, session: { user } }: QueryContext): boolean {
-  if (user === undefined || user.isFree) return true;
-  const anyKey = new Uint8Array(0);
-  return user.selectors.some(
-    (selector) => selector.hasFullAccess(access.read) && selector.mayRead(anyKey, db.index),
-  );
+  return user === undefined || user.isFree || user.mayAccessAllKeys(db.index, access.read);
 }
 
 /** Tests documents against the query's scope and the user's key patterns. Undefined if all pass. */
