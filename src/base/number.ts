@@ -35,13 +35,14 @@ const twoTo32 = 0x1_0000_0000;
 const billion = 1_000_000_000;
 
 /**
- * The most bytes that `writeInteger`, `writeInt64` and an int64 through `writeBigint` write:
- * "-9223372036854775808".
+ * The maximum number of bytes that `writeInteger` and `writeInt64` write, which is the length of
+ * "-9223372036854775808". The same maximum applies to `writeBigint` if its value is an int64.
  */
 export const integerBytesMax = 20;
 
 /**
- * Parses an integer. Returns NaN if the range is invalid or outside ±(2^53 - 1).
+ * Parses an integer. Returns NaN if the bytes are not an integer, or if the value is outside
+ * ±(2^53 - 1).
  * @hot
  */
 export function parseSafeInteger(bytes: Uint8Array, start: number, end: number): number {
@@ -70,8 +71,8 @@ export function parseSafeInteger(bytes: Uint8Array, start: number, end: number):
 }
 
 /**
- * The result of `scanInt64`: abs(value) = scanned[0] * 10^9 + scanned[1]. It is an array because a
- * module variable would be boxed.
+ * The result of `scanInt64`: abs(value) = scanned[0] * 10^9 + scanned[1]. An array is used because
+ * V8 would allocate a heap object for each double stored in a module variable.
  */
 const scanned = new Float64Array(2);
 
@@ -106,7 +107,7 @@ export function isInt64(bytes: Uint8Array, start: number, end: number): boolean 
   return scanInt64(bytes, start, end);
 }
 
-/** Parses an int64. Returns undefined if the range is not one. */
+/** Parses an int64. Returns undefined if the bytes are not a valid int64. */
 export function parseInt64(bytes: Uint8Array, start: number, end: number): bigint | undefined {
   if (!scanInt64(bytes, start, end)) return undefined;
   const magnitude = BigInt(scanned[0]) * 1_000_000_000n + BigInt(scanned[1]);
@@ -117,7 +118,8 @@ export function parseInt64(bytes: Uint8Array, start: number, end: number): bigin
 export function parseIntegerLossy(bytes: Uint8Array, start: number, end: number): number {
   const exact = parseSafeInteger(bytes, start, end);
   if (!Number.isNaN(exact) || !scanInt64(bytes, start, end)) return exact;
-  // Through BigInt, because adding the two parts as doubles would round twice.
+  // Convert through BigInt, because combining the two parts in `scanned` as doubles would round
+  // twice.
   return Number(parseInt64(bytes, start, end));
 }
 
@@ -131,7 +133,10 @@ export function hiOf(value: number): number {
   return Math.floor(value / twoTo32) | 0;
 }
 
-/** The halves as one number: exact when `isSafeInt64(lo, hi)`, else rounded. */
+/**
+ * Combines the halves into one number. The result is exact if `isSafeInt64(lo, hi)` is true, and
+ * may be rounded otherwise.
+ */
 export function joinInt64(lo: number, hi: number): number {
   return hi * twoTo32 + (lo >>> 0);
 }
@@ -169,7 +174,10 @@ function digitsOfSmall(value: number): number {
   return value < billion ? 9 : 10;
 }
 
-/** Writes 0 <= value < 2^31 so that it ends before `end`; returns where it begins. */
+/**
+ * Writes 0 <= value < 2^31 so that its last digit is at `end - 1`. Returns the position of its
+ * first digit.
+ */
 function writeSmallBefore(value: number, target: Uint8Array, end: number): number {
   let left = value | 0;
   let at = end;
@@ -394,7 +402,7 @@ function writeScientific(count: number, exponent: number, target: Uint8Array, at
   return writeInteger(Math.abs(exponent), target, next);
 }
 
-/** Writes a positive finite double from its digits. */
+/** Writes a positive finite double, in plain or scientific notation depending on its exponent. */
 function writePositive(value: number, target: Uint8Array, at: number): number {
   const found = shortDigits(value, digitBytes);
   const count = found & 31;
@@ -417,7 +425,7 @@ function writePositive(value: number, target: Uint8Array, at: number): number {
   return writeDigits(0, count, target, writeZeros(-whole, target, at + 2));
 }
 
-/** Integers up to this magnitude are written digit by digit. */
+/** `writeDouble` writes integers up to this magnitude in full, never in scientific notation. */
 const plainIntegerMax = 2 ** 62;
 
 /**
@@ -433,8 +441,9 @@ export function writeDouble(value: number, target: Uint8Array, at: number): numb
 }
 
 /**
- * Writes a double with just enough digits to identify it, and may use scientific notation even for
- * an integer. `writeDouble` uses it for fractions, and DEBUG DIGEST for all scores.
+ * Writes a double with just enough digits to identify it. Even an integer can come out in
+ * scientific notation. `writeDouble` calls this function for fractions, and DEBUG DIGEST calls it
+ * for all scores.
  */
 export function writeShortDouble(value: number, target: Uint8Array, at: number): number {
   if (value === 0) return writeLatin1(Object.is(value, -0) ? '-0' : '0', target, at);

@@ -44,7 +44,10 @@ export class Prng {
     return result >>> 0;
   }
 
-  /** Uniform in 0 … bound - 1, without bias; bound in 1 … 2^53. */
+  /**
+   * Returns a uniformly distributed integer from 0 to `bound - 1`, without modulo bias. `bound`
+   * must be from 1 to 2^53.
+   */
   below(bound: number): number {
     assert(bound >= 1 && bound <= 2 ** 53, 'prng: a bound is in the range 1 … 2^53');
     return bound <= twoTo32 ? this.#belowWord(bound) : this.#belowWide(bound);
@@ -55,7 +58,8 @@ export class Prng {
     const limit = twoTo32 - (twoTo32 % bound);
     for (;;) {
       const drawn = this.next32();
-      // V8 keeps the remainder of a large number as a double. The shift makes it a small integer.
+      // V8 represents the remainder of a large number as a double. `>>> 0` converts the remainder
+      // to V8's small integer representation.
       if (drawn < limit) return (drawn % bound) >>> 0;
     }
   }
@@ -78,7 +82,7 @@ export class Prng {
     return this.#next53() / 2 ** 53;
   }
 
-  /** True with this probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean {
     return this.float() < probability;
   }

@@ -6,7 +6,7 @@ export type Assertion = 'begin' | 'end' | 'wordBegin' | 'wordEnd' | 'border' | '
 
 export type Branch =
   | { readonly is: 'nothing' }
-  /** Matches one byte. `set` holds 1 for each accepted value. */
+  /** Matches one byte. `set` is indexed by byte value and holds 1 for each byte that matches. */
   | { readonly is: 'bytes'; readonly set: Uint8Array }
   | { readonly is: 'assertion'; readonly assertion: Assertion }
   | { readonly is: 'row' | 'either'; readonly parts: readonly Branch[] }
@@ -36,7 +36,10 @@ const controls: Readonly<Record<string, string>> = {
   a: '\x07',
   e: '\x1b',
 };
-/** Maps an escape to a class and an extra byte. The upper-case escape is the complement. */
+/**
+ * Maps the letter of an escape such as \w to a character class and any extra byte that the escape
+ * matches. The upper-case escape, such as \W, matches all other bytes.
+ */
 const shortClasses: Readonly<Record<string, readonly [string, string]>> = {
   w: ['alnum', '_'],
   s: ['space', ''],
@@ -70,7 +73,7 @@ class Parser {
   #at = 0;
   #depth = 0;
   #ignoresCase: boolean;
-  /** Between \Q and \E. */
+  /** True while the parser is between \Q and \E, where characters have no special meaning. */
   #isLiteral = false;
   /** The highest back reference, or -1 if there is none. */
   #reference = -1;
@@ -133,7 +136,8 @@ class Parser {
         : [sign === '+' ? 1 : 0, sign === '?' ? 1 : Number.POSITIVE_INFINITY];
     if (this.#next === '*' || this.#next === '+')
       throw mistake('Invalid use of repetition operators');
-    // Laziness is irrelevant, because only the existence of a match is reported.
+    // Skip the `?` of a lazy quantifier. Laziness makes no difference, because the matcher reports
+    // only whether there is a match.
     this.#takes('?');
     return most === 0 ? nothing : { is: 'repeated', part, least, most };
   }
@@ -189,7 +193,10 @@ class Parser {
     return sign === '' ? nothing : this.#character(sign.charCodeAt(0));
   }
 
-  /** A code above 255 matches nothing. */
+  /**
+   * Returns a branch that matches the byte `code`. If `code` is above 255, the branch never
+   * matches.
+   */
   #character(code: number): Branch {
     const set = new Uint8Array(256);
     this.#put(set, code);

@@ -1,12 +1,14 @@
 /**
  * POSIX extended regular expressions over bytes, with the extensions of the TRE library: classes
  * such as \d, the assertions \b \B \< \>, and (?i). The engine is a lazily built DFA and reports
- * only whether there is a match.
+ * only whether there is a match. In this file, a "step" is a node of the NFA, and a "state" is a
+ * node of the DFA.
  *
  *   source ──parser──▶ tree ──▶ NFA steps ──matches──▶ DFA states: sets of steps, built on demand
  *
- * (1) A byte costs one table lookup, or one walk through the steps if the transition is new.
- *     Matching therefore takes O(input length × steps) for any expression.
+ * (1) An input byte costs one table lookup if its transition is cached. Otherwise it costs one
+ *     walk, which is a traversal of the steps reachable from the current state. Matching therefore
+ *     takes O(input length × steps) for any expression.
  * (2) The cost of walks is counted across all inputs and expressions that share a `Budget`. Once
  *     the budget is exhausted, nothing matches.
  * (3) A state holds the steps reached directly after a byte. Their branches and assertions are
@@ -21,11 +23,17 @@ import {
 
 /** Expressions with more steps are rejected. */
 const stepsMax = 20_000;
-/** Limits the nodes visited during compilation, some of which produce no step. */
+/**
+ * Limits the parse tree nodes visited during compilation. `stepsMax` alone is not enough, because
+ * some nodes produce no step.
+ */
 const visitsMax = 200_000;
 /** Limits the steps visited while building states, to a few seconds of work. */
 const workMax = 500_000_000;
-/** Limits the cached transitions and state members, which take 8 to 12 bytes each. */
+/**
+ * Limits the size of the state cache, counted in transitions plus the steps that each state holds.
+ * Each of these entries takes 8 to 12 bytes.
+ */
 export const rememberedMax = 4_000_000;
 /** A pseudo-byte for the end of the input. */
 const ending = 256;
@@ -163,7 +171,10 @@ export class RegularExpression {
     return state;
   }
 
-  /** Clears the state cache. States that are in use stay valid and lead to new ones. */
+  /**
+   * Clears the state cache. A state that is in use stays valid, and further states are built from
+   * it on demand.
+   */
   #forget(): void {
     this.#states.clear();
     this.#budget.remembered -= this.#remembered;
@@ -195,7 +206,10 @@ export class RegularExpression {
     );
   }
 
-  /** Collects the byte steps reachable from `from`. Returns true if the final step is reachable. */
+  /**
+   * Adds to `#found` the byte-matching steps that are reachable from step `from` without consuming
+   * input. Returns true if the final step is reachable.
+   */
   #follow(from: number, before: Side, after: Side): boolean {
     const waiting = [from];
     for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {

@@ -19,7 +19,7 @@ function rotate(value: number, by: number): number {
 export class Sha1 {
   readonly #state = new Int32Array(5);
   readonly #pending = new Uint8Array(blockBytes);
-  /** Bytes so far; the last `length % 64` of them are pending. */
+  /** The number of bytes added so far. The last `length % 64` of them are waiting in `#pending`. */
   #length = 0;
 
   constructor() {
@@ -105,7 +105,7 @@ function fillSchedule(bytes: Uint8Array, at: number): void {
   }
 }
 
-/** The low 32 bits of a value, big-endian. */
+/** Writes the low 32 bits of a value in big-endian order. */
 function writeWord(value: number, target: Uint8Array, at: number): void {
   target[at] = value >>> 24;
   target[at + 1] = value >>> 16;

@@ -19,7 +19,7 @@ const blockBytes = 64;
  */
 const lengthBytes = 8;
 
-/** 64 lower-case hexadecimal digits. */
+/** Returns the digest as 64 lower-case hexadecimal digits. */
 export function sha256Hex(text: Uint8Array): string {
   const state = Int32Array.from([
     0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19,

@@ -3,16 +3,18 @@
  *
  * V8 copies shared memory by words if source and target have the same alignment modulo 8, and
  * otherwise byte by byte. Private memory is copied by the C library, which is fast at any
- * alignment. A misaligned range is therefore realigned in a private staging buffer: 8000 bytes take
- * 0.8 µs instead of 4.4, and 1000 bytes 0.2 instead of 0.6 (bench/shared-copy.ts). These functions
- * also work on private memory, but are slower than a direct copy.
+ * alignment. A misaligned range is therefore realigned in a private staging buffer. Copying 8000
+ * bytes then takes 0.8 µs instead of 4.4 µs, and copying 1000 bytes takes 0.2 µs instead of 0.6 µs
+ * (bench/shared-copy.ts). These functions also work on private memory, but there they are slower
+ * than a direct copy.
  *
- * If the platform provides a native copy, it is used instead for ranges in different buffers.
+ * If the platform provides a native copy function (see `useNativeCopy`), that function is used
+ * instead when source and target are in different buffers.
  */
 
 const wordBytes = 8;
 const wordMask = wordBytes - 1;
-/** From this length on, staging is faster. */
+/** The minimum length at which copying through the staging buffer is faster than a direct copy. */
 const stagedBytesMin = 384;
 const stageBytes = 32_768;
 
@@ -68,9 +70,9 @@ export function moveShared(bytes: Uint8Array, to: number, from: number, length: 
 export const copySlackBytes = wordBytes;
 
 /**
- * Copies source[start, end) to private memory. The bytes are first copied to the first position
- * from `at` on that has the source's alignment, and are then moved down to `at`. 1000 bytes take
- * 150 ns instead of 700 (bench/reply-writer.ts).
+ * Copies source[start, end) to private memory at `at`. The bytes are copied to the nearest position
+ * at or after `at` that has the same alignment as the source, and are then moved down to `at`.
+ * Copying 1000 bytes this way takes 150 ns instead of 700 ns (bench/reply-writer.ts).
  */
 export function copyFromShared(
   source: Uint8Array,

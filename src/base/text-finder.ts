@@ -6,8 +6,8 @@ export class TextFinder {
   readonly #text: Uint8Array;
   readonly #ignoresCase: boolean;
   /**
-   * The KMP failure function. It takes four times the memory of the needle, so it is built only
-   * when the first long enough input is searched.
+   * The KMP failure function. It takes four times as much memory as the substring, so it is not
+   * built until an input is long enough to contain the substring.
    */
   #fallbacks: Int32Array | undefined;
 
@@ -30,7 +30,7 @@ export class TextFinder {
     return fitting === length;
   }
 
-  /** Builds the failure function by matching the needle against itself. */
+  /** Builds the failure function by matching the substring against itself. */
   #compare(): Int32Array {
     const text = this.#text;
     const fallbacks = new Int32Array(text.length + 1);

@@ -1,7 +1,8 @@
 /**
  * Splits a typed line into arguments, and quotes bytes for display.
  *
- * Both use byte strings (byte-text.ts), so binary arguments are preserved.
+ * Both operations use byte strings, which have one character per byte (byte-text.ts), so binary
+ * arguments are preserved.
  *
  *   word      = plain | "double quoted" | 'single quoted', separated by white space
  *   in "…"    \xHH and \n \r \t \b \a are bytes, any other escaped character is itself

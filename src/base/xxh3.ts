@@ -2,8 +2,8 @@
  * Unseeded XXH3 (Yann Collet): 64 bits for DIGEST, 128 bits for XADD with IDMPAUTO.
  *
  * Inputs of up to 240 bytes need only a few multiplications, which use BigInt. Longer inputs are
- * processed stripe by stripe in eight 64-bit accumulators. These use 32-bit halves, because
- * creating a BigInt for each word would dominate the time.
+ * processed in 64-byte stripes, using eight 64-bit accumulators. Each accumulator is stored as two
+ * 32-bit halves, because creating a BigInt for each word would dominate the running time.
  */
 import { assert } from './assert.ts';
 
@@ -70,7 +70,7 @@ export function xxh3(bytes: Uint8Array, start: number, end: number): bigint {
   return oldAvalanche(BigInt((combined ^ flip) >>> 0));
 }
 
-/** From 17 to 240 bytes. */
+/** Returns the 64-bit hash of an input of 17 to 240 bytes. */
 function mixedHash(input: (at: number) => bigint, length: number): bigint {
   const mixed = (at: number, secretAt: number): bigint =>
     folded(input(at) ^ word(secret, secretAt), input(at + 8) ^ word(secret, secretAt + 8));
@@ -89,7 +89,7 @@ function mixedHash(input: (at: number) => bigint, length: number): bigint {
 
 type Halves = readonly [low: bigint, high: bigint];
 
-/** The 128-bit hash of at least 4 bytes. */
+/** Returns the 128-bit hash. The input must be at least 4 bytes long. */
 export function xxh128(bytes: Uint8Array): Halves {
   const { length } = bytes;
   assert(length >= 4, 'xxh128: at least 4 bytes');
@@ -115,7 +115,7 @@ export function xxh128(bytes: Uint8Array): Halves {
   return [twice ^ (twice >> 28n), avalanche(high)];
 }
 
-/** From 17 to 240 bytes. */
+/** Returns the 128-bit hash of an input of 17 to 240 bytes. */
 function mixedHash128(bytes: Uint8Array): Halves {
   const { length } = bytes;
   let low = BigInt(length) * prime64[1];
@@ -173,8 +173,9 @@ function merged(initial: bigint, firstSecretAt: number): bigint {
 }
 
 /**
- * Accumulates a 64-byte stripe. Each 64-bit word is added to the neighbouring accumulator. It is
- * then XORed with the secret, and the product of its halves is added to its own accumulator.
+ * Accumulates a 64-byte stripe, which has one 64-bit word for each accumulator. Word i is added to
+ * the neighbouring accumulator, i ^ 1. The word is then XORed with the secret, and the product of
+ * the two halves of the result is added to accumulator i.
  */
 function addStripe(bytes: Uint8Array, at: number, secretAt: number): void {
   for (let i = 0; i < 16; i += 2, at += 8, secretAt += 8) {
@@ -206,7 +207,9 @@ function add(index: number, lo: number, hi: number): void {
   sums[index + 1] = sums[index + 1] + hi + carry;
 }
 
-/** The high half of the product of two uint32, by halves of 16 bits. */
+/**
+ * Returns the high 32 bits of the product of two uint32 values, computed from their 16-bit halves.
+ */
 function productHi(a: number, b: number): number {
   const aLow = a & 0xffff;
   const aHigh = a >>> 16;

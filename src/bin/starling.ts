@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** The multi-call executable; see `src/programs/joint-program.ts`. */
+/**
+ * A single executable that runs any of Starling's programs, selected by its first argument or its
+ * own file name. See `src/programs/joint-program.ts`.
+ */
 import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assetOf, isStandaloneExecutable } from '../node/standalone-executable.ts';

@@ -1,9 +1,13 @@
 /**
- * A node's view of the cluster and the state machine that maintains it. The machine takes a packet,
- * a tick or a command and returns effects.
+ * A node's view of the cluster and the state machine that maintains the view. Each input to the
+ * machine is a packet, a timer tick or a command. The machine returns effects, which are actions
+ * for the server to perform, such as sending a packet or saving nodes.conf.
  *
  *   input ──▶ reception, tick, commands ──▶ the view changes ──▶ settle: state, failover, save
  *                                                             ──▶ effects
+ *
+ * At the end of each input, `#settle` advances any failover, recomputes the cluster state (ok or
+ * fail) and requests a save if the view has changed.
  *
  * (1) Nothing here sends, waits or reads a clock.
  * (2) State that must survive a restart is saved before it is announced: `save` is the first effect
@@ -180,9 +184,9 @@ export class Cluster {
   }
 
   /**
-   * Like `changed`, but also fsyncs. Used for state that must survive a power failure: epochs,
-   * votes, the role and newly assigned slots. If this node forgot such a slot, the other nodes
-   * would still expect it to serve that slot.
+   * Like `changed`, but the save is also fsynced. Used for state that must survive a power failure:
+   * epochs, votes, the role and newly assigned slots. If this node forgot a newly assigned slot,
+   * the other nodes would still expect it to serve that slot.
    */
   changedDurably(): void {
     this.#isUnsynced = true;
@@ -190,8 +194,9 @@ export class Cluster {
   }
 
   /**
-   * Recomputes the cluster state without saving it. Used for PFAIL, which need not be saved because
-   * a restarted node detects it again.
+   * Requests that the cluster state be recomputed, without saving the view. Used when a PFAIL flag
+   * changes. That flag need not be saved, because after a restart this node detects the failure
+   * again.
    */
   recomputeState(): void {
     this.#isUnsettled = true;
@@ -270,7 +275,7 @@ export class Cluster {
     return encodePacket({ header: this.#header(mark), body }, this.#allocatePacket);
   }
 
-  /** A replica advertises the slots and config epoch of its primary. */
+  /** Builds the packet header. A replica advertises the slots and config epoch of its primary. */
   #header(mark: number): Header {
     const { manual, myself, roles, settings } = this;
     const { head } = myself;

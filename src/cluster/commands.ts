@@ -154,7 +154,10 @@ function migrationHandlers(inCluster: (act: Act) => Handler) {
   };
 }
 
-/** Wraps an administrative command. Replies with the error that it returns, or OK. */
+/**
+ * Turns an administrative operation, `give`, into a command handler. The handler replies with the
+ * error that `give` returns, or with OK if there is none.
+ */
 function orders(give: (ctx: Context, operator: Operator) => string | undefined): Act {
   return (ctx, service) => {
     let refusal: string | undefined;
@@ -198,7 +201,8 @@ function rangesOf(ctx: Context): number[] {
     if (first > last) {
       fail(`ERR start slot number ${first} is greater than end slot number ${last}`);
     }
-    // A list longer than `slotCount` has a duplicate, which the caller rejects, so stop there.
+    // A list longer than `slotCount` must contain a duplicate slot, so stop extending it. The
+    // duplicate makes the command fail later.
     for (let slot = first; slot <= last && slots.length <= slotCount; slot++) slots.push(slot);
   }
   return slots;
@@ -238,8 +242,9 @@ function setSlot(ctx: Context, service: ClusterService): void {
   orders((_ctx, operator) => {
     const refusal = operator.setSlot(slot, order);
     if (refusal === undefined || !isTold) return refusal;
-    // The command probably names a node that we do not know yet, and gossip will bring us up to
-    // date. Skipping it is safe, because later replicated commands do not depend on it.
+    // Our primary's command probably failed because it names a node that we do not know yet. Gossip
+    // will bring us up to date. Skipping the command is safe, because later replicated commands do
+    // not depend on it.
     cluster.log('notice', `Ignoring the primary's command for slot ${slot}: ${refusal}`);
     return undefined;
   })(ctx, service);
@@ -316,7 +321,10 @@ function unlessStandaloneReplica(
     ctx.session.isPrimary && service() === undefined ? ctx.reply.ok() : handler(ctx);
 }
 
-/** REPLICAID comes from a primary that is shutting down and has chosen its successor. */
+/**
+ * CLUSTER FAILOVER. The REPLICAID option is sent by a primary that is shutting down, and names the
+ * replica that should take over.
+ */
 function failOver(ctx: Context, operator: Operator): string | undefined {
   const { args, session } = ctx;
   if (session.isPrimary && args.count === 5 && args.is(3, 'replicaid')) {
@@ -343,7 +351,10 @@ function reset(ctx: Context, operator: Operator): string | undefined {
   return operator.reset(form === 'hard');
 }
 
-/** CLUSTER JOURNAL [count]: newest first; -1 means all. */
+/**
+ * CLUSTER JOURNAL [count]. Replies with the newest entries first. A count of -1 returns all
+ * entries.
+ */
 function journal(ctx: Context, { cluster }: ClusterService): void {
   const { args, reply } = ctx;
   atMost(ctx, 3);

@@ -1,6 +1,7 @@
 /**
- * The effects that the cluster state machine returns, and the settings and state that it reads from
- * the server.
+ * The interface between the cluster state machine and the server. The state machine returns
+ * effects, which are actions for the server to perform. It reads the server's configuration through
+ * `Settings`, and the state of the data and replication through `DataState`.
  *
  * (1) Effects are performed in order. `save` comes first, so that no node learns of a vote or an
  *     epoch that a crash could undo.
@@ -18,7 +19,10 @@ export type Effect =
   | { readonly do: 'disconnect'; readonly link: Link }
   | { readonly do: 'send'; readonly link: Link; readonly bytes: Uint8Array }
   | { readonly do: 'lead' }
-  /** With `isSamePrimary`, only the primary's address has changed, so our data is still valid. */
+  /**
+   * Replicates from the given address. If `isSamePrimary` is true, only the primary's address has
+   * changed, so our data is still valid.
+   */
   | {
       readonly do: 'follow';
       readonly host: string;
@@ -27,15 +31,21 @@ export type Effect =
     }
   /** Stops acknowledging the primary's writes for `forMs`, or until the primary changes. */
   | { readonly do: 'fence'; readonly forMs: number }
-  /** Pauses writing clients for at most `forMs`. */
+  /** Pauses client writes for at most `forMs`. */
   | { readonly do: 'pause'; readonly forMs: number }
   | { readonly do: 'unpause' }
-  /** Keeps a copy of our writes to these slots, because their new owner may not have them. */
+  /**
+   * Saves the keys of these slots to disk before they are deleted, because the new owner of the
+   * slots may not have our writes.
+   */
   | { readonly do: 'saveWrites'; readonly slots: readonly number[] }
   /** Deletes the keys of slots that now belong to another node. */
   | { readonly do: 'deleteKeys'; readonly slots: readonly number[] }
   | { readonly do: 'deleteAll' }
-  /** Redirects the subscribers and resets the statistics of slots that we no longer serve. */
+  /**
+   * For slots that have moved to another node or become unassigned, redirects the subscribers of
+   * their shard channels and resets their statistics.
+   */
   | { readonly do: 'releaseSlots'; readonly slots: SlotSet }
   | {
       readonly do: 'publish';
@@ -60,14 +70,17 @@ export interface Settings {
   readonly allowsReplicaMigration: boolean;
   readonly requiresFullCoverage: boolean;
   readonly neverFailsOver: boolean;
-  /** Replies to writes wait until replicas have acknowledged them. */
+  /** True if replies to writes wait until replicas have acknowledged the writes. */
   readonly isSemiSync: boolean;
   /** Interval at which a primary pings its replicas. */
   readonly replicationPingMs: number;
   /** Idle timeout of a slot migration. */
   readonly replicationTimeoutMs: number;
   readonly hasTls: boolean;
-  /** If empty, other nodes use the address that they see. */
+  /**
+   * The IP address to announce. If it is empty, other nodes use the source address of our
+   * connections.
+   */
   readonly announcedHost: string;
   readonly port: number;
   readonly tlsPort: number;
@@ -83,7 +96,10 @@ export interface DataState {
   /** Whether the server is replicating from a primary. */
   readonly isReplicating: boolean;
   readonly isLoading: boolean;
-  /** Whether all replicas understand the propagated slot migration commands. */
+  /**
+   * Whether all of our replicas understand the commands that a slot migration adds to the
+   * replication stream.
+   */
   readonly replicasKnowMigrations: boolean;
   readonly keyCount: number;
   /** Replication offset applied so far. */

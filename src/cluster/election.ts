@@ -1,6 +1,7 @@
 /**
  * The candidate's side of a failover election. The voter's side is in voter.ts. A sibling is
- * another replica of the same primary.
+ * another replica of the same primary. A sibling is ahead of us if its replication offset is
+ * higher.
  *
  *   primary fails ──▶ delay: 500 ms + up to 500 ms at random + 1 s per sibling that is ahead
  *                 ──▶ request votes in a new epoch ──▶ majority: promoted
@@ -8,11 +9,13 @@
  *
  * (1) A replica does not stand for election if its data is too old or it has never synchronized
  *     with the primary.
- * (2) Voters refuse a replica that has a stale config epoch for its primary. That replica retries
- *     without the initial delay, and lower-ranked siblings leave it time to do so. Otherwise they
- *     could request votes simultaneously and split the vote.
- * (3) A stalled replica does not stand while a sibling that is ahead of it may still win. It waits
- *     long enough for that sibling to hold two elections.
+ * (2) Voters refuse a replica that has a stale config epoch for its primary. That replica learns
+ *     the current value and retries without the initial delay. Siblings that are not ahead of it
+ *     postpone their elections to leave time for the retry. Otherwise two replicas could request
+ *     votes simultaneously and split the vote.
+ * (3) A replica is stalled if it cannot apply or load its primary's data. A stalled replica does
+ *     not stand for election while a sibling that is ahead of it could still win. It waits long
+ *     enough for that sibling to hold two elections.
  */
 import { marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -22,7 +25,10 @@ import { electionMs, votePauseMs } from './voter.ts';
 const delayMs = 500;
 const delayJitterMs = 500;
 const rankMs = 1000;
-/** Allowance for a sibling's delays before its two elections, and for the voting. See (3). */
+/**
+ * Extra time that a stalled replica waits for a sibling. It covers the delay before each of the
+ * sibling's two elections, and the voting itself. See (3).
+ */
 const secondElectionMs = 5000;
 /** Time within which any node that grants a vote is expected to reply. */
 const answerMs = 500;
@@ -57,10 +63,13 @@ interface ElectionAttempt {
   /** When to request votes. */
   startMs: number;
   rank: number;
-  /** 0 until votes are requested. */
+  /** The epoch of this election, or 0 until votes are requested. */
   epoch: number;
   readonly voters: Set<ClusterNode>;
-  /** Nodes that voted, even if their vote did not count. `votedMs` is the latest vote's time. */
+  /**
+   * The nodes that voted for us, including those whose vote did not count. `votedMs` is the time of
+   * the latest vote.
+   */
   readonly spent: Set<ClusterNode>;
   votedMs: number;
   /** Started by CLUSTER FAILOVER. */
@@ -119,9 +128,9 @@ export class Election {
   }
 
   /**
-   * Returns true if a new election may be scheduled. After a refusal or an abandoned manual
-   * failover, we do not wait for the full timeout. We do wait for the votes in flight, because a
-   * node that has just voted refuses the next request.
+   * Returns true if the attempt is over, so that a new election can be scheduled. After a refusal
+   * or an abandoned manual failover, we do not wait for the full timeout. We do wait for the votes
+   * in flight, because a node that has just voted would refuse our next request.
    */
   #isOver({ isManual, isOutdated, startMs, voters }: ElectionAttempt): boolean {
     const { health, manual, nowMs } = this.#cluster;
@@ -144,7 +153,10 @@ export class Election {
     attempt.startMs = Math.max(attempt.startMs, nowMs + rankMs);
   }
 
-  /** Returns the reason why this replica may not stand, if any. */
+  /**
+   * Returns the reason why this replica must not stand for election, or undefined if it is
+   * eligible.
+   */
   #ineligibility(): IneligibilityReason | undefined {
     const { dataState, settings } = this.#cluster;
     const { nodeTimeoutMs, replicaValidityFactor, replicationPingMs } = settings;
@@ -157,7 +169,7 @@ export class Election {
     return ageMs > replicationPingMs + nodeTimeoutMs * replicaValidityFactor ? 'age' : undefined;
   }
 
-  /** See (3). */
+  /** Returns true if this stalled replica must still wait for a sibling that is ahead. See (3). */
   #yieldsToSibling(): boolean {
     const { myself, nowMs, roles } = this.#cluster;
     const { primary } = myself;
@@ -213,8 +225,9 @@ export class Election {
   }
 
   /**
-   * See (2). The retry needs no initial delay, because the primary's failure and the siblings'
-   * offsets have already had time to propagate.
+   * Returns true if a voter has just refused us because of a stale config epoch; see (2). The retry
+   * needs no initial delay, because the news of the primary's failure and the siblings' offsets
+   * have already had time to propagate.
    */
   #wasJustRefused(): boolean {
     const attempt = this.#attempt;
@@ -224,8 +237,8 @@ export class Election {
 
   /**
    * Returns how long to wait after a lost election. The nodes that voted for us refuse to vote
-   * again for a while, and asking them too early would waste another election. So we wait until
-   * they can vote again, unless the other voters alone form a quorum.
+   * again for two node timeouts, and asking them too early would waste another election. So we wait
+   * until they can vote again, unless the voters that did not vote for us are enough for a quorum.
    */
   #pauseMs(): number {
     const { health, members, nowMs } = this.#cluster;
@@ -287,7 +300,10 @@ export class Election {
     cluster.roles.replacePrimary();
   }
 
-  /** Logs why the failover is not progressing. Rate-limited, and silent just after a failure. */
+  /**
+   * Logs why the failover is not progressing. Repeated lines are rate-limited. Nothing is logged
+   * for a short time after the primary is marked as failed.
+   */
   #logCannotFailOver(reason: CannotFailOverReason): void {
     const cluster = this.#cluster;
     const { health, myself, nowMs, settings } = cluster;

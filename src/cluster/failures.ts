@@ -1,11 +1,11 @@
 /**
  * Failure detection. A node that does not answer our pings is suspected (PFAIL). When a majority of
- * the primaries agrees, it is marked as failed (FAIL) and that is broadcast.
+ * the primaries agrees, we mark the node as failed (FAIL) and broadcast a FAIL message.
  *
  * (1) Only primaries' failure reports are recorded, and they expire after two node timeouts.
  *     Reports from primaries without slots do not count towards the quorum.
- * (2) A failed primary that still has slots keeps the FAIL flag for a while after it becomes
- *     reachable, because an election may be in progress.
+ * (2) A failed primary that still has slots keeps the FAIL flag for two node timeouts even if it
+ *     becomes reachable again, because an election may be in progress.
  */
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
@@ -40,7 +40,7 @@ export class Failures {
     this.judge(node);
   }
 
-  /** Adds or removes the failure report of `by` for `node`. */
+  /** Records that `by` reports `node` as failing. If `fails` is false, removes that report. */
   reported(node: ClusterNode, by: ClusterNode, fails: boolean): void {
     const cluster = this.#cluster;
     const { myself, nowMs } = cluster;

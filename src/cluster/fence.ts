@@ -1,21 +1,23 @@
 /**
  * A replica does not acknowledge semi-synchronous writes from a primary that is marked as failed.
- * That primary may be alive, partitioned only from the other shards, and still accepting writes. If
- * we acknowledged a write while a sibling (another replica of that primary) was winning the
- * election, the new primary could lack that write.
+ * (The reply to such a write waits until replicas acknowledge it.) That primary may be alive,
+ * partitioned only from the other shards, and still accepting writes. If we acknowledged a write
+ * while a sibling (another replica of that primary) was winning the election, the new primary could
+ * lack that write.
  *
- * (1) This state is called the fence. It is raised before we announce our offset to the siblings.
- *     Any sibling at or past that offset therefore has every write that we acknowledged.
- * (2) The fence ends when we replicate from the winner. Otherwise it ends shortly after we clear
- *     the primary's FAIL flag. The delay is needed because a sibling may keep that flag longer than
- *     we do.
+ * (1) This refusal to acknowledge is called the fence. It begins before we announce our offset to
+ *     the siblings. Any sibling at or past that offset therefore has every write that we
+ *     acknowledged.
+ * (2) The fence ends when we start replicating from the winner of the election. If we instead clear
+ *     the primary's FAIL flag, the fence ends shortly afterwards. The delay is needed because a
+ *     sibling might keep that flag longer than we do.
  */
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';
 
 const fenceMs = 1000;
 
-/** Raises or renews the fence if it is needed. */
+/** Starts or extends the fence if it is needed. */
 export function keepFence(cluster: Cluster): void {
   const { myself, settings } = cluster;
   const { primary } = myself;

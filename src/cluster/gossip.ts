@@ -2,10 +2,11 @@
  * Gossip in PING, PONG and MEET packets. Each packet describes its sender and some other nodes, so
  * information reaches the whole cluster although a node contacts only a few peers at a time.
  *
- * (1) A packet covers a random tenth of the nodes (at least three), plus all suspected nodes, so
- *     that a failure reaches its quorum quickly.
+ * (1) A packet describes a random tenth of the nodes (at least three). It also describes all
+ *     suspected (PFAIL) nodes, so that failure reports reach the quorum quickly.
  * (2) Nodes in handshake are left out. A node whose address was taken over by another node is
- *     included only if it is failing, so that the majority can agree to replace it.
+ *     included only while it is flagged as failing. The majority needs those reports to agree on a
+ *     failover.
  */
 import type { Extensions, Gossip as GossipEntry, HeartbeatType } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -42,12 +43,15 @@ export class Gossip {
     cluster.send(link, { is, gossip, extensions: this.#extensionsFor(node) });
   }
 
-  /** Schedules one PONG to every node at the end of this input. */
+  /**
+   * Schedules one PONG to every node. The PONGs are sent when the state machine has finished
+   * processing the current packet, tick or command.
+   */
   announce(): void {
     this.#needsBroadcast = true;
   }
 
-  /** Like `announce`, but only to our replicas. */
+  /** Like `announce`, but sends the PONG only to our replicas. */
   announceToReplicas(): void {
     this.#needsReplicaBroadcast = true;
   }
@@ -68,7 +72,10 @@ export class Gossip {
     }
   }
 
-  /** Redis 7.0 knows only the hostname extension, and logs a line for any other. */
+  /**
+   * Returns the ping extensions to send to `receiver`. A receiver without the `extensions` flag
+   * gets only the hostname, because Redis 7.0 logs a line for any other extension.
+   */
   #extensionsFor(receiver: ClusterNode | undefined): Extensions | undefined {
     const { members, myself, openSlots: open, settings } = this.#cluster;
     const { hostname, humanName, shardId } = myself;
@@ -151,12 +158,16 @@ export class Gossip {
     const address = this.#addressOf(entry);
     const isUseful = node.isPfailOrFail && (entry.flags & nodeFlags.noAddress) === 0;
     if (!isUseful || address.host === '' || isSameAddress(address, node.address)) return;
-    // If the node has contacted us recently, trust the address that it reported over the gossip.
+    // If the node has contacted us recently, keep the address that the node itself reported and
+    // ignore the address in the gossip.
     const isActive = cluster.nowMs - node.dataReceivedMs < cluster.settings.nodeTimeoutMs / 2;
     if (!isActive || node.is(nodeFlags.noAddress)) members.relocate(node, address);
   }
 
-  /** Adopts another node's more recent pong time, which saves a ping. */
+  /**
+   * Adopts the time at which another node last received a PONG from `node`, if that time is later
+   * than ours. This saves us from pinging `node` ourselves.
+   */
   #adoptPongTime(node: ClusterNode, atMs: number): void {
     const { failures, nowMs } = this.#cluster;
     if (node.pingSentMs !== 0 || failures.reportsOf(node) > 0) return;

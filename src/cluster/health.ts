@@ -1,12 +1,12 @@
 /**
- * The cluster state as this node sees it. The state is ok if every slot has an owner that has not
- * failed and a majority of the voters (the primaries with slots) is reachable.
+ * The cluster state as this node sees it. The state is ok if two conditions hold: every slot has an
+ * owner that has not failed, and a majority of the voters (the primaries with slots) is reachable.
  *
  * (1) A primary that rejoins from a minority partition waits before it serves clients. Another node
  *     may have taken over its slots and needs time to announce that.
- * (2) A primary that has just started waits as well.
- * (3) A node that was suspended for longer than the node timeout may have lost its slots. It serves
- *     nothing until it has heard from a majority again.
+ * (2) A primary that has just started also waits before it serves clients.
+ * (3) A node whose process was suspended for longer than the node timeout may have lost its slots.
+ *     It serves nothing until it has heard from a majority again.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { Cluster } from './cluster.ts';
@@ -18,8 +18,8 @@ const startMs = 2000;
 export class Health {
   isOk = false;
   /**
-   * True if this node has never been a member of a cluster. No other node can own its slots, so the
-   * delay in (2) is skipped.
+   * True if this node has never been a member of a cluster. In that case no other node can have
+   * taken over its slots, so the delay in (2) is skipped.
    */
   isNew = false;
   /** Number of primaries with slots. */
@@ -77,7 +77,10 @@ export class Health {
     return reached;
   }
 
-  /** May run after every packet, so it iterates over nodes rather than slots. */
+  /**
+   * Returns true if every slot has an owner that has not failed. This check can run after every
+   * packet, so it iterates over nodes rather than slots.
+   */
   #isCovered(): boolean {
     let covered = 0;
     for (const { hasFailed, slots } of this.#cluster.members.all) {

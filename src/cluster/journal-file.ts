@@ -1,6 +1,7 @@
 /**
- * The cluster journal's file, next to nodes.conf. Lines are appended, and the file is rewritten
- * when it grows too large. Nothing depends on the journal, so write errors are ignored.
+ * The file that stores the cluster journal, which records failovers and role changes. The file is
+ * kept next to nodes.conf. Lines are appended, and the file is rewritten when it grows too large.
+ * Nothing depends on the journal, so write errors are ignored.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import type { Disk, File } from '../platform/disk.ts';

@@ -78,7 +78,10 @@ export class Journal {
     return entry;
   }
 
-  /** Returns the index of the entry to merge into, or -1. Migrations may be interleaved. */
+  /**
+   * Returns the index of the `slots-lost` entry to merge the record into, or -1. That entry need
+   * not be the last one, because migrations to different nodes can be interleaved.
+   */
   #moveAt({ atMs, detail, event, node }: JournalRecord): number {
     for (let at = this.#entries.length - 1; at >= 0; at--) {
       const entry = this.#entries[at];
@@ -110,7 +113,10 @@ export class Journal {
   }
 }
 
-/** Parses the detail `to=<node> count=<slots> …` that `Roles` writes. */
+/**
+ * Parses the `detail` field of a `slots-lost` entry, which has the form
+ * `to=<node> count=<slots> …`.
+ */
 function lossOf(detail: string): { readonly to: string; readonly count: number } {
   const found = /^to=([^ ]+) count=(\d+)/.exec(detail);
   return { to: found?.[1] ?? '', count: Number(found?.[2] ?? 0) };

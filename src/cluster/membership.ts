@@ -1,10 +1,12 @@
 /**
  * Cluster membership. A node joins through CLUSTER MEET, or when a known node gossips about its ID.
- * An address alone is never enough, because it may since have been reused by another cluster.
+ * Knowing a node's address is never enough, because a node of another cluster might have taken over
+ * that address.
  *
  *   MEET ──▶ handshake under a random ID ──▶ the reply carries the real ID ──▶ member
  *
- * (1) Gossip cannot re-add a forgotten node for `banMs`. MEET re-adds it immediately.
+ * (1) CLUSTER FORGET bans a node for `banMs`. Gossip cannot re-add a banned node, but MEET re-adds
+ *     it immediately.
  * (2) `all` holds the values of `#nodes`, in insertion order.
  */
 import type { Cluster } from './cluster.ts';
@@ -91,7 +93,7 @@ export class Membership {
     this.delete(node);
   }
 
-  /** Applies a ban received from another node. `forMs` is its remaining TTL. */
+  /** Applies a ban received from another node. `forMs` is the ban's remaining TTL. */
   forgetAlso(node: ClusterNode, forMs: number): void {
     const sinceMs = this.#cluster.nowMs - banMs + forMs - banRoundingMs;
     // A node that joined through CLUSTER MEET after the ban began is not forgotten.
@@ -163,7 +165,7 @@ export class Membership {
     if (node?.inboundLink === link) node.inboundLink = undefined;
   }
 
-  /** Associates an inbound link with the node that it comes from. */
+  /** Associates an inbound link with the node that opened it. */
   bindInbound(link: Link, node: ClusterNode): void {
     const { inboundLink } = node;
     if (inboundLink === link) return;

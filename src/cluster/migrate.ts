@@ -4,10 +4,10 @@
  *   payloads ──▶ RESTORE on the target ──▶ OK ──▶ local delete ──▶ reply
  *                                      └─▶ error or no reply: the keys stay
  *
- * (1) The server keeps running during the transfer. Only clients that write one of these keys wait,
- *     so a write is never lost to the delete.
+ * (1) The server keeps serving clients during the transfer. Only a client that writes one of the
+ *     transferred keys must wait, because the local delete would otherwise discard its write.
  * (2) A key is deleted only after the target has confirmed it, and only on a primary. If this
- *     server has become a replica in the meantime, its primary controls the key.
+ *     server has become a replica in the meantime, only its primary may delete the key.
  * (3) Connections are cached for a while, because migrating a slot takes many calls.
  */
 import { latin1 } from '../base/bytes.ts';
@@ -33,7 +33,10 @@ export interface MigrationHost {
   readonly isCluster: boolean;
   /** Whether connections to targets use TLS. */
   readonly isTls: boolean;
-  /** Whether transferred keys may be deleted now. A replica may never delete them. */
+  /**
+   * Whether transferred keys can be deleted at this moment: 'later' while writes are paused, and
+   * 'never' on a replica.
+   */
   readonly mayDeleteKeys: 'yes' | 'later' | 'never';
   event(work: () => void): void;
 }
@@ -237,7 +240,8 @@ class Move {
       platform.clock.soon(() => this.#migration.host.event(() => this.send()));
       return;
     }
-    // Wait for `lossReason`: the link reports it only after failing all pending requests.
+    // Defer `#settle` until `lossReason` is set. A link that loses its connection fails all pending
+    // requests first, and reports the reason afterwards.
     platform.clock.soon(() => this.#migration.host.event(() => this.#settle(cached)));
   }
 

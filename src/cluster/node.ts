@@ -26,8 +26,8 @@ export const nodeFlags = {
   /** Send MEET instead of PING to this node. */
   meet: 128,
   /**
-   * May receive a replica through replica migration, because it has had replicas or has replaced a
-   * primary that had some.
+   * The node is eligible to receive a replica through replica migration, for example because it has
+   * had replicas or has replaced a primary that had replicas.
    */
   migrationTarget: 256,
   noFailover: 512,
@@ -35,7 +35,7 @@ export const nodeFlags = {
   extensions: 1024,
 } as const;
 
-/** In the order of CLUSTER NODES. */
+/** The flag names, in the order in which CLUSTER NODES prints them. */
 const flagWords = [
   [nodeFlags.myself, 'myself'],
   [nodeFlags.primary, 'master'],
@@ -52,7 +52,7 @@ export function flagText(flags: number): string {
   return words.length === 0 ? 'noflags' : words.join(',');
 }
 
-/** Parses a comma-separated list of flags. Returns undefined if one is unknown. */
+/** Parses a comma-separated list of flags. Returns undefined if any flag is unknown. */
 export function flagsOf(text: string): number | undefined {
   let flags = 0;
   for (const word of asciiLower(text).split(',')) {
@@ -104,18 +104,26 @@ export class ClusterNode {
   address = noAddress;
   hostname = '';
   humanName = '';
-  /** Alternative addresses announced to clients in specific networks. */
+  /** Alternative addresses that the node announces to clients in specific networks. */
   views: readonly AddressView[] = [];
-  /** If it is our primary: the migrating and importing slots that it last announced. */
+  /**
+   * The MIGRATING and IMPORTING slots that the node last announced. Used only if the node is our
+   * primary.
+   */
   openSlots = '';
   /** Whether it is a Starling node. */
   isStarling = false;
-  /** Whether it is Redis or Valkey 7, which do not support our atomic slot migration protocol. */
+  /**
+   * True if the node runs Redis or Valkey 7. Neither supports our atomic slot migration protocol.
+   */
   isRedis = false;
   /** When the outstanding ping was sent. */
   pingSentMs = 0;
   pongReceivedMs = 0;
-  /** When it joined through MEET; 0 if it joined through gossip or before we started. */
+  /**
+   * When the node joined through MEET. 0 if it joined through gossip, or before our process
+   * started.
+   */
   metMs = 0;
   /** When we last received any packet from it. */
   dataReceivedMs = 0;
@@ -124,11 +132,11 @@ export class ClusterNode {
   promotedMs = Number.NEGATIVE_INFINITY;
   /** When we voted for one of its replicas. */
   votedMs = 0;
-  /** Since when it has had no working replica. */
+  /** When we first saw that this primary had no working replica, or 0 if it is not orphaned. */
   orphanedMs = 0;
   /** The replication offset that it last advertised. */
   offset = 0;
-  /** Number of our latest packet that gossiped about it. */
+  /** The sequence number of the latest packet in which we gossiped about the node. */
   gossipedInPacket = 0;
   link: Link | undefined;
   inboundLink: Link | undefined;
@@ -171,12 +179,12 @@ export class ClusterNode {
     return this.is(nodeFlags.failed | nodeFlags.suspected);
   }
 
-  /** Whether it counts towards quorums. */
+  /** True if the node is a primary with slots. Only such nodes count towards quorums. */
   get isVoter(): boolean {
     return this.isPrimary && this.slots.size > 0;
   }
 
-  /** Its primary if it is a replica, otherwise the node itself. */
+  /** The node's primary if the node is a replica, otherwise the node itself. */
   get head(): ClusterNode {
     return this.isReplica && this.primary !== undefined ? this.primary : this;
   }

@@ -1,7 +1,7 @@
 /**
  * Reads and writes nodes.conf, the state that must survive a restart. The file has one line per
  * node, as in CLUSTER NODES but with extra fields after the address, and a final line with the
- * epochs. The format is byte-compatible with Redis in both directions.
+ * epochs. The format is the same as in Redis, so each server can read the other's file.
  *
  *   id host:port@bus,hostname,key=value… flags primary ping-sent pong-received epoch link slot…
  *   vars currentEpoch 6 lastVoteEpoch 0
@@ -30,7 +30,10 @@ export function writeNodes(cluster: Cluster): string {
 export interface ClientEndpoint {
   readonly host: string;
   readonly port: number;
-  /** Whether the address comes from an address view for this client's network. */
+  /**
+   * True if this is the address that the node announces specifically for the client's network
+   * (`cluster-announce-views`).
+   */
   readonly isView?: boolean;
 }
 

@@ -1,13 +1,14 @@
 /**
  * A log of the changes since nodes.conf was last fsynced. An fsync takes milliseconds, and
- * migrating one slot changes the configuration several times. Changes that must survive a process
- * crash but not a power failure are therefore appended to a second file without an fsync.
+ * migrating one slot changes the configuration several times. Some changes must survive a process
+ * crash, but need not survive a power failure. These are appended to a second file without an
+ * fsync. Each entry contains the whole configuration.
  *
  *   nodes.conf          fsynced, replaced atomically
  *   nodes.conf.recent   entries: "follows <nodes.conf CRC> <text CRC> <length>", then the text
  *
- * (1) The last complete entry is the current state, provided that it refers to the checksum of the
- *     existing nodes.conf.
+ * (1) The last complete entry is the current state, provided that the nodes.conf CRC in the entry
+ *     matches the existing nodes.conf.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { Crc64 } from '../base/crc64.ts';

@@ -19,7 +19,10 @@ export class NodesStore {
   #syncedSum = '';
   #recent: File | undefined;
   #recentBytes = 0;
-  /** When `isBehind` first found nodes.conf stale, or 0. Every save resets it. */
+  /**
+   * The time at which `isBehind` first found nodes.conf stale, or 0. Every save resets this field
+   * to 0.
+   */
   #behindMs = 0;
 
   constructor(disk: Disk, path: string) {
@@ -36,7 +39,8 @@ export class NodesStore {
     if (synced instanceof Failure) return synced;
     const recent = this.#disk.loadTextNow(this.#recentPath);
     const text = recent instanceof Failure ? synced : latestText(synced, recent);
-    // Fold the log into nodes.conf, so that new entries refer to the loaded state.
+    // Write the loaded state to nodes.conf and remove the log, so that new log entries are based on
+    // that state.
     const failure = recent instanceof Failure ? undefined : this.#replace(text);
     if (failure !== undefined) return failure;
     this.#syncedSum = sumOf(text);
@@ -78,7 +82,8 @@ export class NodesStore {
     this.#recentBytes += bytes.length;
     const written = this.#recent.writeNow(bytes, 0, bytes.length);
     if (written instanceof Failure) return written;
-    // A short write means a full disk. Rewriting nodes.conf reports the error.
+    // A short write means that the disk is full. Try to rewrite nodes.conf instead, which returns
+    // the actual error if it fails too.
     return written < bytes.length ? this.#replace(text) : undefined;
   }
 }

@@ -15,7 +15,10 @@ import type { ClusterNode } from './node.ts';
 import type { SlotMap } from './slot-map.ts';
 import { hasSlot } from './slot-set.ts';
 
-/** Limits the size of pings. Only manual commands open more slots than this. */
+/**
+ * The maximum number of open slots to announce, which limits the size of pings. More slots than
+ * this are open only if an operator opens them manually.
+ */
 const announcedSlotsMax = 256;
 
 export interface OpenSlot {
@@ -36,7 +39,7 @@ export function openSlotWords({ importingFrom, migratingTo }: SlotMap): string[]
     });
 }
 
-/** Parses an open slot. Returns undefined if the word is not one. */
+/** Parses an open slot such as `[7->-id]`. Returns undefined if the word has another format. */
 export function readOpenSlot(word: string): OpenSlot | undefined {
   const match = /^\[(\d+)-([<>])-([0-9a-f]{40})\]$/.exec(word);
   if (match === null) return undefined;
@@ -62,7 +65,7 @@ export class OpenSlots {
     this.#cluster.gossip.announceToReplicas();
   }
 
-  /** After a promotion, adopts the open slots that the old primary announced (1). */
+  /** After a promotion, adopts the open slots that the old primary announced. See (1). */
   inherit(announced: string): void {
     const { members, myself, slots } = this.#cluster;
     for (const word of announced.split(' ')) {
@@ -77,8 +80,9 @@ export class OpenSlots {
   }
 
   /**
-   * Detects that the node at the other end of an open slot has failed over: `claimer` is in the
-   * same shard and claims all of that node's slots. The migration then continues with `claimer`.
+   * Checks whether the node at the other end of an open slot has failed over to `claimer`. That is
+   * the case if `claimer` is in the same shard and claims all of that node's slots with a higher
+   * epoch. The migration then continues with `claimer`.
    */
   claimed(claimer: ClusterNode, epoch: number, claimedBits: Uint8Array): void {
     const { importingFrom, migratingTo } = this.#cluster.slots;
@@ -94,7 +98,7 @@ export class OpenSlots {
     }
   }
 
-  /** Replaces `former` with `successor` as the other end of all open slots. */
+  /** Updates every slot that is migrating to or from `former`, so that it refers to `successor`. */
   replace(former: ClusterNode, successor: ClusterNode): void {
     const cluster = this.#cluster;
     const { importingFrom, migratingTo } = cluster.slots;

@@ -1,6 +1,6 @@
 /**
- * Administrative operations on a node. Each method either changes the view or returns an error
- * reply.
+ * The operations behind the administrative CLUSTER subcommands. Each operation either changes this
+ * node's view of the cluster or returns an error reply.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { Cluster } from './cluster.ts';
@@ -55,8 +55,9 @@ export class Operator {
   }
 
   /**
-   * CLUSTER SETSLOT. A replica receives it only from its primary, which has validated it. The
-   * replica keeps the migration state in case it is promoted.
+   * CLUSTER SETSLOT. A replica receives this command only from its primary, which has already
+   * validated the command. The replica stores the migration state so that it can continue the
+   * migration if it is promoted.
    */
   setSlot(slot: number, order: SlotOrder): Refusal {
     const cluster = this.#cluster;
@@ -120,7 +121,8 @@ export class Operator {
     const from = slots.importingFrom.get(slot);
     if (node !== myself || from === undefined) return undefined;
     slots.taken.set(slot, { from, atMs: cluster.nowMs });
-    // Other nodes accept the claim only with a higher epoch than the former owner's.
+    // Other nodes accept our claim to the slot only if our config epoch is higher than the former
+    // owner's.
     if (cluster.bumpEpoch()) {
       cluster.log('notice', `configEpoch updated after importing slot ${slot}`);
     }
@@ -130,8 +132,8 @@ export class Operator {
   }
 
   /**
-   * Called after loading data, for slots that have keys here but are not ours. Claims those that
-   * have no owner, and sets the others to IMPORTING (see `reopen`).
+   * Called after loading data. Handles the slots in which this node has keys but which it does not
+   * own. Claims each such slot that has no owner, and sets the others to IMPORTING (see `reopen`).
    */
   verify(): void {
     const cluster = this.#cluster;
@@ -150,13 +152,14 @@ export class Operator {
 
   /**
    * If we have keys in a slot that another node owns, sets the slot to IMPORTING, so that
-   * `--cluster fix` finds them. Such keys are left by an unfinished migration. A promoted replica
-   * may have them without knowing of the migration.
+   * `--cluster fix` finds the keys. Such keys are left by an unfinished migration. A promoted
+   * replica can have such keys without knowing of the migration.
    */
   reopen(): void {
     const cluster = this.#cluster;
     const { dataState, myself, slotMigrations, slots } = cluster;
-    // Keys left by an atomic migration are deleted instead.
+    // Skip the slots of unfinished atomic slot migrations, because the keys that those migrations
+    // leave behind are deleted.
     const halves = new Set(slotMigrations.imports.open.flatMap((job) => job.slots));
     for (let slot = 0; slot < slotCount; slot++) {
       const owner = slots.owners[slot];
@@ -177,7 +180,7 @@ export class Operator {
   forget(id: string): Refusal {
     const { members, myself } = this.#cluster;
     const node = members.get(id);
-    // The ban may already have arrived through gossip.
+    // An unknown node is not an error if gossip has already told us to forget it.
     if (node === undefined) return members.isBanned(id) ? undefined : `ERR Unknown node ${id}`;
     if (node === myself) return "ERR I tried hard but I can't forget myself...";
     if (myself.primary === node) return "ERR Can't forget my master!";
@@ -222,10 +225,11 @@ export class Operator {
   }
 
   /**
-   * Handles the request that our primary sends when it shuts down. The request names the replica
-   * `id` as its successor. A Valkey primary exits at once, so the failover is forced. A Starling
-   * primary waits, so the failover is coordinated and loses no writes, even if the shutdown has
-   * since been aborted. A refusal is only logged, because an error reply would stop replication.
+   * Handles the failover request that our primary sends when it shuts down. `id` names the replica
+   * that should take over. A Valkey primary exits at once, so we fail over as with FORCE. A
+   * Starling primary waits for us, so we run a normal manual failover, which loses no writes even
+   * if the shutdown has since been aborted. If the failover cannot start, the error is only logged,
+   * because an error reply would stop replication.
    */
   succeed(id: string): void {
     const cluster = this.#cluster;
@@ -242,14 +246,15 @@ export class Operator {
     if (myself.isPrimary) return 'ERR You should send CLUSTER FAILOVER to a replica';
     if (primary === undefined) return "ERR I'm a replica but my master is unknown to me";
     // If our primary is itself a replica, taking over would make us a primary with keys but no
-    // slots. We allow it only if that node and this one replicate from each other.
+    // slots. We allow such a failover only if that node and this node replicate from each other.
     if (primary.primary !== undefined && primary.primary !== myself) {
       return 'ERR My master is a replica itself, and has no slots to take over';
     }
     if (form === 'plain' && (primary.hasFailed || primary.link?.isOpen !== true)) {
       return 'ERR Master is down or failed, please use CLUSTER FAILOVER FORCE';
     }
-    // The primary would pause writes until we reach its offset, which a stalled replica never does.
+    // The primary would pause writes until we reach its offset. A stalled replica cannot apply the
+    // primary's data, so it would never reach that offset.
     if (form === 'plain' && dataState.isStalled) {
       return 'ERR Replication is stalled on this replica, see master_link_setback in INFO';
     }

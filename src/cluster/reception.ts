@@ -1,10 +1,12 @@
 /**
- * Processes incoming cluster bus packets. Every packet updates its sender's epochs and offset.
- * PING, PONG and MEET also update its role and slots, and carry gossip.
+ * Processes incoming cluster bus packets. Every packet updates our record of the sender's epochs
+ * and replication offset. PING, PONG and MEET also update the sender's role and slots, and carry
+ * gossip.
  *
- * (1) An unknown node gets a reply to its ping but changes nothing, unless it sends MEET.
- * (2) Reachability is judged by the replies on our outbound link, not by what the node sends on its
- *     own link.
+ * (1) We reply to a ping from an unknown node, but that node cannot change our view of the cluster
+ *     unless it sends MEET.
+ * (2) A node counts as reachable if it replies on the link that we opened. Packets on the link that
+ *     the node opened do not count.
  * (3) There are two connections to each node, so packets can arrive out of order.
  */
 import { slotCount } from '../base/crc16.ts';
@@ -26,7 +28,10 @@ import { type ClusterNode, type Link, type NodeAddress, noAddress, nodeFlags } f
 import { hasSlot } from './slot-set.ts';
 import { type AddressView, parseViews } from './views.ts';
 
-/** Valkey 8 and later set this header flag (support for light headers); Redis does not. */
+/**
+ * The header flag that announces support for light (shortened) message headers. Valkey 8 and later
+ * set it, and Redis does not.
+ */
 const valkeyFlag = 2048;
 
 export class Reception {
@@ -56,8 +61,9 @@ export class Reception {
   }
 
   /**
-   * Drops the link if a different node answers at the address. The packet must not be attributed to
-   * the expected node, because its epoch could take slots from their owners.
+   * Drops the link and returns true if a different node answers at the expected node's address. The
+   * packet must not be attributed to the expected node. With the epoch from that packet, the
+   * expected node could wrongly take slots from their owners.
    */
   #dropIfMisdirected(link: Link, { sender }: Header): boolean {
     const cluster = this.#cluster;
@@ -103,16 +109,18 @@ export class Reception {
   /**
    * Updates the sender's config epoch. The epoch in a replica's header is ignored, because it is
    * the epoch of that replica's primary. Consider an old primary that has become a replica, but
-   * that we still list as the owner of its slots. If we gave it the new primary's epoch, the new
-   * primary's claim to those slots would not win.
+   * that we still list as the owner of its slots. If we recorded the new primary's epoch for the
+   * old primary, the two epochs would be equal, and we would reject the new primary's claim to
+   * those slots.
    */
   #learnEpoch(sender: ClusterNode, { configEpoch, primary, slots }: Header): void {
     if (primary !== '' || configEpoch <= sender.configEpoch) return;
     sender.configEpoch = configEpoch;
     if (!sender.isPrimary) return;
     this.#cluster.changed();
-    // Our own packets may report the sender's slots together with its epoch. So any packet that
-    // raises the epoch, even a vote or FAIL, must also update which slots the sender still claims.
+    // Packets that we send can report the sender's slots together with its epoch. They must not
+    // pair the new epoch with slots that the sender has given up. So any packet that raises the
+    // epoch, even a vote or FAIL, must also update which slots the sender still claims.
     this.#cluster.slots.disclaim(sender, slots);
   }
 
@@ -125,7 +133,10 @@ export class Reception {
       this.#sendAddressViews(sender);
   }
 
-  /** Sends our address views (views.ts) immediately. The node needs them to redirect clients. */
+  /**
+   * Immediately sends the node our address views, which are the addresses that we announce to
+   * clients in specific networks (views.ts). The node needs them to redirect clients to us.
+   */
   #sendAddressViews({ link }: ClusterNode): void {
     const { gossip, settings } = this.#cluster;
     if (settings.views !== '') gossip.sendHeartbeat(link, 'pong');
@@ -149,8 +160,9 @@ export class Reception {
     if (sender === undefined) return;
     sender.set(nodeFlags.noFailover, (header.flags & nodeFlags.noFailover) !== 0);
     if (body.is === 'ping' && !sender.isInHandshake) this.#hasMoved(sender, link, header);
-    // Drop a stale packet's gossip too. The sender was a replica when it sent the failure reports
-    // in that gossip, but we would now count them as the reports of a primary.
+    // Ignore the gossip in a stale packet too. The sender was a replica when it sent the packet, so
+    // its failure reports must not count. Since we now list the sender as a primary, processing the
+    // gossip would count them.
     if (this.#isStalePacket(sender, header)) return;
     this.#learnRole(sender, header);
     this.#learnSlots(sender, header);
@@ -159,9 +171,10 @@ export class Reception {
   }
 
   /**
-   * Learns our own address from an inbound connection. The address in nodes.conf may be outdated,
-   * so we replace it the first time a member pings us at another address. If a ping later arrives
-   * at the saved address, the host has several addresses and we return to the saved one for good.
+   * Learns our own address from an inbound connection. The address saved in nodes.conf may be
+   * outdated, so we replace it the first time a known node pings us at another address. If a ping
+   * later arrives at the saved address, the host must have several addresses. We then switch back
+   * to the saved address, and later pings no longer change it.
    */
   #learnOwnAddress({ localHost }: Link, is: HeartbeatType, isMember: boolean): void {
     const cluster = this.#cluster;
@@ -235,11 +248,14 @@ export class Reception {
   }
 
   /**
-   * Detects a packet that the sender sent as a replica before it was promoted; see (3). Accepting
-   * it would leave the sender's slots unassigned, permanently if the sender then died. If the
-   * sender has really become a replica again, the packet carries a higher config epoch or arrives
-   * at least a node timeout after the promotion. However, a packet whose current epoch is lower
-   * than the sender's config epoch is stale no matter when it arrives.
+   * Returns true for a delayed packet, which the sender sent as a replica before it was promoted;
+   * see (3). Accepting such a packet would leave the sender's slots unassigned. If the sender then
+   * died, they would stay unassigned permanently.
+   *
+   * The sender might also really have become a replica again. We assume so if the packet's config
+   * epoch is not lower than the sender's, or if the packet arrives at least a node timeout after
+   * the promotion. However, a packet whose current epoch is lower than the sender's config epoch is
+   * stale no matter when it arrives.
    */
   #isStalePacket(sender: ClusterNode, { configEpoch, currentEpoch, primary }: Header): boolean {
     const { nowMs, settings } = this.#cluster;
@@ -263,7 +279,8 @@ export class Reception {
       if (sender.isPrimary) roles.claimed(sender, configEpoch, slots);
       this.#correct(sender, configEpoch, slots);
     } else if (sender.isPrimary && unclaimed.size > 0) {
-      // It may be reclaiming slots that it had stopped claiming.
+      // The claim matches the slots that we list for the sender. It must still be applied, because
+      // the sender might have stopped claiming some of those slots and now claim them again.
       roles.claimed(sender, configEpoch, slots);
     }
     if (myself.isPrimary && sender.isPrimary && configEpoch === myself.configEpoch) {
@@ -277,7 +294,8 @@ export class Reception {
     const { owners, unclaimed } = cluster.slots;
     const { bits } = sender.slots;
     for (let slot = 0; slot < slotCount; slot++) {
-      // Skip 8 slots if the sender claims none of them, or exactly those that it owns.
+      // Skip this group of 8 slots if the sender claims none of them, or if its claim matches the
+      // slots that we list for it.
       if (claimed[slot >> 3] === 0 || claimed[slot >> 3] === bits[slot >> 3]) {
         slot |= 7;
         continue;
@@ -326,8 +344,8 @@ export class Reception {
   }
 
   /**
-   * Stores a node's address views. When they first arrive, we send ours in return, because the node
-   * may have ignored ours before it knew us.
+   * Stores a node's address views. When they first arrive, we send our own views in return, because
+   * the node might have ignored our earlier packets while it did not know us.
    */
   #learnViews(sender: ClusterNode, views: readonly AddressView[]): void {
     const isFirst = sender.views.length === 0 && views.length > 0;

@@ -2,10 +2,11 @@
  * Decides whether this node runs a request or redirects the client.
  *
  * (1) All keys of a request or transaction must hash to one slot.
- * (2) While a slot is migrating, each key is served by whichever of the two nodes has it. For a
- *     missing key, the source redirects the client for that request only (ASK).
- * (3) A node that was suspended for a long time may have lost its slots. It serves none of them
- *     until it has heard from the other nodes (`Health`).
+ * (2) While a slot is migrating, each key is served by whichever of the two nodes has it. If the
+ *     source does not have the key, it redirects the client to the target for that request only
+ *     (ASK).
+ * (3) A node whose process was suspended for a long time may have lost its slots. It serves none of
+ *     them until it has heard from the other nodes (see `Health`).
  */
 
 import { bytesEqual } from '../base/bytes.ts';
@@ -28,7 +29,10 @@ const tryAgain = 'TRYAGAIN Multiple keys request during rehashing of slot';
 export interface RedirectSettings {
   readonly readsWhenDown: boolean;
   readonly publishesWhenDown: boolean;
-  /** Whether, at the time of the current event, the cluster tick has not run for too long (3). */
+  /**
+   * True if the periodic cluster tick has not run for so long that the process must have been
+   * suspended. See (3).
+   */
   readonly wasSuspended: boolean;
   viewOf(session: Session): ClientView;
 }
@@ -36,7 +40,7 @@ export interface RedirectSettings {
 /** Summary of the keys of a request. */
 interface KeySummary {
   readonly database: number;
-  /** -1 without keys. */
+  /** The slot of the first key, or -1 if the request has no keys. */
   slot: number;
   isCrossSlot: boolean;
   /** Whether there are at least two distinct keys. Computed only while the slot is migrating. */
@@ -60,8 +64,8 @@ export class Redirects {
   }
 
   /**
-   * Returns the redirect or error for the request in the context, or undefined if this node may run
-   * it.
+   * Returns the redirect or error for the engine's current request, or undefined if this node may
+   * run the request.
    */
   refusalOf(session: Session, command: Command): string | undefined {
     const isAsking = session.isAsking;
@@ -79,7 +83,7 @@ export class Redirects {
     return this.#judge(session, command, summary, isAsking);
   }
 
-  /** Returns the slot of the first key in the context's arguments, or -1 if there is none. */
+  /** Returns the slot of the first key of the engine's current request, or -1 if it has no keys. */
   slotOf(command: Command): number {
     const { args } = this.#engine.context;
     const positions = this.#positions;
@@ -184,7 +188,8 @@ export class Redirects {
     if ((target !== undefined || isImporting) && command.name === 'migrate') return undefined;
     if (target !== undefined && missing > 0) {
       if (present > 0) return tryAgain;
-      // An operator may have set this node as the target, which would cause a redirect loop.
+      // An operator might have set this node as its own migration target. Redirecting would then
+      // cause a loop, so run the command here.
       return target === myself ? undefined : this.#redirect('ASK', slot, target, session);
     }
     if (isImporting && (isAsking || (command.flags & commandFlags.asking) !== 0)) {
@@ -195,7 +200,10 @@ export class Redirects {
     return isServed ? undefined : this.#redirect('MOVED', slot, owner, session);
   }
 
-  /** Postpones the command until it is decided whether the migration's target takes the slot. */
+  /**
+   * Postpones the command while an atomic slot migration is handing slots over to its target. The
+   * command waits until the handover succeeds or fails.
+   */
   #wait(session: Session, command: Command): string {
     // A running script cannot wait.
     if (session.isScript) return tryAgain;
@@ -220,7 +228,10 @@ export class Redirects {
     );
   }
 
-  /** Returns true for a write. A script with declared flags is judged by those flags. */
+  /**
+   * Returns true if the command writes. For a script that declares flags, those flags determine the
+   * result.
+   */
   #writes(session: Session, command: Command): boolean {
     return (flagsWithin(this.#engine, session, command) & commandFlags.write) !== 0;
   }
@@ -230,13 +241,17 @@ export class Redirects {
     return `${how} ${slot} ${preferredHost(node, view)}:${view.addressOf(node).port}`;
   }
 
-  /** Returns the redirect or error for a client blocked on a key that we no longer serve. */
+  /**
+   * For a client that is blocked on a key, returns the redirect or error if we no longer serve that
+   * key.
+   */
   refusalOfWaiting(session: Session): string | undefined {
     const key = session.blocked?.keys[0];
     const command = session.blocked?.command.command;
     if (key === undefined || command === undefined) return undefined;
     const { health, myself, slots } = this.#cluster;
-    // This applies even if reads are allowed, because the client is waiting for a write.
+    // Return the error even if reads are allowed while the cluster is down, because only a write
+    // could serve the blocked client.
     if (!health.isOk) return down;
     const slot = keySlot(key, 0, key.length);
     const owner = slots.owners[slot];

@@ -1,13 +1,14 @@
 /**
- * Replica migration: a primary that has lost all of its replicas receives one from the primary that
- * has the most.
+ * Replica migration: a primary that has lost all of its replicas is orphaned. It receives a replica
+ * from the primary that has the most replicas.
  *
  * (1) The primary that gives up a replica keeps `cluster-migration-barrier` working replicas. Only
- *     replicas that have its data count, because one that has just joined could not replace it. If
- *     nothing has been written yet, offsets do not show which replicas have synced. We then assume
- *     that all have, once we hear from the primary at least `copyMs` after the last replica joined.
- * (2) The candidate with the smallest ID migrates. Each replica decides independently, so two may
- *     migrate at once; the next round corrects that.
+ *     replicas that have synced count, because a replica without the data could not replace the
+ *     primary. A nonzero offset shows that a replica has synced, but all offsets are 0 if nothing
+ *     has been written yet. In that case we assume that all replicas have synced once a packet from
+ *     the primary arrives more than `copyMs` after the last replica joined.
+ * (2) The candidate with the smallest ID migrates. Each replica decides independently, so two
+ *     replicas might migrate at once. A later migration corrects the imbalance.
  * (3) The target must have been orphaned for a while, because after a failover replicas need time
  *     to announce their new primary.
  */
@@ -66,7 +67,10 @@ export class ReplicaMigration {
     return isOrphan;
   }
 
-  /** Returns the replica with the smallest ID whose primary has `most` working replicas. */
+  /**
+   * Among the replicas of all primaries that have `most` working replicas, returns the replica with
+   * the smallest ID.
+   */
   #firstOf(most: number): ClusterNode {
     const { members, myself } = this.#cluster;
     let first = myself;

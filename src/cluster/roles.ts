@@ -1,15 +1,16 @@
 /**
- * Primary and replica roles, and how slot claims change them.
+ * Primary and replica roles, and how slot claims change them. A claim is the set of slots that a
+ * node announces as its own, together with its config epoch.
  *
- * (1) A slot belongs to the node that claims it with the highest epoch. Slots that this node is
- *     importing change owner only by command.
- * (2) Only a primary's claim for its own slots counts.
- * (3) After a command assigns us a slot, the former owner may not know yet and may still claim it.
- *     That claim can have a higher epoch than ours, if the former owner has just imported another
- *     slot. The keys are here, so we bump our epoch instead of giving up the slot and deleting
- *     them.
- * (4) A replica receives MIGRATING and IMPORTING states from its primary. They are cleared when the
- *     slot changes owner.
+ * (1) A slot belongs to the node that claims it with the highest epoch. However, a slot that this
+ *     node is importing normally changes owner only through CLUSTER SETSLOT.
+ * (2) A claim counts only if it is a primary's claim for its own slots.
+ * (3) After CLUSTER SETSLOT assigns us a slot, the former owner might not know of the change yet
+ *     and still claim the slot. That claim can have a higher epoch than ours, if the former owner
+ *     has just imported another slot. Since we have the slot's keys, we bump our epoch instead of
+ *     giving up the slot and deleting the keys.
+ * (4) A replica receives MIGRATING and IMPORTING states from its primary. The replica clears a
+ *     slot's state when the slot changes owner.
  * (5) A primary that loses its last slot becomes a replica of the new owner, as do its replicas.
  */
 import { slotCount } from '../base/crc16.ts';
@@ -19,7 +20,7 @@ import { hasSlot, SlotSet } from './slot-set.ts';
 
 export class Roles {
   readonly #cluster: Cluster;
-  /** We have joined another shard, and do not have its data yet. */
+  /** True if we have joined another shard and do not have its data yet. */
   #isNewToShard = false;
 
   constructor(cluster: Cluster) {
@@ -82,10 +83,13 @@ export class Roles {
   }
 
   /**
-   * The offset that we advertise. It is 0 until we have our shard's data, and while replication is
-   * stalled, so that other replicas rank before us in an election and clients are not sent here.
-   * With semi-synchronous writes a stalled replica advertises its true offset, since it may be the
-   * only replica that acknowledged some writes.
+   * The replication offset that we advertise. It is 0 until we have our shard's data. It is also 0
+   * while replication is stalled, that is, while we cannot apply or load the primary's data. An
+   * offset of 0 makes other replicas rank before us in an election, and keeps clients from being
+   * sent here.
+   *
+   * There is one exception. With semi-synchronous writes (`repl-sync-replicas`), a stalled replica
+   * advertises its true offset, because it might be the only replica that acknowledged some writes.
    */
   get offset(): number {
     const { dataState, myself, settings } = this.#cluster;
@@ -153,8 +157,8 @@ export class Roles {
         if (epoch >= claimer.configEpoch) slots.unclaimed.delete(slot);
         continue;
       }
-      // A slot that we are importing changes owner only by command, unless it has no owner, its
-      // owner has stopped claiming it, or the claimer is the source of the import.
+      // Ignore claims to a slot that we are importing, unless the slot has no owner, its owner has
+      // stopped claiming it, or the claimer is the source of the import.
       const source = slots.importingFrom.get(slot);
       const isGiven = source !== undefined && source !== claimer;
       const isGivenUp = slots.unclaimed.has(slot);
@@ -174,7 +178,7 @@ export class Roles {
       if (myself.isReplica && (owner === ours || claimer === ours)) slots.close(slot);
       cluster.changed();
     }
-    // We may have inherited keys of a slot before we knew its owner.
+    // We might hold keys of a slot whose owner we have only just learned; see `reopen`.
     if (wasFree && myself.isPrimary && dataState.keyCount > 0) cluster.operator.reopen();
     if (isContested && cluster.bumpEpoch()) cluster.gossip.announce();
     if (lostCount > 0) this.noteLoss(claimer, lostCount, epoch);
@@ -186,8 +190,8 @@ export class Roles {
         'notice',
         `Configuration change detected. Reconfiguring myself as a replica of ${claimer.shown}`,
       );
-      // If the claimer is in our shard, we need not save our writes to the lost slots here. It has
-      // the shard's data, and reports where our histories diverged when we replicate from it.
+      // Save the lost slots' keys only if the claimer is in another shard. A claimer in our shard
+      // has the shard's data, and tells us where our histories diverged when we replicate from it.
       if (claimer.shardId !== myself.shardId) this.#save(taken);
       this.replicateFrom(claimer);
     } else if (!this.leaveReplica() && lost.length > 0) {
@@ -206,7 +210,7 @@ export class Roles {
     cluster.note('slots-lost', cluster.myself.head, `to=${to.id} count=${count} epoch=${epoch}`);
   }
 
-  /** See (3). */
+  /** Returns true if we have recently imported the slot from the node `from`. See (3). */
   #hasJustTaken(slot: number, from: ClusterNode): boolean {
     const { myself, nowMs, settings, slots } = this.#cluster;
     const taken = slots.taken.get(slot);
@@ -215,8 +219,8 @@ export class Roles {
   }
 
   /**
-   * If our primary is itself a replica, starts replicating from that replica's primary. Does
-   * nothing if that would be this node.
+   * If our primary is itself a replica, starts replicating from the node that it replicates from,
+   * and returns true. Does nothing if our primary replicates from us.
    */
   leaveReplica(): boolean {
     const cluster = this.#cluster;

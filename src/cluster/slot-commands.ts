@@ -1,13 +1,16 @@
 /**
- * Valkey 9 commands on the keys of slots: CLUSTERSCAN, CLUSTER SLOT-STATS and CLUSTER FLUSHSLOT.
+ * Valkey 9 commands that operate on the keys in hash slots: CLUSTERSCAN, CLUSTER SLOT-STATS and
+ * CLUSTER FLUSHSLOT.
  *
- * CLUSTERSCAN iterates over the whole cluster. The cursor's hash tag routes it to the next node:
+ * CLUSTERSCAN iterates over the whole cluster. Its cursor contains a hash tag, which routes each
+ * call to the node that owns the slot to be scanned:
  *
  *     mark-{tag}-position        the tag selects the slot; the scan resumes at the position
  *
- * (1) A position is valid only on the server that issued it, which the mark identifies. On another
- *     server, or after a restart, the mark does not match and the slot is scanned from the start.
- *     Keys may then be returned twice, but none is missed.
+ * (1) A position is valid only on the server that issued it. The mark is a string that each server
+ *     chooses at start-up to identify its own cursors. On another server, or after a restart, the
+ *     mark does not match and the slot is scanned from the start. Keys may then be returned twice,
+ *     but none is missed.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { keySlot, slotCount } from '../base/crc16.ts';
@@ -22,7 +25,10 @@ import { replyFields } from './topology.ts';
 const noSlot = 'ERR Invalid or out of range slot';
 const wrongCursor = 'ERR Invalid cursor';
 const positionMax = 2 ** 32 - 1;
-/** The mark of a cursor at the start of a slot. */
+/**
+ * The mark used in a cursor that points to the start of a slot. Such a cursor is valid on any
+ * server.
+ */
 const noMark = '0';
 
 // CLUSTERSCAN
