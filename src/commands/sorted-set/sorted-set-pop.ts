@@ -15,7 +15,7 @@ import { memberScore } from '../../values/zset/zset-member.ts';
 import { timeoutArgument } from '../timeout-argument.ts';
 import { deleteIfEmpty } from './sorted-set-changes.ts';
 
-/** The reply format: one flat array, or a nested array per member and score. */
+/** The reply format: one flat array, or a nested array for each member-score pair. */
 type Shape = 'flat' | 'nested';
 
 /** ZPOPMIN key [count] */
@@ -116,19 +116,22 @@ function readMany(ctx: Context, at: number): void {
   if (args.count > where + 3) fail(replyErrors.syntax);
 }
 
-/** Parses an integer of at least `min`. Throws `error` if it is smaller or invalid. */
+/** Parses an integer argument. Throws `error` if it is not an integer or is less than `min`. */
 function countArgument({ args }: Context, index: number, min: number, error: string): number {
   const value = args.integer(index, error);
   return value < min ? fail(error) : value;
 }
 
-/** Returns the index of the first existing key among `keys` arguments from `from`, or -1. */
+/**
+ * Checks the `keys` key arguments that start at index `from`. Returns the argument index of the
+ * first key that exists, or -1.
+ */
 function firstFound(ctx: Context, from: number, keys: number): number {
   for (let i = from; i < from + keys; i++) if (ctx.writeType(i, types.zset) !== 0) return i;
   return -1;
 }
 
-/** Pops for ZMPOP and BZMPOP, whose reply includes the key. */
+/** Pops members and writes the reply for ZMPOP and BZMPOP. That reply includes the key name. */
 function popMany(ctx: Context, key: number, ref: number, members: number): void {
   const { args, reply } = ctx;
   const { isMax } = many;
@@ -139,19 +142,19 @@ function popMany(ctx: Context, key: number, ref: number, members: number): void 
   if (ctx.isFed) ctx.propagateAs(isMax ? 'ZPOPMAX' : 'ZPOPMIN', args.copy(key), members);
 }
 
-/** Batch handler for repeated ZPOPMIN key. */
+/** Runs consecutive pipelined `ZPOPMIN key` requests for the same key as one batch. */
 export function zpopminBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
   return popBatch(ctx, count, false);
 }
 
-/** Batch handler for repeated ZPOPMAX key. */
+/** Runs consecutive pipelined `ZPOPMAX key` requests for the same key as one batch. */
 export function zpopmaxBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
   return popBatch(ctx, count, true);
 }
 
 /**
- * Runs up to `count` pipelined pops at once and returns how many it ran. It never pops the last
- * member, because that would delete the key.
+ * Runs up to `count` pipelined pops at once and returns how many it ran. It never pops the only
+ * remaining member, because that would delete the key.
  */
 function popBatch(ctx: Context, count: number, isMax: boolean): number {
   const { arena, values } = ctx.keyspace;
@@ -167,7 +170,10 @@ function popBatch(ctx: Context, count: number, isMax: boolean): number {
   return taken;
 }
 
-/** Writes and removes `members` members from one end, outermost first. */
+/**
+ * Removes `members` members and writes them to the reply. Starts at the highest score if `isMax` is
+ * true, and at the lowest score otherwise.
+ */
 function pop(
   ctx: Context,
   key: number,
@@ -190,7 +196,9 @@ function popped(ctx: Context, key: number, isMax: boolean, members: number): voi
   ctx.dirty(members - 1);
 }
 
-/** Writes up to `members` members from one end and returns how many were written. */
+/**
+ * Writes up to `members` of the highest or lowest members to the reply. Returns how many it wrote.
+ */
 function replyOutermost(
   { keyspace, reply }: Context,
   ref: number,

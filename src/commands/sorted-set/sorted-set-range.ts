@@ -2,8 +2,8 @@
  * Range queries on sorted sets: ZRANGE, the deprecated commands that it replaces, and ZRANGESTORE.
  *
  * Every query is resolved to an ascending range of ranks. Indexes map to ranks directly, whereas
- * BYSCORE and BYLEX need a search for each bound. LIMIT is then applied from the end at which the
- * reply starts.
+ * BYSCORE and BYLEX need a search for each bound. LIMIT then counts from the lowest rank in the
+ * range, or from the highest if the query is reversed.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -94,7 +94,10 @@ function replyRange(
   }
 }
 
-/** Writes a non-empty range of a large sorted set, one tree leaf at a time. */
+/**
+ * Replies with a non-empty range of a sorted set that is stored as a tree instead of a listpack.
+ * Reads one leaf of the tree at a time.
+ */
 function replyLarge({ keyspace, reply }: Context, ref: number, members: number): void {
   const { arena } = keyspace;
   const { zsets } = keyspace.values;
@@ -127,8 +130,9 @@ export function zrangestore(ctx: Context): void {
     resolve(zsets, ref);
     let left = zsets.end - zsets.first;
     if (left > 0) cursor.seek(ref, zsets.first);
-    // Redis presizes the result only for ranges by rank, which may select the large encoding at
-    // once. Clients can see the difference, because a listpack stores a score of -0 as 0.
+    // Redis presizes the result only for ranges by rank. Presizing can give the result the skiplist
+    // encoding before any member is added. Clients can see the difference, because a listpack
+    // stores a score of -0 as 0.
     if (query.kind === 'rank') zsets.expect(stored, left);
     while (left > 0) {
       zsets.put(stored, cursor.score(), 0, member.bytes, member.start, member.end);
@@ -139,8 +143,8 @@ export function zrangestore(ctx: Context): void {
 }
 
 /**
- * Parses the query for the key at argument `key`. `kind` and `isReverse` are undefined if options
- * decide them.
+ * Parses the arguments after the key, which is at index `key`, into `query`. `kind` and `isReverse`
+ * are undefined for ZRANGE and ZRANGESTORE, where the options BYSCORE, BYLEX and REV decide them.
  */
 function readQuery(
   ctx: Context,
@@ -200,7 +204,7 @@ function readBounds({ args }: Context, key: number): void {
       query.start = args.integer(key + 1);
       query.stop = args.integer(key + 2);
       return;
-    // A reverse range gives its maximum first.
+    // In a reverse query by score or lex, the maximum argument comes before the minimum.
     case 'score':
       readScoreRange(args, isReverse ? key + 2 : key + 1, isReverse ? key + 1 : key + 2);
       return;
@@ -209,7 +213,7 @@ function readBounds({ args }: Context, key: number): void {
   }
 }
 
-/** Resolves the query to ranks in `zsets.first` and `zsets.end`. */
+/** Resolves the query to a range of ranks, and stores it in `zsets.first` and `zsets.end`. */
 function resolve(zsets: Zsets, ref: number): void {
   const { isReverse, kind, limit, offset } = query;
   if (kind === 'rank') {

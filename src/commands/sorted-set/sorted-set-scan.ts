@@ -10,7 +10,10 @@ import { memberScore } from '../../values/zset/zset-member.ts';
 import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
 import { beginMembers, replyMember } from './sorted-set-changes.ts';
 
-/** The whole set is scanned if its size is less than this multiple of the requested count. */
+/**
+ * ZRANDMEMBER scans the whole set if the set has fewer than this many members for each member
+ * requested.
+ */
 const membersPerDraw = 3;
 
 const countMax = 2n ** 63n - 1n;
@@ -131,7 +134,7 @@ export function zscan(ctx: Context): void {
   else replyStep(ctx, ref, cursor);
 }
 
-/** Replies with all members of a listpack, with the scores as stored. */
+/** Replies with all matching members of a listpack. Scores are sent as stored, not reformatted. */
 function replySmall({ keyspace, reply }: Context, ref: number): void {
   const { cursor } = keyspace.values.zsets;
   const { member } = cursor;
@@ -149,7 +152,7 @@ function replySmall({ keyspace, reply }: Context, ref: number): void {
   reply.closeArray(mark, replied);
 }
 
-/** Replies with one scan step over the hash table of a large sorted set. */
+/** Replies with one ZSCAN iteration over the hash table of a large sorted set. */
 function replyStep({ keyspace, reply }: Context, ref: number, cursor: number): void {
   const { arena, tables, values } = keyspace;
   const found: number[] = [];

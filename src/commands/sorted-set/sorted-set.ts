@@ -1,8 +1,9 @@
 /**
- * The sorted set family, and the commands that add, look up, count and remove members. The others
- * are in sorted-set-range.ts, sorted-set-pop.ts, sorted-set-algebra.ts and sorted-set-scan.ts.
+ * Registers all sorted set commands, and implements those that add, look up, count and remove
+ * members. The other commands are implemented in sorted-set-range.ts, sorted-set-pop.ts,
+ * sorted-set-algebra.ts and sorted-set-scan.ts.
  *
- * (1) ZADD with one pair, ZSCORE, ZRANK and ZRANGE allocate nothing.
+ * (1) ZADD with one score-member pair, ZSCORE, ZRANK and ZRANGE allocate nothing.
  */
 import type { Args } from '../../engine/args.ts';
 import { family } from '../../engine/command.ts';
@@ -87,10 +88,10 @@ export const sortedSetCommands = family(
   { zpopmax: zpopmaxBatch, zpopmin: zpopminBatch },
 );
 
-/** The CH flag, which shares a mask with `putFlags`. */
+/** The bit for ZADD's CH option. It is stored in the same bit mask as the `putFlags` bits. */
 const countsUpdates = 32;
 
-/** The scores of the running command. */
+/** The parsed score arguments of the running command. */
 let scores = new Float64Array(8);
 
 /** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...] */
@@ -125,8 +126,8 @@ function put(ctx: Context, given: number): void {
 }
 
 /**
- * Creates a sorted set sized for `pairs` pairs, whose first member is at argument `first`. The
- * scores must already be parsed.
+ * Creates a sorted set with room for `pairs` members. `first` is the argument index of the first
+ * member. The scores must already be parsed.
  */
 function addZset({ args, db, keyspace }: Context, pairs: number, first: number): number {
   const { zsets } = keyspace.values;
@@ -161,7 +162,7 @@ function putPairs(ctx: Context, ref: number, flags: number, first: number): void
   ctx.dirty(added + updated - 1);
 }
 
-/** The flag that the argument names, or 0. */
+/** Returns the flag bit for the ZADD option at argument `index`, or 0 if it is not an option. */
 function putFlag(args: Args, index: number): number {
   if (index >= args.count) return 0;
   switch (args.length(index)) {
@@ -220,7 +221,9 @@ function zrem(ctx: Context): void {
   reply.integer(removed);
 }
 
-/** Signals that members were removed from the first key. */
+/**
+ * Signals that members were removed from the key at argument 1, and deletes the key if it is empty.
+ */
 function removedSome(ctx: Context, ref: number, event: string, removed: number): void {
   ctx.changed(1, eventClasses.zset, event);
   deleteIfEmpty(ctx, 1, ref);
@@ -253,7 +256,10 @@ function zremrangebylex(ctx: Context): void {
   removeRange(ctx, ref, 'zremrangebylex');
 }
 
-/** Removes the ranks from `zsets.first` to `zsets.end`. `ref` may be 0. */
+/**
+ * Removes the members with ranks in [`zsets.first`, `zsets.end`), and replies with their count.
+ * `ref` is 0 if the key does not exist.
+ */
 function removeRange(ctx: Context, ref: number, event: string): void {
   const { zsets } = ctx.keyspace.values;
   const { first } = zsets;
@@ -301,7 +307,10 @@ function zmscore(ctx: Context): void {
   for (let i = 2; i < ctx.args.count; i++) replyScore(ctx, ref, i);
 }
 
-/** Replies with the score of the member at argument `index`, or null. `ref` may be 0. */
+/**
+ * Replies with the score of the member at argument `index`, or null. `ref` is 0 if the key does not
+ * exist.
+ */
 function replyScore({ args, keyspace, reply }: Context, ref: number, index: number): void {
   const { zsets } = keyspace.values;
   if (ref !== 0 && zsets.find(ref, args.bytes, args.start(index), args.end(index))) {

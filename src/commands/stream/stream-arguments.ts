@@ -9,8 +9,9 @@ import { isMark, parseStreamBound, parseStreamId } from '../../values/stream/str
 const invalidId = 'ERR Invalid stream ID specified as stream command argument';
 const openParenthesis = 0x28;
 /**
- * Without LIMIT, `~` trims at most as many entries as fit in `roughNodes` nodes, capped at
- * `roughLimitMax`. If nodes have no entry limit, it trims at most `roughLimitDefault` entries.
+ * Without LIMIT, approximate trimming (`~`) removes at most as many entries as fit in `roughNodes`
+ * stream nodes, and never more than `roughLimitMax` entries. If `stream-node-max-entries` sets no
+ * limit, it removes at most `roughLimitDefault` entries.
  */
 const roughNodes = 100;
 const roughLimitDefault = 10_000;
@@ -27,7 +28,7 @@ export function isMarkAt(args: Args, index: number, mark: string): boolean {
   return isMark(args.bytes, args.start(index), args.end(index), mark);
 }
 
-/** An interval of IDs, both ends included. Reused. */
+/** The parsed interval of IDs, with both ends included. Every command reuses this object. */
 export const interval = { start: new Id(), end: new Id() };
 
 export function readIntervalStart(args: Args, index: number): void {
@@ -40,7 +41,7 @@ export function readIntervalEnd(args: Args, index: number): void {
   if (isOpen && !interval.end.decrement()) fail('ERR invalid end ID for the interval');
 }
 
-/** Parses an interval bound into `id`. Returns true if it is exclusive. */
+/** Parses an interval bound into `id`. Returns true if the bound is exclusive. */
 function readBound(args: Args, index: number, missing: 0 | -1, id: Id): boolean {
   const { bytes } = args;
   const start = args.start(index);
@@ -59,28 +60,33 @@ export function countArgument(args: Args, index: number): number {
 
 const policies = ['keepref', 'delref', 'acked'] as const;
 
-/** How to treat consumer group references to a deleted entry; see stream-references.ts. */
+/**
+ * Decides what happens when an entry to be deleted is still referenced by a consumer group; see
+ * stream-references.ts.
+ */
 export type ReferencePolicy = (typeof policies)[number];
 
 export function policyAt(args: Args, index: number): ReferencePolicy | undefined {
   return policies.find((word) => args.is(index, word));
 }
 
-/** The parsed options of XADD and XTRIM. Reused. */
+/** The parsed options of XADD and XTRIM. One instance is reused for every command. */
 export class AddOptions {
   readonly trim = new StreamTrim();
-  /** Index of the trim threshold argument, which follows any `~`. */
+  /** Index of the threshold argument of MAXLEN or MINID. It comes after the optional `=` or `~`. */
   boundAt = 0;
   /** Index of XADD's ID argument. */
   idAt = 0;
   readonly id = new Id();
-  /** What the server generates: the whole ID for `*`, the sequence number for `<ms>-*`. */
+  /**
+   * The part of the ID that the server generates: all for `*`, the sequence number for `<ms>-*`.
+   */
   chooses: 'nothing' | 'sequence' | 'id' = 'nothing';
   createsKey = true;
   /** Indexes of the producer ID and idempotent ID arguments, or 0. */
   producerAt = 0;
   messageAt = 0;
-  /** The policy for references to trimmed entries, if one was given. */
+  /** The KEEPREF, DELREF or ACKED option, if one was given. It applies to trimmed entries. */
   references: ReferencePolicy | undefined;
   referencesAt = 0;
   #hasLimit = false;

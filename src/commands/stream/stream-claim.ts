@@ -1,6 +1,7 @@
 /**
- * XCLAIM and XAUTOCLAIM transfer pending entries to another consumer, typically after their owner
- * has failed. A pending entry that was deleted from the stream is removed from the pending list.
+ * XCLAIM and XAUTOCLAIM transfer pending entries to another consumer, typically after the consumer
+ * that owns them has failed. If a pending entry has been deleted from the stream, they remove it
+ * from the pending list instead.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -22,13 +23,13 @@ import {
 } from './stream-consumer.ts';
 import { replyEntry, replyId } from './stream-reply.ts';
 
-/** XAUTOCLAIM scans at most this many pending entries per requested claim. */
+/** XAUTOCLAIM scans at most COUNT times this many pending entries. */
 const attemptsPerClaim = 10;
 const claimsDefault = 100;
-/** The largest COUNT whose IDs, at 16 bytes each, have a total size that fits in an int64. */
+/** The maximum COUNT. The total size of this many IDs, at 16 bytes each, still fits in an int64. */
 const claimsMax = Math.floor(2 ** 63 / 16) - 1;
 
-/** The parameters of the current claim. Reused. */
+/** The parameters of the current claim. Every command reuses this object. */
 const claim = {
   key: 1,
   groupAt: 2,
@@ -39,7 +40,7 @@ const claim = {
   /** JUSTID: reply with IDs only, and do not increment the delivery count. */
   isBare: false,
   deliveredMs: 0,
-  /** RETRYCOUNT, or negative to increment the current count. */
+  /** The value of RETRYCOUNT. If negative, the delivery count is incremented instead of set. */
   deliveries: -1,
   /** FORCE: also claim entries that are not pending. */
   isForced: false,
@@ -55,8 +56,9 @@ function begin(ctx: Context, ref: number, group: number): void {
   claim.ref = ref;
   claim.group = group;
   if (session.repeats && args.length(3) === 0 && claim.deliveredMs < releasedMax) {
-    // A primary or the AOF sends an entry released by XNACK as a claim with an empty consumer name
-    // and a queue position as its delivery time. A hidden consumer, the keeper, owns such entries.
+    // A primary or the AOF represents an entry released by XNACK as an XCLAIM with an empty
+    // consumer name. Its delivery time is the entry's position in the queue of released entries. A
+    // hidden consumer, the keeper, owns such entries.
     claim.consumer = groups.keeper(group);
     return;
   }
@@ -182,7 +184,10 @@ export function xautoclaim(ctx: Context): void {
   ctx.propagateNothing();
 }
 
-/** Claims up to `count` entries and replies with them and the next cursor. */
+/**
+ * Claims up to `count` entries. Replies with the next cursor, the claimed entries, and the IDs of
+ * pending entries that were found to be deleted.
+ */
 function claimMany(ctx: Context, count: number): void {
   const { keyspace, reply } = ctx;
   const { arena } = keyspace;

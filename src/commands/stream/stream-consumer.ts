@@ -1,6 +1,6 @@
 /**
- * Looks up the groups and consumers that commands name, and propagates their changes as idempotent
- * commands that state the resulting values.
+ * Looks up the groups and consumers named in command arguments. Also propagates changes to groups
+ * and consumers, as idempotent commands that set the resulting values.
  */
 import type { Args } from '../../engine/args.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
@@ -48,7 +48,7 @@ export function noGroup({ args }: Context, where: string): never {
   );
 }
 
-/** The consumer that argument `index` names, or 0. */
+/** Returns the consumer named by argument `index`, or 0 if there is none. */
 export function findConsumer({ args, keyspace }: Context, group: number, index: number): number {
   const { groups } = keyspace.values.streams;
   const found = groups.findConsumer(group, args.bytes, args.start(index), args.end(index));
@@ -56,8 +56,8 @@ export function findConsumer({ args, keyspace }: Context, group: number, index: 
 }
 
 /**
- * Creates the consumer named by argument `index`. The group name is the argument before it, and
- * `key` is the index of the key argument.
+ * Creates the consumer named by argument `index`. The group name must be at argument `index - 1`,
+ * and `key` is the index of the key argument.
  */
 export function createConsumer(ctx: Context, group: number, index: number, key: number): number {
   const { args, keyspace, nowMs } = ctx;
@@ -65,7 +65,8 @@ export function createConsumer(ctx: Context, group: number, index: number, key: 
   const start = args.start(index);
   const end = args.end(index);
   // The keeper is the hidden consumer that owns entries released by XNACK. Its name is empty, so a
-  // client's consumer with an empty name uses it too. Setting its `seen` time makes it visible.
+  // client that asks for a consumer with an empty name gets the keeper. Setting the keeper's `seen`
+  // time makes it visible to clients.
   const isKept = start === end;
   const consumer = isKept
     ? groups.keeper(group)
@@ -80,7 +81,7 @@ export function createConsumer(ctx: Context, group: number, index: number, key: 
   return consumer;
 }
 
-/** Formats a delivery count. The maximum is shown as the exact int64 maximum. */
+/** Formats a delivery count. A count of `deliveriesMax` or more is shown as 2^63 - 1. */
 export function deliveriesText(deliveries: number): string {
   return deliveries >= deliveriesMax ? '9223372036854775807' : String(deliveries);
 }
@@ -90,7 +91,9 @@ export function replyDeliveries(reply: ReplyWriter, deliveries: number): void {
   else reply.integer(deliveries);
 }
 
-/** The group that a change belongs to, and the argument indexes of its key and name. */
+/**
+ * The consumer group being changed, and the argument indexes of the stream key and the group name.
+ */
 export interface GroupArguments {
   readonly key: number;
   readonly groupAt: number;

@@ -6,9 +6,9 @@ import type { Name } from '../../values/stream/stream-producers.ts';
 const halfBytes = 8;
 
 /**
- * Returns a 16-byte ID for the field-value pairs from argument `first` on, regardless of their
- * order. It must equal Redis's ID, so that a retry is recognized after a migration or a failover
- * between Redis and Starling.
+ * Returns a 16-byte ID for the field-value pairs that start at argument `first`. The order of the
+ * pairs does not affect the ID. It must equal the ID that Redis computes, so that a retry is
+ * recognized after a migration or a failover between Redis and Starling.
  */
 export function contentId(args: Args, first: number): Name {
   let [sumLow, sumHigh, xorLow, xorHigh] = [0n, 0n, 0n, 0n];
@@ -27,7 +27,10 @@ export function contentId(args: Args, first: number): Name {
   return joined(sumLow ^ rotatedLeft(xorHigh), sumHigh ^ rotatedLeft(xorLow), true);
 }
 
-/** The ID that earlier releases of Starling derived, and that their files and streams contain. */
+/**
+ * Returns the ID as earlier releases of Starling derived it. Files and streams written by those
+ * releases contain such IDs.
+ */
 export function legacyContentId(args: Args, first: number): Name {
   const hashOf = (one: bigint, other: bigint): bigint =>
     xxh3(joined(one, other, false).bytes, 0, 2 * halfBytes);

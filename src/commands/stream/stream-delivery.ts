@@ -1,6 +1,7 @@
 /**
- * Delivers entries from a group to a consumer: either new entries, which become pending for it, or
- * its already pending entries. With CLAIM, idle entries of any consumer come first, and each entry
+ * Delivers entries to a consumer for XREADGROUP. The consumer gets either new entries, which are
+ * added to its pending list, or the entries that are already in that list. With CLAIM, idle pending
+ * entries of any consumer are delivered before the new entries. Each entry in the reply then
  * includes its idle time and previous delivery count.
  */
 import type { Context } from '../../engine/context.ts';
@@ -22,7 +23,7 @@ import { rootOf } from '../../values/value.ts';
 import { propagateClaim, propagateGroupId, replyDeliveries } from './stream-consumer.ts';
 import { replyEntry, replyId } from './stream-reply.ts';
 
-/** The parameters of the current delivery. Reused. */
+/** The parameters of the current delivery. Every command reuses this object. */
 export const delivery = {
   /** Indexes of the key and group arguments. */
   key: 0,
@@ -35,7 +36,7 @@ export const delivery = {
   isFinal: false,
   /** The entries that CLAIM takes over; undefined without CLAIM. */
   claimed: undefined as readonly Id[] | undefined,
-  /** There are entries that the group has not read. */
+  /** True if the stream has entries that the group has not read. */
   hasNew: false,
 };
 
@@ -45,7 +46,10 @@ const pendingId = new Id();
 /** CLAIM adds two elements to each entry: the idle time and the delivery count. */
 const claimFacts = 2;
 
-/** Minimum polling interval for CLAIM, since nothing signals that an entry became pending. */
+/**
+ * The minimum interval at which a client blocked with CLAIM checks for idle entries. It has to
+ * poll, because nothing signals that an entry has become pending.
+ */
 const checkIntervalMs = 100;
 
 /** The entries that can be claimed now, and when to check again. */

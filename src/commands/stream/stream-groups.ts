@@ -47,7 +47,7 @@ export const groupHandlers = {
   setid,
 };
 
-/** The parsed options of CREATE and SETID. Reused. */
+/** The parsed options of CREATE and SETID. Every command reuses this object. */
 const told = { createsKey: false, entriesRead: -1n };
 
 function readOptions({ args, session }: Context, isCreate: boolean): void {
@@ -58,7 +58,8 @@ function readOptions({ args, session }: Context, isCreate: boolean): void {
       told.createsKey = true;
     } else if (args.is(i, 'entriesread') && i + 1 < args.count) {
       told.entriesRead = args.int64(++i);
-      // A primary's counter may have overflowed, and it propagates the negative value.
+      // Accept any negative value from a primary or the AOF, because the primary's counter may have
+      // overflowed.
       if (told.entriesRead < -1n && !session.repeats) {
         fail('ERR value for ENTRIESREAD must be positive or -1');
       }
@@ -68,7 +69,10 @@ function readOptions({ args, session }: Context, isCreate: boolean): void {
   }
 }
 
-/** A group cannot have read more entries than were ever added. */
+/**
+ * Returns the ENTRIESREAD value, capped at the number of entries ever added to the stream, because
+ * a group cannot have read more.
+ */
 function entriesRead({ keyspace: { arena } }: Context, ref: number): bigint {
   const added = int64At(arena, rootOf(arena, ref), streamWords.entriesAdded);
   return told.entriesRead > added ? added : told.entriesRead;

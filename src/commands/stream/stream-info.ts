@@ -26,7 +26,7 @@ import { wrongSubcommand } from '../wrong-subcommand.ts';
 import { groupIn, replyDeliveries, shown } from './stream-consumer.ts';
 import { replyEntries, replyEntry, replyId } from './stream-reply.ts';
 
-/** The default COUNT of entries and pending IDs that FULL shows. */
+/** The number of entries and pending IDs that XINFO STREAM FULL shows if COUNT is not given. */
 const shownDefault = 10;
 
 const id = new Id();
@@ -48,7 +48,7 @@ export const infoHandlers = {
   stream,
 };
 
-/** Returns the record of the stream at argument 2, which must exist. */
+/** Returns a reference to the stream at argument 2. Throws if the key does not exist. */
 function found(ctx: Context): number {
   return ctx.readType(2, types.stream) || fail(replyErrors.noSuchKey);
 }
@@ -168,7 +168,10 @@ function replyFacts({ keyspace, reply }: Context, ref: number): void {
   idFact(reply, 'recorded-first-entry-id', idAt(arena, root, streamWords.firstId, id));
 }
 
-/** Only streams that use IDMP have these fields, because some clients reject unknown fields. */
+/**
+ * Writes the statistics of idempotent XADD (IDMP). They are omitted for streams that do not use
+ * IDMP, because some clients reject unknown fields.
+ */
 function replyProducers({ keyspace, nowMs, reply }: Context, memory: number): void {
   keyspace.values.streams.producers.expire(memory, nowMs);
   const stats = producerStats(keyspace.arena, memory);
@@ -194,7 +197,10 @@ function replyEdges({ keyspace, reply }: Context, ref: number): void {
   }
 }
 
-/** Writes the FULL form. Each list of entries has at most `shown` items; 0 means all. */
+/**
+ * Writes the entries and groups for XINFO STREAM FULL. Each list of stream entries or pending
+ * entries has at most `shown` items; 0 means no limit.
+ */
 function replyAll(ctx: Context, ref: number, shown: number): void {
   const { keyspace, reply } = ctx;
   const { arena, values } = keyspace;

@@ -45,7 +45,10 @@ interface ListOptions {
   readonly idleMs: number;
 }
 
-/** Lists the pending entries in the interval, for one consumer or, if it is 0, for all. */
+/**
+ * Lists the pending entries of `consumer` within `interval`. If `consumer` is 0, lists those of the
+ * whole group.
+ */
 function list(
   { keyspace, nowMs, reply }: Context,
   group: number,

@@ -2,9 +2,10 @@
  * Idempotent production: XADD with IDMP or IDMPAUTO adds a retried message only once. XCFGSET sets
  * how many messages a stream remembers, and for how long.
  *
- * An entry is propagated as a plain XADD followed by its deduplication record (see
- * stream-propagation.ts). Replicas may not support XIDMPRECORD, so they get the record inside a
- * PING, which servers other than Starling ignore.
+ * An entry is propagated as a plain XADD followed by a deduplication record, which maps the
+ * producer ID and idempotent ID to the entry ID (see stream-propagation.ts). The command for such a
+ * record is XIDMPRECORD, which a replica might not support. Replicas therefore get the record as
+ * the argument of a PING, which servers other than Starling ignore.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Args } from '../../engine/args.ts';
@@ -32,7 +33,10 @@ export interface Message {
   readonly contentAt: number;
 }
 
-/** Returns XADD's message identity. If `idAt` is 0, the ID is derived from the content. */
+/**
+ * Returns the producer ID and idempotent ID found at arguments `producerAt` and `idAt`. If `idAt`
+ * is 0, the idempotent ID is derived from the fields and values that start at argument `first`.
+ */
 export function messageOf(args: Args, producerAt: number, idAt: number, first: number): Message {
   const producer = nameAt(args, producerAt);
   if (idAt === 0) return { producer, id: contentId(args, first), contentAt: first };
@@ -65,7 +69,8 @@ export function remember(ctx: Context, ref: number, message: Message, entry: Id)
   const { producers } = streams;
   const { id, producer } = message;
   const memory = producers.memoryOf(rootOf(keyspace.arena, ref));
-  // Old records normally expire during the duplicate check, which replicated messages skip.
+  // Old records normally expire during the duplicate check. Commands from a primary or the AOF skip
+  // that check, so expire the records here.
   if (ctx.session.repeats) producers.expire(memory, entry.first);
   producers.remember(memory, producer, id, entry);
   if (!ctx.isFed) return;
@@ -92,7 +97,8 @@ export function xidmprecord(ctx: Context): void {
   const ref = ctx.writeType(1, types.stream) || fail(replyErrors.noSuchKey);
   const message = messageOf(args, 2, 3, 0);
   const known = new Id();
-  // Redis's AOF rewrite includes the records of deleted entries, so only clients get this error.
+  // Redis's AOF rewrite includes the deduplication records of deleted entries, so accept such
+  // records from the AOF or a primary. Only clients get this error.
   if (!session.repeats && !streams.has(ref, entry)) fail('ERR No such message in stream');
   const memory = streams.producers.memoryOf(rootOf(keyspace.arena, ref));
   const isThere = streams.producers.find(memory, message.producer, message.id, known);

@@ -1,11 +1,13 @@
 /**
- * Propagates stream state for which only Redis 8.8 has commands (XNACK and IDMP).
+ * Propagates the stream changes made by XNACK and idempotent XADD (IDMP). Redis has commands for
+ * these changes only from version 8.8. We call them the *native* commands.
  *
- * The AOF gets those *native* commands, unless `rdb-version 10` asks for files that older servers
- * can load. Replicas get a *portable* form, which every version accepts and Starling understands
- * fully. They cannot get the native form, because all replicas share one replication stream and a
- * Redis replica does not report its version. Once a Redis 8 replica has connected, the portable
- * form is followed by an EVAL that runs the native command only on Redis 8.8 or later.
+ * The AOF gets the native commands, unless `rdb-version 10` asks for files that older servers can
+ * load. Replicas get a *portable* command instead, which every Redis version accepts and from which
+ * Starling can reproduce the whole change. Replicas cannot be sent the native command directly,
+ * because they all share one replication stream and a Redis replica does not report its version.
+ * Once a Redis 8 replica has connected, the portable command is followed by an EVAL that runs the
+ * native command only on Redis 8.8 or later.
  */
 import type { Context } from '../../engine/context.ts';
 import type { FeedPart } from '../../engine/feed.ts';
@@ -17,13 +19,13 @@ export interface StateChange {
   /** Undefined if Redis has no command for this change. */
   readonly native: Request | undefined;
   readonly portable: Request;
-  /** Removes what the portable form leaves behind on Redis 8.8. */
+  /** A command that undoes the side effects of the portable command on Redis 8.8. */
   readonly cleanup?: Request | undefined;
 }
 
 /**
- * A script that runs the native command on Redis 8.8 or later. It excludes Starling, which also
- * reports version 8.8 but has already applied the portable form.
+ * A script that runs the native command on Redis 8.8 or later. It does nothing on Starling, which
+ * also reports version 8.8 but has already applied the portable command.
  */
 const onRedis88 =
   'if (redis.REDIS_VERSION_NUM or 0) >= 0x80800 and not redis.STARLING_VERSION then ' +

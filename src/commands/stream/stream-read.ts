@@ -24,7 +24,7 @@ import { replyEntries } from './stream-reply.ts';
 
 const int64Limit = 2 ** 63;
 
-/** The parsed options of the running command. Reused. */
+/** The parsed options of the running command. Every command reuses this object. */
 const settings = {
   /** Negative if the command does not block. */
   timeoutMs: -1,
@@ -33,7 +33,7 @@ const settings = {
   /** Index of the first key. The keys are followed by the same number of IDs. */
   keysAt: 0,
   keys: 0,
-  /** Index of the group name, which the consumer name follows; 0 if there is none. */
+  /** Index of the group name, or 0 if there is none. The consumer name is the next argument. */
   groupAt: 0,
   /** NOACK: entries do not become pending. */
   isFinal: false,
@@ -119,7 +119,9 @@ function timeoutOf({ args, nowMs }: Context, index: number): number {
   return timeoutMs;
 }
 
-/** Parses the IDs, and checks each key's type and that the group exists. */
+/**
+ * Parses the IDs. Checks that each key holds a stream and, for XREADGROUP, that the group exists.
+ */
 function readIds(ctx: Context, isGroup: boolean): void {
   const { args, keyspace } = ctx;
   const { streams } = keyspace.values;
@@ -254,7 +256,10 @@ function withLastIds(args: Args): KeptRequest {
   return { bytes: joinBytes(parts), bounds, count: parts.length };
 }
 
-/** Prepares `delivery`, creating the consumer if needed. Returns true if there is a result. */
+/**
+ * Prepares `delivery` for the `i`th stream, creating the consumer if needed. Returns true if the
+ * reply should include this stream.
+ */
 function beginGroup(ctx: Context, i: number, ref: number): boolean {
   const { keyspace, nowMs } = ctx;
   const { groups } = keyspace.values.streams;

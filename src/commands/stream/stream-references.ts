@@ -1,8 +1,9 @@
 /**
- * Deletes entries with a policy for consumer group references. KEEPREF keeps the references, DELREF
- * removes them too, and ACKED deletes only entries that every group has read and acknowledged.
+ * Deletes stream entries that consumer groups may still reference in their pending lists. A policy
+ * decides how: KEEPREF leaves the references in place, and DELREF removes them along with the
+ * entry. ACKED deletes only entries that every group has read and acknowledged.
  *
- * The effects are propagated as XACK and XDEL, which every version supports.
+ * The effects are propagated as XACK and XDEL, which every Redis version supports.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -43,7 +44,8 @@ export function xdelex(ctx: Context): void {
 /** XACKDEL key group [KEEPREF | DELREF | ACKED] IDS count id [id ...] */
 export function xackdel(ctx: Context): void {
   const { args, keyspace, reply } = ctx;
-  // Redis counts this lookup as a read: a missing key is a miss and a `keymiss` event.
+  // Redis counts this lookup as a read, so a missing key counts as a keyspace miss and triggers a
+  // `keymiss` event.
   keyspace.look(ctx.db, args.bytes, args.start(1), args.end(1));
   const ref = ctx.writeType(1, types.stream);
   const group = groupIn(ctx, ref, 2);
@@ -66,8 +68,8 @@ export function xackdel(ctx: Context): void {
 }
 
 /**
- * Parses the policy and the IDs. As in Redis, the IDs themselves are parsed only if the stream and
- * any named group exist, which `exists` indicates.
+ * Parses the policy and the IDs. `exists` is true if the stream exists and, for XACKDEL, the group
+ * does too. As in Redis, the IDs themselves are parsed only in that case.
  */
 function readIds(
   { args }: Context,
@@ -150,9 +152,9 @@ function propagateDeletion(ctx: Context, deleted: readonly Id[]): void {
 }
 
 /**
- * Trims a stream with DELREF or ACKED, and returns how many entries were removed. As in Redis, `~`
- * trims exactly with these policies, and trimming stops before a node whose entries would exceed
- * LIMIT.
+ * Trims a stream with DELREF or ACKED, and returns how many entries were removed. As in Redis,
+ * trimming with these policies is exact even if `~` is given. It stops before a stream node if
+ * removing all of that node's entries would exceed LIMIT.
  */
 export function trimWith(
   ctx: Context,
@@ -179,8 +181,8 @@ export function trimWith(
     trimmed += removed.length;
     isMore &&= from.copy(entries[entries.length - 1]).increment();
   }
-  // The deletions may have raised `max-deleted-entry-id`. Unlike XDEL, trimming must not change it,
-  // because the lag of groups depends on it, so restore it.
+  // Restore `max-deleted-entry-id`, which the deletions may have raised. Unlike XDEL, trimming must
+  // not change this ID, because the lag of consumer groups depends on it.
   setIdAt(arena, root, streamWords.deletedId, deletedId);
   if (trimmed > 0 && ctx.isFed) {
     ctx.propagateAs('PING', producedMark + deletedIdText(ctx.args.text(1), deletedId));
@@ -188,7 +190,10 @@ export function trimWith(
   return trimmed;
 }
 
-/** Returns the IDs starting at `from`, up to the end of the node that holds the first one. */
+/**
+ * Finds the first entry at or after `from`. Returns its ID and the IDs of the later entries in the
+ * same stream node.
+ */
 function entriesOfNode({ keyspace }: Context, root: number, from: Id): Id[] {
   const { cursor } = keyspace.values.streams;
   const entries: Id[] = [];

@@ -2,8 +2,9 @@
  * XNACK: a consumer releases entries that it cannot process. They stay pending in the group without
  * an owner, and are the first to be claimed.
  *
- * Replicas get the change as an XCLAIM, which every version supports (stream-propagation.ts).
- * Invariant (2) of values/stream/stream-groups.ts explains how a claim represents a released entry.
+ * Replicas get the change as an XCLAIM, which every Redis version supports (stream-propagation.ts).
+ * That XCLAIM assigns the entry to a hidden consumer with an empty name, called the keeper. See
+ * invariant (2) of values/stream/stream-groups.ts.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -15,7 +16,7 @@ import { idArgument } from './stream-arguments.ts';
 import { claimRequest, deliveriesText, groupIn, noGroup, shown } from './stream-consumer.ts';
 import { propagateState } from './stream-propagation.ts';
 
-/** The effect on the delivery count: decrement it, keep it, or set it to the maximum. */
+/** SILENT decrements the delivery count, FAIL keeps it, and FATAL sets it to the maximum. */
 const modes = ['silent', 'fail', 'fatal'] as const;
 
 interface Release {

@@ -6,7 +6,10 @@ import type { StreamCursor } from '../../values/stream/stream-cursor.ts';
 import { idTextBytesMax, writeStreamId } from '../../values/stream/stream-id.ts';
 
 const text = new Uint8Array(idTextBytesMax);
-/** The millisecond part of the last ID written. Consecutive IDs often share its digits. */
+/**
+ * The millisecond part of the last ID written. Consecutive IDs often have the same millisecond
+ * part, so its digits stay in `text` and are reused.
+ */
 let high = 0;
 let highLow = 0;
 let prefixBytes = 0;
@@ -25,7 +28,10 @@ export function replyId(reply: ReplyWriter, id: Id): void {
   reply.bulk(text, 0, writeInteger(id.lowLow >>> 0, text, prefixBytes));
 }
 
-/** Writes the entry at the cursor. The caller appends `more` additional elements. */
+/**
+ * Writes the entry at the cursor. `more` is the number of extra elements that the caller will
+ * append to the entry's array.
+ */
 export function replyEntry(reply: ReplyWriter, cursor: StreamCursor, more = 0): void {
   const { field, value } = cursor;
   reply.array(2 + more);

@@ -66,8 +66,9 @@ function xadd(ctx: Context): void {
   const { messageAt, producerAt } = options;
   const message = producerAt === 0 ? undefined : messageOf(args, producerAt, messageAt, first);
   if (message !== undefined && options.chooses === 'id') {
-    // A Redis primary leaves `*` in an idempotent XADD only if the message was a duplicate. So skip
-    // such a replicated XADD even if our own deduplication record has expired.
+    // A Redis primary replaces `*` with the generated ID when it propagates an idempotent XADD,
+    // unless the message was a duplicate. So skip a replicated XADD that still has `*`, even if
+    // this server no longer remembers the original message.
     if ((ref !== 0 && isKnown(ctx, ref, message, newId)) || ctx.session.repeats) {
       replyId(reply, newId);
       return;
@@ -103,7 +104,7 @@ function rest(args: Args, first: number): Uint8Array[] {
   return parts;
 }
 
-/** Batch handler for repeated XADD key * field value [field value ...]. */
+/** Runs consecutive pipelined `XADD key * field value ...` requests for one key as a batch. */
 function xaddBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
   const { args, keyspace, reply } = ctx;
   const { streams } = keyspace.values;
@@ -132,7 +133,7 @@ function xaddBatch(ctx: Context, batch: RequestBatch, first: number, count: numb
   return added;
 }
 
-/** Creates a stream for the key at argument `index` and returns its record. */
+/** Creates a stream for the key at argument `index` and returns a reference to it. */
 export function createStream({ args, db, keyspace }: Context, index: number): number {
   return db.addCollection(
     args.bytes,
@@ -173,8 +174,8 @@ function checkBytes({ args }: Context, first: number): void {
 }
 
 /**
- * Propagates the command with the chosen ID and the exact result of approximate trimming. Omits the
- * options that older versions do not support.
+ * Propagates XADD or XTRIM, with `*` replaced by the generated ID and approximate trimming replaced
+ * by the equivalent exact trimming. Omits the options that older Redis versions do not support.
  */
 function propagate(ctx: Context, ref: number, isAdd: boolean): void {
   const { args, keyspace } = ctx;
@@ -259,7 +260,7 @@ function xsetid(ctx: Context): void {
   }
   const ref = ctx.writeType(1, types.stream);
   if (ref === 0) fail(replyErrors.noSuchKey);
-  // Redis 7.0 allows such an ID, so accept it from a primary or the AOF.
+  // Redis 7.0 allows an ID below `max-deleted-entry-id`, so accept one from a primary or the AOF.
   if (!session.repeats && id.compare(streams.greatestDeleted(ref, lastId)) < 0) {
     fail('ERR The ID specified in XSETID is smaller than current max_deleted_entry_id');
   }

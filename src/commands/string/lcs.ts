@@ -1,10 +1,10 @@
 /**
  * LCS: the longest common subsequence of two strings, by dynamic programming.
  *
- * `length[i][j]` is the LCS length of the first i bytes of a and the first j bytes of b. It depends
- * on (i-1, j-1), (i-1, j) and (i, j-1), so only two rows are kept. Backtracking needs one more fact
- * per cell: whether (i-1, j) is greater than (i, j-1). That takes one bit, compared with 32 in
- * Redis.
+ * Cell (i, j) of the table is the LCS length of the first i bytes of `a` and the first j bytes of
+ * `b`. It depends on (i-1, j-1), (i-1, j) and (i, j-1), so only two rows are kept. Backtracking
+ * also needs to know, for each cell, whether (i-1, j) is greater than (i, j-1). Starling therefore
+ * stores 1 bit per cell, whereas Redis stores 32.
  *
  * Redis rejects inputs for which its table would exceed `proto-max-bulk-len`. Starling rejects the
  * same inputs, although its table is smaller.
@@ -18,7 +18,7 @@ import { typeOf, types } from '../../values/value.ts';
 
 /** The size of a cell in Redis's table. */
 const entryBytes = 4;
-/** The size of Redis's table for the largest cell count that fits in 31 bits. */
+/** The size that Redis's table would have with 2^31 - 1 cells, the most that 31 bits can count. */
 const redisTableBytesMax = 2 ** 33 - entryBytes;
 
 const a = new Element();
@@ -71,7 +71,10 @@ function optionsOf(args: Args): Options {
   return { wantsLength, wantsMatches, wantsMatchLengths, matchLengthMin };
 }
 
-/** The table over pairs of prefixes. Positions are prefix lengths, so they start at 1. */
+/**
+ * The dynamic programming table. Its indexes i and j are prefix lengths of `a` and `b`, so the
+ * first byte of a string has index 1.
+ */
 class Table {
   readonly a: Element;
   readonly b: Element;

@@ -15,7 +15,10 @@ const { ifDigestEqual, ifDigestNotEqual, ifEqual, ifNotEqual } = optionFlags;
 const digestLength = 16;
 const value = new Element();
 
-/** Tests the string `ref` against argument `match`. `condition` is a flag of `optionFlags`. */
+/**
+ * Compares the string value `ref`, or its digest, with the argument at index `match`. Returns true
+ * if `condition`, which is one of the `optionFlags`, holds.
+ */
 export function isMet(ctx: Context, ref: number, condition: number, match: number): boolean {
   const { args, keyspace } = ctx;
   if ((condition & (ifDigestEqual | ifDigestNotEqual)) !== 0) {
@@ -80,7 +83,7 @@ export function delex(ctx: Context): void {
   deleteIf(ctx, ref, isMet(ctx, ref, condition, 3));
 }
 
-/** Deletes the key if `isToGo`, and propagates that as an unconditional DEL. */
+/** Deletes the key if `isToGo` is true, and propagates the deletion as a plain DEL. */
 function deleteIf(ctx: Context, ref: number, isToGo: boolean): void {
   if (isToGo) {
     ctx.keyspace.remove(ctx.db, ref, false);

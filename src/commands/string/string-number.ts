@@ -45,7 +45,7 @@ export function decrby(ctx: Context): void {
   countExactly(ctx, -exact);
 }
 
-/** Adds a safe integer to the first key. */
+/** Adds `increment`, which must be a safe integer, to the value of the key at argument 1. */
 function count(ctx: Context, increment: number): void {
   const ref = ctx.writeType(1, types.string);
   const { arena, records } = ctx.keyspace;
@@ -75,7 +75,10 @@ function addExactly(ctx: Context, ref: number, increment: bigint): void {
   ctx.reply.bigint(sum);
 }
 
-/** Stores the integer in the first key. `ref` is its record, or 0 to create the key. */
+/**
+ * Stores an int64, given as two 32-bit halves, in the key at argument 1. Creates the key if `ref`
+ * is 0.
+ */
 function store(ctx: Context, ref: number, lo: number, hi: number): void {
   const { args, db } = ctx;
   if (ref === 0) db.addInteger(args.bytes, args.start(1), args.end(1), lo, hi);
@@ -95,7 +98,8 @@ export function incrbyfloat(ctx: Context): void {
     increment ?? fail(replyErrors.notFloat),
   );
   const text = formatLongDouble(sum ?? fail(replyErrors.nanOrInfinity));
-  // Store as a string even if it is an integer, because OBJECT ENCODING shows the difference.
+  // Store the sum as a string even if it is an integer, because OBJECT ENCODING shows the
+  // difference.
   const { bytes } = args;
   const target = ref === 0 ? db.addString(bytes, args.start(1), args.end(1), bytes, 0, 0) : ref;
   db.setText(target, latin1Bytes(text), 0, text.length);

@@ -62,8 +62,8 @@ export const msetExOptions: readonly Option[] = [
 ];
 
 /**
- * A replicated MSETEX may have several expiry options: the primary rewrites only one of them to
- * PXAT, which overrides the others.
+ * A replicated MSETEX can have several expiry options, because the primary rewrites only one of
+ * them to PXAT. The PXAT option then overrides the others.
  */
 export const replicatedMsetExOptions: readonly Option[] = msetExOptions.map((option) =>
   (option.flag & anyTime) === 0 ? option : { ...option, excludes: keepTtl },
@@ -95,11 +95,14 @@ export const getExOptions: readonly Option[] = [
   { word: 'persist', flag: persist, excludes: anyTime },
 ];
 
-/** Times up to this are exact as doubles in either unit. Larger ones are rare. */
+/**
+ * A time argument up to this value is exact as a double, whether it is in seconds or milliseconds.
+ * Larger values are rare.
+ */
 const quickTimeMax = 4e12;
 const int64Max = 2n ** 63n - 1n;
 
-/** The parsed options of the running command. Reused. */
+/** The parsed options of the running command. One instance is reused for every command. */
 export class StringOptions {
   flags = 0;
   /** Index of the expiry time argument, or 0. */
@@ -137,8 +140,8 @@ export class StringOptions {
 }
 
 /**
- * Parses argument `index` according to the flags and returns the expiry in Unix milliseconds.
- * Returns a bigint if a number might not be exact.
+ * Parses argument `index` as the EX, PX, EXAT or PXAT value that `flags` indicates. Returns the
+ * expiry in Unix milliseconds, as a bigint if a double might not represent it exactly.
  */
 export function readExpiry(ctx: Context, index: number, flags: number): number | bigint {
   const time = ctx.args.safeInteger(index);
@@ -152,7 +155,7 @@ export function readExpiry(ctx: Context, index: number, flags: number): number |
   return exact;
 }
 
-/** Sets the expiry of a record's key. */
+/** Sets the expiry of the key that `ref` refers to. */
 export function setExpiry({ db }: Context, ref: number, atMs: number | bigint): void {
   if (typeof atMs === 'number') db.setExpiry(ref, atMs);
   else db.setExpiryHalves(ref, loOfBigint(atMs), hiOfBigint(atMs));

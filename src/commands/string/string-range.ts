@@ -48,7 +48,10 @@ export function setrange(ctx: Context): void {
   ctx.reply.integer(Math.max(had, offset + length));
 }
 
-/** Writes the argument into the string at byte `offset`, growing the string as needed. */
+/**
+ * Writes the argument at index `value` into the string at byte `offset`, growing the string as
+ * needed.
+ */
 function overwrite(ctx: Context, ref: number, value: number, offset: number): void {
   const { args, keyspace } = ctx;
   const { arena, records } = keyspace;

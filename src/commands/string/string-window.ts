@@ -14,7 +14,7 @@ export function isBackwards(args: Args, index: number): boolean {
   return args.int64(index) > args.int64(index + 1);
 }
 
-/** Resolves the start index. A negative index counts from the end and is clamped to 0. */
+/** Resolves the start index. A negative index counts from the end. The result is at least 0. */
 export function windowStart(index: number, length: number): number {
   return Math.max(0, index < 0 ? index + length : index);
 }

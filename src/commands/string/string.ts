@@ -1,9 +1,10 @@
 /**
- * The string family, and the commands that read and write whole values. The others are in
- * string-number.ts, string-range.ts, string-conditions.ts, window-counter.ts and lcs.ts.
+ * Registers all string commands, and implements those that read and write whole values. The other
+ * commands are implemented in string-number.ts, string-range.ts, string-conditions.ts,
+ * window-counter.ts and lcs.ts.
  *
- * SET without options is the hottest command: it hashes the key once, allocates nothing, and copies
- * the value once, from the receive buffer into the arena.
+ * SET without options is the hottest command. It hashes the key once, allocates nothing, and copies
+ * the value once, from the receive buffer into the arena (the memory that holds the data set).
  */
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
@@ -66,7 +67,10 @@ function get(ctx: Context): void {
   replyValue(ctx);
 }
 
-/** Replies with the first key's string, or null. Returns its record, or 0. */
+/**
+ * Replies with the value of the key at argument 1, or null. Returns a reference to the key, or 0 if
+ * the key does not exist.
+ */
 function replyValue(ctx: Context): number {
   const ref = ctx.readType(1, types.string);
   if (ref === 0) ctx.reply.nullBulk();
@@ -111,9 +115,9 @@ function psetex(ctx: Context): void {
 }
 
 /**
- * Stores argument `value` under the first key. Returns false if a condition in `flags` fails. With
- * GET, replies with the old value. `time` and `match` are the indexes of the expiry and comparison
- * arguments, or 0.
+ * Stores the argument at index `value` under the key at argument 1. Returns false if a condition in
+ * `flags` fails. With the GET option, also replies with the old value. `time` and `match` are the
+ * indexes of the expiry and comparison arguments, or 0 if absent.
  */
 function store(ctx: Context, flags: number, value: number, time: number, match = 0): boolean {
   const expiryMs = time === 0 ? 0 : readExpiry(ctx, time, flags);
@@ -158,7 +162,7 @@ function propagateWithoutGet({ args, db, engine }: Context): void {
   engine.propagateAs(db.index, parts);
 }
 
-/** Stores argument `value` under the key at argument `key` and returns its record. */
+/** Stores argument `value` under the key at argument `key`. Returns a reference to the key. */
 function put(ctx: Context, key: number, value: number, keepsExpiry: boolean): number {
   const { args, db, keyspace } = ctx;
   const { bytes } = args;
@@ -188,7 +192,7 @@ function getdel(ctx: Context): void {
   if (ref !== 0) remove(ctx, ref, false);
 }
 
-/** Deletes the first key. */
+/** Deletes the key at argument 1. */
 function remove(ctx: Context, ref: number, isLazy: boolean): void {
   ctx.keyspace.remove(ctx.db, ref, isLazy);
   ctx.changed(1, eventClasses.generic, 'del');

@@ -2,7 +2,7 @@
  * INCREX atomically increments a bounded counter and sets its expiry, so that a fixed-window rate
  * limiter needs only one command.
  *
- * (1) Integers are JavaScript numbers if those represent them exactly, and bigints otherwise.
+ * (1) An integer is held as a JavaScript number if that is exact. Otherwise it is held as a bigint.
  * (2) The result is propagated as SET, because older servers do not support INCREX and a replica
  *     might round a floating-point sum differently.
  */
@@ -66,7 +66,7 @@ const int64Max = 2n ** 63n - 1n;
 const lowest = minusLongDouble(longDoubleMax);
 const element = new Element();
 
-/** The parsed options. The `At` fields are argument indexes, or 0 if absent. */
+/** The parsed options. Fields ending in `At` are argument indexes, or 0 for an absent option. */
 interface Options {
   flags: number;
   integerStep: Integer;
@@ -128,7 +128,10 @@ function floatAt(args: Args, index: number, what: string): LongDouble {
   return value ?? fail(`ERR ${what} is not a valid float`);
 }
 
-/** Returns the expiry time, or 0. Parsed last, so that other errors take precedence. */
+/**
+ * Returns the expiry time, or 0 if none was given. The expiry is parsed after the other options, so
+ * that errors in those options take precedence.
+ */
 function expiryAt(ctx: Context, { flags, timeAt }: Options): Integer {
   if ((flags & onlyNew) !== 0 && timeAt === 0) fail('ERR ENX flag requires an expiration');
   return timeAt === 0 ? 0 : readExpiry(ctx, timeAt, flags);
@@ -199,20 +202,26 @@ function countFloat(ctx: Context, asked: Options): void {
   reply.bigNumber(text, true);
   reply.bigNumber(formatLongDouble(change), true);
   if (isRefused || isOver(ctx, ref, asked, expiryMs)) return;
-  // Store as a string even if it is an integer, as INCRBYFLOAT does.
+  // Store the sum as a string even if it is an integer, as INCRBYFLOAT does.
   const target =
     ref === 0 ? db.addString(args.bytes, args.start(1), args.end(1), args.bytes, 0, 0) : ref;
   const stored = db.setText(target, latin1Bytes(text), 0, text.length);
   finish(ctx, stored, asked, { event: 'incrbyfloat', expiryMs, text });
 }
 
-/** Returns true if the given expiry applies. With ENX, it applies only if the key has none. */
+/**
+ * Returns true if the command should set an expiry. With ENX, it does so only if the key has no
+ * expiry yet.
+ */
 function takesTime({ keyspace }: Context, ref: number, { flags, timeAt }: Options): boolean {
   if (timeAt === 0) return false;
   return (flags & onlyNew) === 0 || ref === 0 || !expires(keyspace.arena, ref);
 }
 
-/** If the expiry has already passed, deletes the key if it exists and returns true. */
+/**
+ * Returns true if the expiry to be set is already in the past. In that case, also deletes the key
+ * if it exists.
+ */
 function isOver(ctx: Context, ref: number, asked: Options, expiryMs: Integer): boolean {
   const { keyspace } = ctx;
   if (!takesTime(ctx, ref, asked) || expiryMs > ctx.nowMs || !keyspace.deletesPast) return false;

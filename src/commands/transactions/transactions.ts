@@ -18,8 +18,8 @@ function multi(ctx: Context): void {
 }
 
 /**
- * Fails a nested MULTI or a WATCH inside MULTI, and aborts the transaction. A client that sends
- * either command has lost track of its transaction state.
+ * Rejects a MULTI or WATCH that was sent inside a transaction, and aborts the transaction. A client
+ * that sends either command there has lost track of its transaction state.
  */
 function spoil(transaction: Transaction, why: string): never {
   transaction.isAborted = true;

@@ -1,4 +1,6 @@
-/** Findings about backups, from the `backup_*` fields of INFO. */
+/**
+ * Detects backup problems (findings) to show in the console, from the `backup_*` fields of INFO.
+ */
 import type { Finding } from './findings.ts';
 import type { Info } from './info.ts';
 import { span } from './units.ts';

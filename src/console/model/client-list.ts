@@ -2,7 +2,7 @@
 
 export type ClientRow = ReadonlyMap<string, string>;
 
-/** Splitting at spaces is safe, because the server rejects client names that contain them. */
+/** Splitting at spaces is safe, because the server rejects client names that contain spaces. */
 export function readClients(text: string): ClientRow[] {
   const lines = text.split('\n').filter((line) => line !== '');
   return lines.map(

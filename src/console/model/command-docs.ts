@@ -56,7 +56,7 @@ function argumentOf(reply: Reply): DocArgument {
 
 const candidatesMax = 12;
 
-/** Returns the commands whose names start with the line, except an exact match. */
+/** Returns the commands whose names start with the text typed so far, except an exact match. */
 export function candidates(docs: readonly CommandDoc[], line: string): CommandDoc[] {
   const typed = line.trimStart().toUpperCase();
   if (typed === '' || /["']/.test(typed)) return [];
@@ -66,7 +66,7 @@ export function candidates(docs: readonly CommandDoc[], line: string): CommandDo
 
 export interface Hint {
   readonly doc: CommandDoc;
-  /** The arguments that may follow. */
+  /** The syntax of the arguments that can follow those already typed. */
   readonly rest: string;
 }
 

@@ -9,7 +9,7 @@ export interface CommandTime {
   readonly name: string;
   readonly calls: number;
   readonly micros: number;
-  /** The fraction of the total command time, from 0 to 1. */
+  /** This command's share of the time spent in all commands, from 0 to 1. */
   readonly share: number;
   readonly meanMicros: number;
   /** Measured since the server started; NaN if latency tracking has no data. */

@@ -1,9 +1,9 @@
 /**
- * The value types that have elements: how to read a page of elements, and the commands that change
- * an element.
+ * Describes each value type that has elements, such as hashes and lists: how the console reads a
+ * page of elements, and which commands change an element.
  *
- * (1) The server's cost for a page does not depend on the size of the value.
- * (2) An element is shown and edited as parts: one byte string per column.
+ * (1) The cost to the server of reading a page does not depend on the size of the value.
+ * (2) An element is shown and edited as a list of `parts`, which holds one byte string per column.
  * (3) A rename adds the new element before it removes the old one. In the other order, renaming the
  *     only element would delete the key and its TTL.
  */
@@ -20,14 +20,14 @@ export interface Element {
 
 export interface Page {
   readonly elements: readonly Element[];
-  /** Where the next page begins; undefined after the last one. */
+  /** The cursor, index or ID at which the next page begins. Undefined on the last page. */
   readonly next: string | undefined;
 }
 
-/** Read-only columns that need additional commands for each page. */
+/** Read-only columns, such as a hash field's TTL, that are fetched with extra commands per page. */
 export interface Details {
   read(key: string, elements: readonly Element[]): Words[];
-  /** Returns the additional parts of the element at `index`. */
+  /** Extracts the values of these columns for the element at `index` from the replies. */
   parts(replies: readonly Reply[], index: number): Words;
 }
 
@@ -40,17 +40,17 @@ export interface Container {
   readonly writeCommand: string;
   /** Where the first page begins. */
   readonly start: string;
-  /** Elements per page, if fewer than usual. */
+  /** The number of elements per page, if this type needs smaller pages than the default. */
   readonly pageSize?: number;
   readPage(key: string, at: string, count: number): Words;
   page(reply: Reply, at: string, count: number): Page;
   readonly details?: Details;
-  /** The fields of the form for a new element. `add` gets their values. */
+  /** The input fields of the dialog that adds an element. Their values are passed to `add`. */
   readonly addFields: readonly string[];
   add(key: string, values: Words): Change;
-  /** The columns that can be edited. `edit` gets their new values. */
+  /** The columns that can be edited. Their new values are passed to `edit`. */
   readonly editFields: readonly string[];
-  /** Absent if elements of this type never change. */
+  /** Absent if elements of this type cannot be edited. */
   readonly edit?: (key: string, old: Element, values: Words) => Change;
   remove(key: string, element: Element): Change;
 }
@@ -74,7 +74,7 @@ const rankedPage = (
   next: isShort(reply, elements, count) ? undefined : String(Number(at) + elements.length),
 });
 
-/** The last pair of a truncated reply may be incomplete. */
+/** Returns only the complete pairs, because the last pair of a truncated reply may be cut off. */
 const wholePairs = (reply: Reply): (readonly Reply[])[] =>
   listOf(reply)
     .map(listOf)
@@ -123,7 +123,10 @@ const hash: Container = {
   remove: (key, { parts: [field] }) => ({ commands: [['HDEL', key, field]] }),
 };
 
-/** A placeholder that replaces a list element, so that LREM removes exactly that one. */
+/**
+ * LREM removes by value, not by index. To remove one particular list element, the console first
+ * overwrites it with this placeholder and then removes the placeholder.
+ */
 const removed = '\0removed by the console\0';
 
 const list: Container = {
@@ -281,7 +284,8 @@ const vectorSet: Container = {
   sizeCommand: 'VCARD',
   writeCommand: 'vadd',
   start: '-',
-  // VEMB returns whole vectors, and the replies to one request are limited to 2 MiB.
+  // Use small pages, because VEMB returns whole vectors and the replies to one HTTP request are
+  // limited to 2 MiB in total.
   pageSize: 20,
   addFields: ['Element', 'Vector', 'Attributes'],
   editFields: ['Attributes'],

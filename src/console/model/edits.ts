@@ -5,8 +5,9 @@
 export type Words = readonly string[];
 
 /**
- * What an edit is based on: a command that reads the value, and the reply that it returned before
- * the edit. A nil reply counts as an empty string.
+ * A precondition of an edit: a command that reads the value, and the reply that it returned
+ * earlier. The edit is applied only if the command still returns that reply. A nil reply counts as
+ * an empty string.
  */
 export interface Basis {
   readonly command: Words;
@@ -16,7 +17,7 @@ export interface Basis {
 export interface Change {
   readonly commands: readonly Words[];
   readonly bases?: readonly Basis[];
-  /** HSET clears a field's TTL, so the TTL of hash field `from` is set again on `to`. */
+  /** Copies the TTL of hash field `from` to field `to`, because HSET clears a field's TTL. */
   readonly keepsTtl?: { readonly from: string; readonly to: string };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Findings: the problems that an operator should look at, most severe first. Each quotes the
- * relevant metric and links to the view with details.
+ * Computes findings: the problems that an operator should look at, most severe first. Each finding
+ * quotes the relevant metric and links to the console view that has the details.
  */
 import { backupFindings } from './backup-findings.ts';
 import type { History } from './history.ts';
@@ -13,7 +13,7 @@ import { bytes, count, counted, micros, span } from './units.ts';
 export interface Finding {
   readonly level: 'bad' | 'warn';
   readonly text: string;
-  /** The view that shows more, such as `commands?tab=slow`. */
+  /** The console view that has the details, such as `commands?tab=slow`. */
   readonly view?: string;
 }
 
@@ -25,7 +25,7 @@ export interface Observed {
   readonly topology?: Topology | undefined;
 }
 
-/** The fraction of a limit above which a finding is reported. */
+/** A finding is reported when usage exceeds this fraction of its limit. */
 const nearly = 0.9;
 const slowMicros = 10_000;
 const rowsOfInterest = 30;

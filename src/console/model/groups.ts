@@ -5,7 +5,7 @@ export interface Group {
   readonly count: number;
 }
 
-/** Returns the rows under a prefix: groups of several keys first, then single keys. */
+/** Returns the tree rows under `prefix`: first the groups of several keys, then single keys. */
 export function grouped<Key extends { readonly name: string }>(
   keys: readonly Key[],
   prefix: string,

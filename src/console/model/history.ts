@@ -7,7 +7,7 @@ export interface HistoryPart {
   /** Milliseconds between rows. */
   readonly step: number;
   readonly names: readonly string[];
-  /** The time in ms, then a value for each name. */
+  /** Each row holds a timestamp in milliseconds, followed by one value for each of `names`. */
   readonly rows: readonly Row[];
 }
 
@@ -25,7 +25,7 @@ export class History {
     this.#rows = rows;
   }
 
-  /** Returns a history that includes the new rows of a part. */
+  /** Returns a copy of this history with the newly fetched rows appended. */
   with({ names, rows }: HistoryPart): History {
     const isSame =
       names.length === this.#names.length && names.every((n, i) => n === this.#names[i]);

@@ -22,7 +22,10 @@ export class Info {
     return Number.parseFloat(this.text(name));
   }
 
-  /** Returns the `a=1,b=2` fields that start with `prefix`, keyed by the rest of their name. */
+  /**
+   * Parses the fields whose names start with `prefix` and whose values have the form `a=1,b=2`. The
+   * result is keyed by field name without the prefix.
+   */
   rows(prefix: string): Map<string, ReadonlyMap<string, string>> {
     const rows = new Map<string, ReadonlyMap<string, string>>();
     for (const [name, value] of this.#fields) {

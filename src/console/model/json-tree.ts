@@ -8,7 +8,7 @@
 import type { Basis, Change, Words } from './edits.ts';
 import { bytesOf, isTruncated, listOf, numberOf, type Reply } from './reply.ts';
 
-/** A member name as a byte string, or an array index. */
+/** One segment of a JSON path: a member name as a byte string, or an array index. */
 export type Step = string | number;
 
 export interface TreeNode {
@@ -25,7 +25,7 @@ export interface TreeNode {
 export type Run = (commands: readonly Words[]) => Promise<readonly Reply[]>;
 
 const listedStringBytesMax = 2048;
-/** An edit sends the old and the new text, and both must fit into one request. */
+/** Limits the size of an edited value, because its old and new text must fit in one request. */
 export const editedBytesMax = 128 * 1024;
 
 const lengthCommands: Readonly<Record<string, string>> = {
@@ -37,7 +37,10 @@ export function isContainer({ kind }: TreeNode): boolean {
   return kind in lengthCommands;
 }
 
-/** In JSONPath only quotes and backslashes are escaped; `\n` and `\u0000` would be errors. */
+/**
+ * Builds a JSONPath. Escapes only quotes and backslashes, because escapes such as `\n` and `\u0000`
+ * are errors in a JSONPath.
+ */
 export function pathOf(steps: readonly Step[]): string {
   const bracket = (step: Step): string =>
     typeof step === 'number' ? `[${step}]` : `["${step.replace(/["\\]/g, '\\$&')}"]`;
@@ -89,7 +92,10 @@ export interface Current {
   /** Undefined if the value is too large to load. */
   readonly text: string | undefined;
   readonly bytes: number;
-  /** Detects a later change of the value, or of its size if it was not loaded. */
+  /**
+   * Lets an edit detect that the value has changed since it was read. If the value was not loaded,
+   * only its size is compared.
+   */
   readonly basis: Basis;
 }
 
@@ -113,7 +119,10 @@ export function replacement(key: string, node: TreeNode, basis: Basis, text: str
   return { bases: [basis], commands: [['JSON.SET', key, pathOf(node.steps), text, 'XX']] };
 }
 
-/** `values` are the name and the text of a member, or the text of an element. */
+/**
+ * Builds the command that adds a child to `parent`. For an object, `values` holds the new member's
+ * name and JSON text. For an array, it holds only the new element's JSON text.
+ */
 export function addition(key: string, parent: TreeNode, values: readonly string[]): Change {
   const command =
     parent.kind === 'array'
@@ -125,13 +134,17 @@ export function addition(key: string, parent: TreeNode, values: readonly string[
 export function removal(key: string, parent: TreeNode, node: TreeNode, basis: Basis): Change {
   const remove = ['JSON.DEL', key, pathOf(node.steps)];
   if (parent.steps.length > 0) return { bases: [basis], commands: [remove] };
-  // JSON.DEL of the root's last child would delete the key, and its TTL with it.
+  // JSON.DEL of the root's only child would delete the key and its TTL, so in that case replace the
+  // root with an empty object or array.
   const length = { command: [lengthCommands[parent.kind], key, '$'], reply: String(parent.size) };
   const empty = ['JSON.SET', key, '$', parent.kind === 'array' ? '[]' : '{}', 'XX'];
   return { bases: [basis, length], commands: [parent.size === 1 ? empty : remove] };
 }
 
-/** JSON commands report a write that they did not perform with null or 0, not with an error. */
+/**
+ * Returns true if a JSON command performed its write. These commands reply with null or 0, not with
+ * an error, when they write nothing.
+ */
 export function isWritten(reply: Reply): boolean {
   const result = Array.isArray(reply) ? reply[0] : reply;
   return result !== undefined && result !== null && result !== 0;

@@ -1,4 +1,4 @@
-/** The module types: their display names, and the facts that the probabilistic types report. */
+/** Display names of the module types, and formatting of the replies to commands such as BF.INFO. */
 import { bytesOf, numberOf, pairsOf, type Reply } from './reply.ts';
 import { bytes, grouped, unknown } from './units.ts';
 

@@ -2,8 +2,8 @@
  * Replies in the server's JSON encoding (docs/internals/console.md), and functions that read them.
  *
  * (1) User data stays a byte string, with one character per byte, until `text.ts` displays it.
- * (2) Readers never throw. They treat an unexpected reply as empty, because it may come from a
- *     server of another version.
+ * (2) These functions never throw. They treat an unexpected reply as empty, because it may come
+ *     from a server of another version.
  */
 import { unicodeText } from '../../base/byte-text.ts';
 import { quotedText } from './text.ts';
@@ -89,7 +89,7 @@ export function replyLines(reply: Reply): string[] {
   return lines.length > linesMax ? [...lines.slice(0, linesMax), '…'] : lines;
 }
 
-/** `first` is the prefix of the first line, and `rest` that of the others. */
+/** `first` is the prefix of the first line, and `rest` is the prefix of every later line. */
 function addLines(reply: Reply, first: string, rest: string, out: string[]): void {
   if (out.length > linesMax) return;
   if (Array.isArray(reply) || (isObject(reply) && 'set' in reply)) {

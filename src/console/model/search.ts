@@ -19,7 +19,7 @@ const returnedFieldsMax = 12;
 
 export interface IndexInfo {
   readonly name: string;
-  /** Why FT.INFO failed. The numbers are then NaN. */
+  /** The error message if FT.INFO failed. In that case the numeric fields are NaN. */
   readonly error: string | undefined;
   readonly keyType: string;
   readonly prefixes: readonly string[];
@@ -96,7 +96,10 @@ export interface Results {
   readonly warnings: readonly string[];
 }
 
-/** Requests only indexed fields, because a whole document can have many megabytes. */
+/**
+ * Reads a page of query results. Requests only the indexed fields, because a whole document can be
+ * many megabytes in size.
+ */
 export async function readResults(
   runOne: (command: Words) => Promise<Reply>,
   index: IndexInfo,

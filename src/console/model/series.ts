@@ -1,9 +1,10 @@
 /**
  * Reads a time series for plotting.
  *
- * (1) A plot has at most `pointsMax` points. The server aggregates a range with more samples.
+ * (1) A plot has at most `pointsMax` points. If a range has more samples than that, the server
+ *     aggregates them into buckets.
  * (2) Timestamps have 63 bits, so they are bigints.
- * (3) An empty bucket or a NaN is null, which is drawn as a gap.
+ * (3) An empty bucket or a NaN value is represented as null, which is drawn as a gap.
  */
 import type { Words } from './edits.ts';
 import { bytesOf, fieldsOf, listOf, numberOf, pairsOf, type Reply } from './reply.ts';
@@ -109,13 +110,17 @@ export function timestampText(ms: bigint): string {
   return `${day(Number(ms))} ${timeOfDay(Number(ms))}${fraction}`;
 }
 
-/** A label for the time axis, as precise as the distance between labels requires. */
+/**
+ * Formats a label for the time axis. `stepMs` is the interval between labels. Shorter intervals get
+ * more precise labels.
+ */
 export function tickText(ms: number, stepMs: number): string {
   const time = timeOfDay(ms);
   if (stepMs < 1000) return `${time}.${String(Math.round(ms) % 1000).padStart(3, '0')}`;
   if (stepMs < 60_000) return time;
   if (stepMs < 3_600_000) return time.slice(0, 5);
-  // A day has 23 hours when daylight saving time starts.
+  // Steps of a day or more show only the date. The threshold is 23 hours because that is the length
+  // of the day on which daylight saving time starts.
   return stepMs < 23 * 3_600_000 ? `${day(ms).slice(5)} ${time.slice(0, 5)}` : day(ms);
 }
 

@@ -5,13 +5,15 @@ export interface SlowCommand {
   readonly id: number;
   readonly atMs: number;
   readonly micros: number;
-  /** Byte strings. */
+  /** The command name and its arguments, as byte strings. */
   readonly words: readonly string[];
   readonly address: string;
   readonly client: string;
 }
 
-/** Returns true if the log truncated the arguments, so they are not the original command. */
+/**
+ * Returns true if the slow log truncated the arguments, so that `words` is not the full command.
+ */
 export function isCut(words: readonly string[]): boolean {
   return words.some((word) => /\.\.\. \(\d+ more (?:bytes|arguments)\)$/.test(word));
 }

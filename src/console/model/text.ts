@@ -3,7 +3,7 @@
  * characters or bidirectional overrides.
  *
  * (1) Displayed text has no invisible characters. Invalid bytes, control characters and direction
- *     marks become separate pieces, escaped as in redis-cli.
+ *     marks are escaped as in redis-cli, and are returned as `Piece`s separate from the plain text.
  * (2) Editing preserves every byte. Text that a browser's input field would alter is edited in
  *     escaped form.
  * (3) A copied command represents the same bytes wherever it is pasted, and is always a single
@@ -18,8 +18,8 @@ export interface Piece {
 }
 
 /**
- * Matches control characters, invisible or confusable spaces, direction marks and tags. Joiners
- * inside emoji sequences are allowed.
+ * Matches control characters, invisible or confusable spaces, direction marks and Unicode tag
+ * characters. It does not match joiners inside emoji sequences.
  */
 const unseen = new RegExp(
   [
@@ -100,7 +100,7 @@ export function draftOf(bytes: string): Draft {
     : { text: quoteText(bytes).slice(1, -1), isEscaped: true };
 }
 
-/** Converts a field's contents to bytes. Returns undefined if an escape is invalid. */
+/** Converts the contents of an input field to bytes. Returns undefined if an escape is invalid. */
 export function bytesOfDraft({ text, isEscaped }: Draft): string | undefined {
   if (!isEscaped) return byteText(text);
   const escaped = byteText(text).replace(/\\.|"/gs, (part) => (part === '"' ? '\\"' : part));
@@ -112,7 +112,10 @@ export function promptCommand(args: readonly string[]): string {
   return args.map((arg) => (/^[\w:.@%+,/=*-]+$/.test(arg) ? arg : quoteText(arg))).join(' ');
 }
 
-/** Formats a shell command. Bytes that a shell would alter are piped to redis-cli as escapes. */
+/**
+ * Formats a redis-cli invocation for a shell. If the arguments have bytes that a shell would alter,
+ * the command is escaped and piped to redis-cli's standard input.
+ */
 export function shellCommand(args: readonly string[], address: string): string {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '');

@@ -21,7 +21,7 @@ export interface Bucket {
   readonly from: number;
   readonly to: number;
   readonly count: number;
-  /** The worst level among its events. */
+  /** The most severe level among the events in the bucket. */
   readonly level: string;
 }
 

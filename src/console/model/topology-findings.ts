@@ -1,4 +1,4 @@
-/** Findings about other nodes, which the INFO of one node does not show. */
+/** Detects problems (findings) with other nodes, which the INFO of a single node does not show. */
 import { unicodeText } from '../../base/byte-text.ts';
 import type { Finding } from './findings.ts';
 import { slotCount, type Topology, type TopologyNode } from './topology.ts';
@@ -39,7 +39,7 @@ export function topologyFindings({ kind, missing, nodes }: Topology): Finding[] 
   return found;
 }
 
-/** `Node a:1 is`, or `Nodes a:1, b:1, c:1 and 2 more are`. */
+/** Returns the start of a sentence: `Node a:1 is`, or `Nodes a:1, b:1, c:1 and 2 more are`. */
 function subject(
   noun: 'Node' | 'Primary',
   nodes: readonly TopologyNode[],
