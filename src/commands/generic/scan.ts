@@ -1,21 +1,22 @@
 /**
  * SCAN, and the parts that SSCAN, HSCAN and ZSCAN share with it: cursor and option parsing, and the
- * reply format.
+ * reply format. A command uses these parts in this order:
  *
  *   const cursor = scanCursor(args, 2);                    before the key is looked up
  *   scanOptions.parse(args, 3, 'match');                   options from argument 3 onward
  *   const found = [];
  *   const next = scanTable(tables, root, cursor, scanOptions.count, found);
- *   const mark = beginScanReply(reply, next);              [next, [...
- *   … for each found: if (scanOptions.matches(bytes, start, end)) write it and count it
+ *   const mark = beginScanReply(reply, next);              writes `next`, opens the result array
+ *   … write each element of `found` that passes scanOptions.matches(), and increment `count`
  *   reply.closeArray(mark, count);
  *
- * A value with a compact encoding is returned in full, with 0 as the next cursor.
+ * A value with a compact encoding, such as a listpack, is returned in full, with 0 as the next
+ * cursor.
  *
  * (1) Validation follows Redis's order, which decides the error that a client sees: cursor, key and
  *     type, then options. If the key does not exist, the options are not checked.
- * (2) The pattern points into the request's bytes, so the options are valid only during the command
- *     that parsed them.
+ * (2) The MATCH pattern points into the request's bytes, so the options are valid only during the
+ *     command that parsed them.
  */
 
 import { asciiLower } from '../../base/ascii.ts';
@@ -43,14 +44,20 @@ const notOfZscan = 'ERR NOSCORES option can only be used in ZSCAN';
 
 const anyType = -2;
 
-/** The option that a command accepts besides MATCH and COUNT; `match` means none. */
+/**
+ * The extra option that a command accepts besides MATCH and COUNT. The value `match` means that the
+ * command has no extra option.
+ */
 type OwnOption = 'match' | 'type' | 'slot' | 'novalues' | 'noscores';
 
 export class ScanOptions {
   count = countDefault;
   /** NOVALUES or NOSCORES: return only fields or members. */
   isNamesOnly = false;
-  /** The SLOT option of CLUSTERSCAN, which also accepts TYPE; -1 for all slots. */
+  /**
+   * The slot given with CLUSTERSCAN's SLOT option, or -1 to scan all slots. CLUSTERSCAN accepts
+   * TYPE as well as SLOT.
+   */
   slot = -1;
   /** A value of `types`, or `anyType`. */
   #type: number = anyType;
@@ -129,8 +136,9 @@ function typeNumber(args: Args, index: number): number {
 }
 
 /**
- * Parses the cursor at argument `index`. Like strtoul(), it accepts a sign, an empty string and
- * anything after a NUL. It also accepts 64-bit values, of which only the low 32 bits are used.
+ * Parses the cursor at argument `index`. Like strtoul(), it accepts a sign or an empty string, and
+ * ignores anything after a NUL. It also accepts 64-bit values, of which only the low 32 bits are
+ * used.
  */
 export function scanCursor(args: Args, index: number): number {
   const { bytes } = args;
@@ -151,7 +159,10 @@ export function scanCursor(args: Args, index: number): number {
   return Number(BigInt.asUintN(32, isNegative ? -value : value));
 }
 
-/** Writes the next cursor and opens the result array, which `closeArray` must close. */
+/**
+ * Writes the next cursor and opens the result array. The caller must close the array by passing the
+ * returned position to `closeArray`.
+ */
 export function beginScanReply(reply: ReplyWriter, next: number): number {
   reply.array(2);
   reply.bulkInteger(next);
@@ -171,7 +182,10 @@ export function scan(ctx: Context): void {
   reply.closeArray(mark, replied);
 }
 
-/** Writes a scanned record's key unless it is expired or filtered out. Returns true if written. */
+/**
+ * Writes the key of the scanned keyspace entry `ref` to the reply, unless the key has expired or is
+ * filtered out. Returns true if the key was written.
+ */
 export function scanned(ctx: Context, ref: number): boolean {
   const { db, keyspace, reply } = ctx;
   const { arena } = keyspace;
@@ -181,7 +195,7 @@ export function scanned(ctx: Context, ref: number): boolean {
   if (!scanOptions.matches(bytes, start, end)) return false;
   const isLive = keyspace.isLive(db, ref);
   if (scanOptions.hasType) {
-    // With TYPE, this counts as a key lookup.
+    // With the TYPE option, checking the key counts as a keyspace hit or miss.
     if (isLive) keyspace.hits++;
     else keyspace.misses++;
   }

@@ -1,14 +1,14 @@
 /**
- * The ordering used by SORT.
+ * The ordering used by SORT. An element's weight is the value that the BY pattern finds for it.
  *
  *   numeric        by score, with ties compared as bytes so that the result is deterministic
- *   ALPHA          as NUL-terminated strings in the locale's collation; as bytes with STORE, so
- *                  that all replicas store the same result
- *   ALPHA BY       by weight, as strings or bytes; an element without a weight comes first
+ *   ALPHA          as NUL-terminated strings in the locale's collation; with STORE, as bytes
+ *                  instead, so that all replicas store the same result
+ *   ALPHA BY       by weight, compared as for ALPHA; an element without a weight comes first
  *
  * (1) DESC reverses the whole order, including ties.
- * (2) The sort is stable, except with BY and a LIMIT that omits elements. In that case equal
- *     elements are ordered as by Redis's partial sort.
+ * (2) The sort is stable, except when BY is combined with a LIMIT that omits elements. In that case
+ *     equal elements end up in the order that Redis's partial sort gives them.
  */
 import { unicodeText } from '../../base/byte-text.ts';
 import { compareBytes, latin1 } from '../../base/bytes.ts';
@@ -37,7 +37,7 @@ export interface Order {
   readonly end: number;
 }
 
-/** Sorts the elements at least enough for the selected positions to be correct. */
+/** Sorts the elements. Only the positions that LIMIT selects are guaranteed to be correct. */
 export function sortElements(elements: Sorted[], order: Order): void {
   const { end, hasWeights, isDescending, start } = order;
   const rising = comparison(order);
@@ -102,7 +102,10 @@ export function scoreOf(bytes: Uint8Array, start: number, end: number): number {
   return isOutOfRange(bytes, start, end) ? Number.NaN : score;
 }
 
-/** For input that parsed as zero or infinity, returns true if it underflowed or overflowed. */
+/**
+ * Returns true if the number underflowed or overflowed. Call it only for input that was parsed as
+ * zero or infinity.
+ */
 function isOutOfRange(bytes: Uint8Array, start: number, end: number): boolean {
   let from = start;
   while (from < end && (bytes[from] === 0x20 || (bytes[from] >= 9 && bytes[from] <= 13))) from++;

@@ -12,12 +12,12 @@
 
 export type Compare<T> = (a: T, b: T) => number;
 
-/** Smaller partitions use insertion sort. */
+/** Partitions with fewer elements than this are sorted by insertion sort. */
 const insertionMax = 7;
-/** From this size the pivot is the median of three medians. */
+/** In partitions of at least this size, the pivot is the median of three medians. */
 const ninesMin = 41;
 
-/** Sorts enough for positions [first, end) to be correct. */
+/** Partially sorts `items` so that positions [first, end) are the same as after a full sort. */
 export function sortPartly<T>(items: T[], compare: Compare<T>, first: number, end: number): void {
   sortPart(items, compare, { from: 0, to: items.length }, { from: first, to: end });
 }

@@ -5,9 +5,10 @@
  *   object_*->name    a field of the hash at that key
  *   #                 the element itself
  *
- * (1) `*` and `->` are searched for only up to the first NUL, as in C, but the whole pattern is
- *     used to form the key.
- * (2) A pattern without `*` matches nothing. `->` counts only after the `*` and before a name.
+ * (1) The search for `*` and `->` stops at the first NUL, as in C, but the whole pattern is used to
+ *     form the key.
+ * (2) A pattern without `*`, other than `#`, matches nothing. `->` selects a hash field only if it
+ *     comes after the `*` and is followed by a field name.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';
@@ -23,7 +24,7 @@ export class SortPattern {
   /** The parts of the key around the element. The prefix is undefined if there is no `*`. */
   readonly #prefix: Uint8Array | undefined;
   readonly #suffix: Uint8Array;
-  /** The field, or undefined for a string. */
+  /** The name of the hash field, or undefined if the pattern refers to a string key. */
   readonly #field: Uint8Array | undefined;
 
   constructor(pattern: Uint8Array) {
@@ -46,7 +47,10 @@ export class SortPattern {
     return this.#prefix !== undefined;
   }
 
-  /** Points `found` at the value for the element. Returns false if there is none. */
+  /**
+   * Looks up the value that the pattern maps `element` to, and points `found` at that value.
+   * Returns false if there is no such value.
+   */
   look(ctx: Context, element: Uint8Array, found: Element): boolean {
     if (this.#isElement) {
       found.setString(element, 0, element.length);

@@ -1,11 +1,12 @@
 /**
- * SORT: orders the elements of a list, set or sorted set, and returns them or related values.
+ * SORT: orders the elements of a list, set or sorted set, and returns them or the values that the
+ * GET patterns find for them. An element's weight is the value that the BY pattern finds.
  *
  *   parse ──▶ load ──▶ weigh (BY) ──▶ order ──▶ LIMIT ──▶ reply, or store as a list (STORE)
  *                      └─ BY without `*`: a list or sorted set keeps its order
  *
  * (1) Elements are copied before any other key is looked up, because a lookup may delete keys.
- * (2) A non-numeric weight is reported only after all lookups, as in Redis.
+ * (2) The error for a non-numeric weight is reported only after all lookups, as in Redis.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot, patternSlot } from '../../base/crc16.ts';
@@ -23,10 +24,10 @@ interface SortOptions {
   isDescending: boolean;
   isAlpha: boolean;
   skip: number;
-  /** Negative means no limit. */
+  /** The count given with LIMIT. A negative count means no limit. */
   limit: number;
   by: SortPattern | undefined;
-  /** Any BY pattern without `*` disables sorting. */
+  /** True if sorting is disabled, which is the case if any BY pattern has no `*`. */
   keepsOrder: boolean;
   /** Index of the STORE key argument, or 0. */
   storeAt: number;
@@ -40,7 +41,10 @@ interface Range {
 
 const emptyBytes = latin1Bytes('');
 
-/** Stored lists use this `list-max-listpack-size`, not the configured one (quicklist-limits.ts). */
+/**
+ * Lists created by STORE use this value for `list-max-listpack-size` instead of the configured
+ * value. See structures/quicklist-limits.ts.
+ */
 const storedFill = -2;
 
 /** SORT key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC | DESC] [ALPHA] [STORE key] */
@@ -48,7 +52,7 @@ export function sort(ctx: Context): void {
   run(ctx, parse(ctx, true));
 }
 
-/** SORT_RO key, without STORE */
+/** SORT_RO takes the same arguments as SORT, except for STORE. */
 export function sortReadOnly(ctx: Context): void {
   run(ctx, parse(ctx, false));
 }
@@ -100,8 +104,9 @@ function parseOption(ctx: Context, i: number, options: SortOptions, mayStore: bo
 }
 
 /**
- * Patterns can name any key, so the user needs read access to all keys. In a cluster, the pattern
- * must have a hash tag that maps to the sorted key's slot.
+ * Checks that the BY or GET pattern at argument `pattern` is allowed. A pattern can name any key,
+ * so the user needs read access to all keys. In a cluster, the pattern must have a hash tag that
+ * maps to the slot of the key being sorted.
  */
 function checkForeignKeys(ctx: Context, option: string, pattern: number): void {
   const { args, command, db, engine, session } = ctx;
@@ -185,7 +190,10 @@ function loadAll(ctx: Context, ref: number): Sorted[] {
   return elements;
 }
 
-/** Loads positions [start, end) of a list or sorted set, counted from either end. */
+/**
+ * Loads positions [start, end) of a list or sorted set. With `isFromEnd`, positions are counted
+ * backwards from the last element.
+ */
 function loadRange(ctx: Context, ref: number, { start, end }: Range, isFromEnd: boolean): Sorted[] {
   const { arena, values } = ctx.keyspace;
   const first = isFromEnd ? countOf(ctx, ref) - 1 - start : start;
@@ -293,11 +301,15 @@ function resultsOf(
   );
 }
 
-/** Creates a list record with these elements for the key at argument `index`. */
+/**
+ * Creates a list of `elements` for the key at argument `index`. Returns the list's record (its
+ * keyspace entry), which has not been added to a database yet.
+ */
 function listOf(ctx: Context, index: number, elements: readonly Uint8Array[]): number {
   const { args, keyspace } = ctx;
   const { lists, quicklists } = keyspace.values;
-  // Like Redis, build a quicklist and shrink it at the end, so that node boundaries match.
+  // Like Redis, build a quicklist and only afterwards convert it to a listpack if it fits in one.
+  // This gives the same node boundaries as in Redis.
   const root = quicklists.create(storedFill);
   const start = args.start(index);
   const end = args.end(index);

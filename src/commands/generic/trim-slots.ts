@@ -1,6 +1,6 @@
 /**
- * TRIMSLOTS, with which Redis deletes the keys of slots that it has migrated away. It is propagated
- * as deletions of single keys, which every replica understands.
+ * TRIMSLOTS, the command that Redis uses to delete the keys of slots that it has migrated away.
+ * Starling propagates it as one deletion per key, which every replica understands.
  */
 import { keySlot } from '../../base/crc16.ts';
 import type { Args } from '../../engine/args.ts';
@@ -14,7 +14,7 @@ const slotCount = 16_384;
 export function trimslots(ctx: Context): void {
   const { args, engine, keyspace, reply, session } = ctx;
   const { cluster } = engine;
-  // A cluster node's AOF may be loaded into a standalone server.
+  // Allow the command during replay, because a standalone server may load a cluster node's AOF.
   if (cluster === undefined && !session.repeats) {
     fail('ERR This instance has cluster support disabled');
   }

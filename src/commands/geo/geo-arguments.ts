@@ -25,7 +25,10 @@ function sixDigits(value: number): string {
   return sign + (Number.isFinite(value) ? formatFixed(Math.abs(value), 6, false) : 'inf');
 }
 
-/** Stores the position of the member at `index` in `point`. Returns false if it is missing. */
+/**
+ * Looks up the member named by argument `index` and stores its position in `point`. Returns false
+ * if the member does not exist.
+ */
 export function findMember(ctx: Context, ref: number, index: number, point: GeoPoint): boolean {
   const { args, keyspace } = ctx;
   const { zsets } = keyspace.values;
@@ -43,7 +46,7 @@ export function unitMeters(args: Args, index: number): number {
   return fail('ERR unsupported unit provided. please use M, KM, FT, MI');
 }
 
-/** Replies with four decimals, rounding half to even. */
+/** Replies with the distance rounded to four decimals. Ties are rounded to even. */
 export function replyDistance(reply: ReplyWriter, distance: number): void {
   const scaled = distance * 10_000;
   const down = Math.floor(scaled);

@@ -1,8 +1,9 @@
 /**
  * GEOSEARCH and GEOSEARCHSTORE, and the deprecated GEORADIUS and GEORADIUSBYMEMBER.
  *
- * All share one option parser, with the differences described by `Form`. A search scans the score
- * ranges that cover the shape and tests each member's position.
+ * All of them share one option parser. A `Form` describes how one command's syntax differs from the
+ * others. A search scans the ranges of scores (geohashes) that cover the search area, and tests the
+ * position of each member in those ranges.
  */
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
@@ -24,7 +25,7 @@ import { findMember, readPoint, replyDistance, replyPoint, unitMeters } from './
 
 interface Form {
   readonly isSearch: boolean;
-  /** Takes STORE and STOREDIST with a key. */
+  /** True if the command accepts the options `STORE key` and `STOREDIST key`. */
   readonly mayStore: boolean;
   /** Index of the source key argument. */
   readonly source: number;
@@ -53,7 +54,7 @@ class Query {
   center: 'none' | 'member' | 'place' = 'none';
   shape: 'none' | 'circle' | 'box' | 'polygon' = 'none';
   corners: readonly GeoPoint[] = [];
-  /** Dimensions in the given unit, which is `unit` metres long. */
+  /** The dimensions are in the unit that the request names. `unit` is its length in metres. */
   radius = 0;
   width = 0;
   height = 0;
@@ -77,7 +78,7 @@ export function geosearch(ctx: Context): void {
   run(ctx, search, ctx.readType(1, types.zset), new Query(), 2);
 }
 
-/** GEOSEARCHSTORE destination source, then as GEOSEARCH [STOREDIST] */
+/** GEOSEARCHSTORE destination source [the arguments of GEOSEARCH after the key] [STOREDIST] */
 export function geosearchstore(ctx: Context): void {
   const query = new Query();
   query.target = 1;
@@ -198,7 +199,7 @@ function readOption(ctx: Context, form: Form, ref: number, query: Query, i: numb
   return 1;
 }
 
-/** Parses the centre and shape options, which only GEOSEARCH has. */
+/** Parses a centre or shape option, which only GEOSEARCH and GEOSEARCHSTORE accept. */
 function readShape(ctx: Context, ref: number, query: Query, i: number): number {
   const { args } = ctx;
   const left = args.count - 1 - i;
@@ -257,7 +258,7 @@ function shapeOf({ shape, unit, ...query }: Query): Shape {
   };
 }
 
-/** Returns the members within the shape, stopping at `limit` unless that is 0. */
+/** Returns up to `limit` members that lie within the shape. A `limit` of 0 means no limit. */
 function find({ keyspace }: Context, ref: number, shape: Shape, limit: number): Found[] {
   const { zsets } = keyspace.values;
   const { cursor } = zsets;

@@ -1,8 +1,11 @@
-/** Notifications that list the fields a command changed in the hash at argument 1. */
+/**
+ * Sends the notifications that list which fields of a hash a command has changed. The key of the
+ * hash is the command's argument 1.
+ */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';
 
-/** Notifies for the fields at arguments `first`, `first + step`, and so on. */
+/** Sends a notification that lists the fields at arguments `first`, `first + step`, and so on. */
 export function notifyFieldsFrom(ctx: Context, event: string, first: number, step: number): void {
   if (!ctx.engine.notifiesFieldEvents) return;
   const fields: number[] = [];
@@ -10,7 +13,7 @@ export function notifyFieldsFrom(ctx: Context, event: string, first: number, ste
   notifyFields(ctx, event, fields);
 }
 
-/** Notifies for the fields at these argument indexes, without duplicates. */
+/** Sends a notification that lists the fields at these argument indexes, each name only once. */
 export function notifyFields(ctx: Context, event: string, fields: readonly number[]): void {
   const { args, db, engine } = ctx;
   if (!engine.notifiesFieldEvents || fields.length === 0) return;

@@ -1,4 +1,7 @@
-/** Helpers shared by the hash commands, for parsing fields and creating hashes. */
+/**
+ * Helpers shared by the hash commands, for parsing fields and creating hashes. A hash is passed and
+ * returned as a reference to its record (its keyspace entry). 0 means that there is no hash.
+ */
 import type { Args } from '../../engine/args.ts';
 import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
@@ -7,8 +10,8 @@ import { encodings, types } from '../../values/value.ts';
 import { replyElement } from '../reply-element.ts';
 
 /**
- * Deletes the named fields that have expired. The names are every `step`th argument in [first,
- * end). Returns the hash, or 0 if its last field was deleted. `ref` may be 0.
+ * Deletes those of the request's fields that have expired. The field names are every `step`th
+ * argument in [first, end). Returns the hash, or 0 if its last field was deleted. `ref` may be 0.
  */
 export function liveFields(
   { args, db, keyspace }: Context,
@@ -23,7 +26,10 @@ export function liveFields(
   return fieldExpiry.deleteNamed(db, ref, { bytes, bounds, first, end, step }) ? ref : 0;
 }
 
-/** Returns a hash prepared to receive the arguments in [first, count). Creates it if `had` is 0. */
+/**
+ * Returns a hash that is ready to receive the field-value pairs in arguments [first, count). `had`
+ * is the existing hash. If `had` is 0, a new hash is created.
+ */
 export function hashToFill(
   { args, db, keyspace }: Context,
   had: number,
@@ -43,8 +49,8 @@ export function hashToFill(
 }
 
 /**
- * Creates a hash from all pairs of the request, in the encoding that shares field names between
- * hashes (values/form.ts). Returns its record, or 0 if that encoding cannot be used.
+ * Creates a hash from all field-value pairs of the request, in the encoding that shares field names
+ * between hashes (values/form.ts). Returns its record, or 0 if that encoding cannot be used.
  */
 export function filledHash({ args, db, keyspace }: Context): number {
   const { bounds, bytes, count } = args;
@@ -68,15 +74,16 @@ export function replyValue(
   return false;
 }
 
-/** The arguments in [first, end) are fields, or field-value pairs. */
+/** A range of arguments, [first, end), that holds either field names or field-value pairs. */
 export interface FieldRange {
   readonly first: number;
   readonly end: number;
 }
 
 /**
- * Reads `FIELDS count ...` at `index`. Options may precede or follow it. Each field takes `step`
- * arguments. `earlier` is set if the request already had a FIELDS clause, which is an error.
+ * Parses the `FIELDS count ...` clause at argument `index`. Options may precede or follow the
+ * clause. Each field takes `step` arguments. `earlier` is set if the request already had a FIELDS
+ * clause, which is an error.
  */
 export function fieldsAt(
   args: Args,

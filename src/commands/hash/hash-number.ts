@@ -1,4 +1,4 @@
-/** HINCRBY and HINCRBYFLOAT. Only sums beyond 2^53 use BigInt. */
+/** HINCRBY and HINCRBYFLOAT. HINCRBY uses BigInt only for numbers beyond 2^53. */
 import { latin1Bytes } from '../../base/bytes.ts';
 import {
   addLongDouble,
@@ -84,7 +84,10 @@ function floatValue({ args, keyspace }: Context, ref: number): LongDouble {
   return value ?? fail(replyErrors.hashNotFloat);
 }
 
-/** Sets the field at argument 2 to text[0, length). Creates the hash if `had` is 0. */
+/**
+ * Sets the field at argument 2 to text[0, length). `had` refers to the existing hash. If `had` is
+ * 0, a new hash is created.
+ */
 function store(
   ctx: Context,
   had: number,

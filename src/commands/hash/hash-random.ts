@@ -8,7 +8,10 @@ import { replyElement } from '../reply-element.ts';
 
 /** WITHVALUES doubles the reply length, so counts beyond half of int64 are rejected. */
 const pairsMax = 2n ** 62n - 1n;
-/** Maximum number of expired fields that one command deletes. The rest are skipped. */
+/**
+ * Maximum number of expired fields that one HRANDFIELD deletes. Any further expired fields stay in
+ * the hash, but are skipped when fields are picked.
+ */
 const deletedAtOnce = 1000;
 
 /** HRANDFIELD key [count [WITHVALUES]] */
@@ -61,7 +64,7 @@ function someFields(ctx: Context): void {
   else replyDifferent(ctx, ref, replied, withValues);
 }
 
-/** Replies with the pair at the cursor. */
+/** Replies with the field at the hash cursor, and also with its value if `withValues` is set. */
 function replyPair({ keyspace, reply }: Context, withValues: boolean): void {
   const { field, value } = keyspace.values.hashes.cursor;
   if (withValues && reply.resp === 3) reply.array(2);

@@ -1,4 +1,7 @@
-/** HGETEX, HSETEX and HGETDEL, which read or write fields and also expire or delete them. */
+/**
+ * HGETEX, HSETEX and HGETDEL. They read or write hash fields, and in the same command change the
+ * expiry of those fields or delete them.
+ */
 import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import type { FeedPart } from '../../engine/feed.ts';
@@ -113,12 +116,12 @@ function timeOf(ctx: Context, word: TimeWord, index: number): number {
 interface Options extends FieldRange {
   /** The key must exist (xx) or must not exist (nx). */
   keyCondition: 'xx' | 'nx' | undefined;
-  /** All of the fields must exist (fxx), or none (fnx). */
+  /** All of the fields must exist (fxx), or none of them must exist (fnx). */
   condition: 'fxx' | 'fnx' | undefined;
-  /** The expiry option and the index of its value. */
+  /** The expiry option (EX, PX, EXAT or PXAT) and the argument index of its value. */
   time: { readonly word: TimeWord; readonly at: number } | undefined;
   atMs: number;
-  /** KEEPTTL of HSETEX, or PERSIST of HGETEX. */
+  /** True if HSETEX was given KEEPTTL, or if HGETEX was given PERSIST. */
   keepsOrClears: boolean;
 }
 
@@ -132,7 +135,7 @@ export function hsetex(ctx: Context): void {
   const { condition, end: fieldsEnd, first, keepsOrClears: keepsTimes, keyCondition } = options;
   const had = liveFields(ctx, ctx.writeType(1, types.hash), first, fieldsEnd, 2);
   const isKeyWrong = keyCondition !== undefined && (had !== 0) !== (keyCondition === 'xx');
-  // The expiry is not validated if the key condition fails.
+  // The expiry time is not validated if the key condition (NX or XX) is not met.
   if (keyCondition !== undefined && !isKeyWrong) readTime(ctx, options);
   const { atMs } = options;
   const isWrong = condition !== undefined && !areFields(ctx, had, options, condition === 'fxx');
@@ -174,8 +177,8 @@ export function hsetex(ctx: Context): void {
 }
 
 /**
- * Propagates HSETEX KEEPTTL without its conditions, and with the arguments in the order that Redis
- * 8.0 and Valkey require.
+ * Propagates HSETEX KEEPTTL without the NX, XX, FNX and FXX conditions, and with the arguments in
+ * the order that Redis 8.0 and Valkey require.
  */
 function propagateKeeping({ args, db, engine }: Context, { end, first }: Options): void {
   const parts: FeedPart[] = ['HSETEX', args.copy(1), 'KEEPTTL', 'FIELDS', (end - first) / 2];
@@ -183,7 +186,10 @@ function propagateKeeping({ args, db, engine }: Context, { end, first }: Options
   engine.propagateAs(db.index, parts);
 }
 
-/** Propagates as HSET and HPEXPIREAT, which older servers also support. */
+/**
+ * Propagates HSETEX as HSET, followed by HPEXPIREAT if an expiry was set. Older servers also
+ * support these two commands.
+ */
 function propagateSet(
   ctx: Context,
   { atMs, end, first }: Options,
@@ -196,7 +202,7 @@ function propagateSet(
   if (atMs !== noTime) propagateTime(ctx, atMs, fields);
 }
 
-/** Returns true if all of the fields exist or, with `there` false, if none does. */
+/** If `there` is true, tests that all of the fields exist. Otherwise, tests that none exists. */
 function areFields(ctx: Context, ref: number, { end, first }: FieldRange, there: boolean): boolean {
   const { args, keyspace } = ctx;
   const { hashes } = keyspace.values;
@@ -208,8 +214,8 @@ function areFields(ctx: Context, ref: number, { end, first }: FieldRange, there:
 }
 
 /**
- * Parses the options of HGETEX or HSETEX, before or after the fields. `word` is the option that
- * differs between the two.
+ * Parses the options of HGETEX or HSETEX, which may come before or after the fields. `word` is
+ * `persist` for HGETEX and `keepttl` for HSETEX.
  */
 function readOptions(ctx: Context, word: 'persist' | 'keepttl'): Options {
   const { args } = ctx;
@@ -252,7 +258,10 @@ function readOptions(ctx: Context, word: 'persist' | 'keepttl'): Options {
   return { ...options, ...(fields ?? fail('ERR missing FIELDS argument')) };
 }
 
-/** Returns true if NX or XX precedes FIELDS, other than as the value of an expiry option. */
+/**
+ * Returns true if the request has NX or XX before FIELDS. The argument after EX, PX, EXAT or PXAT
+ * is skipped, because it is that option's value.
+ */
 function hasKeyCondition(args: Args): boolean {
   for (let i = 2; i < args.count && !args.is(i, 'fields'); i++) {
     if (args.is(i, 'nx') || args.is(i, 'xx')) return true;

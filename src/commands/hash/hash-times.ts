@@ -1,11 +1,11 @@
 /**
- * Hash field expiry: HEXPIRE, HTTL, HPERSIST and related commands, in seconds or milliseconds, as a
- * relative or Unix time.
+ * Hash field expiry: HEXPIRE, HTTL, HPERSIST and related commands. Depending on the command, a time
+ * is in seconds or milliseconds, and is either relative or a Unix time.
  *
- * (1) If a write command names expired fields, they are deleted before it runs. The command
- *     therefore has the same effect on a replica, which never expires fields itself.
- * (2) Changed fields are propagated with an absolute time (HPEXPIREAT), or as HDEL if that time has
- *     passed.
+ * (1) If a write command names expired fields, those fields are deleted before the command runs.
+ *     The command therefore has the same effect on a replica, which never expires fields itself.
+ * (2) A new expiry is propagated as HPEXPIREAT, with an absolute time. If that time has already
+ *     passed, HDEL is propagated instead.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -22,7 +22,7 @@ import {
 } from './hash-fields.ts';
 
 export const secondMs = 1000;
-/** The latest time that can be set (HFE_MAX_ABS_TIME_MSEC): 46 bits. */
+/** The latest expiry time that can be set. It has 46 bits, like Redis's HFE_MAX_ABS_TIME_MSEC. */
 const timeMaxMs = 2 ** 46 - 1;
 
 export const fieldCountError = 'Number of fields must be a positive integer';
@@ -108,7 +108,7 @@ export function fieldTimeAt(
   const time = args.integer(index);
   if (time < 0) fail('ERR invalid expire time, must be >= 0');
   const atMs = time * unitMs + baseMs;
-  // A Valkey primary or AOF may have later times. Clamp them to our maximum, in the year 4199.
+  // A Valkey primary or AOF may set times beyond our maximum (in the year 4199). Clamp such times.
   if (atMs > timeMaxMs && session.repeats) return timeMaxMs;
   return atMs > timeMaxMs ? fail(`ERR invalid expire time in '${command.name}' command`) : atMs;
 }
@@ -175,12 +175,16 @@ function readExpireOptions({ args, session }: Context): {
     }
   }
   if (fields === undefined) fail('ERR missing FIELDS argument');
-  // Valkey allows XX with GT or LT and propagates both, so accept that from a primary or the AOF.
+  // Valkey allows XX together with GT or LT, and propagates both flags. We therefore accept several
+  // flags from a primary or from the AOF.
   if (required.length > 1 && !session.repeats) fail('ERR Multiple condition flags specified');
   return { fields, required };
 }
 
-/** Returns true if the condition allows this time. No expiry counts as an infinite TTL. */
+/**
+ * Returns true if the condition allows changing a field's expiry from `present` to `atMs`. A field
+ * without an expiry is treated as having an infinite TTL.
+ */
 function holds(condition: Condition, present: number, atMs: number): boolean {
   switch (condition) {
     case 'nx':
@@ -194,7 +198,10 @@ function holds(condition: Condition, present: number, atMs: number): boolean {
   }
 }
 
-/** Signals and propagates the deletion of the fields at these argument indexes. */
+/**
+ * Call after deleting the fields at these argument indexes. Deletes the key if the hash is empty,
+ * sends the notifications and propagates HDEL.
+ */
 export function fieldsDeleted(ctx: Context, ref: number, deleted: readonly number[]): void {
   const { args, db, keyspace } = ctx;
   const isEmpty = keyspace.values.hashes.count(ref) === 0;
@@ -224,7 +231,7 @@ export function propagateTime(ctx: Context, atMs: number, fields: readonly numbe
   ]);
 }
 
-/** Replies with the fields' expiry times relative to `baseMs`, rounded up to the unit. */
+/** Replies with the fields' expiry times relative to `baseMs`, rounded up to units of `unitMs`. */
 function replyTimes(ctx: Context, baseMs: number, unitMs: number): void {
   const { args, keyspace, reply } = ctx;
   const ref = ctx.readType(1, types.hash);

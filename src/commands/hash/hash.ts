@@ -1,6 +1,6 @@
 /**
- * Hash commands. A missing key is treated as an empty hash, and a hash is deleted with its last
- * field. A hash is created only once the write can no longer fail.
+ * Hash commands. A missing key is treated as an empty hash, and the key is deleted when its last
+ * field is removed. A command creates a hash only after all checks that could make it fail.
  */
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
@@ -44,7 +44,7 @@ function hmset(ctx: Context): void {
   ctx.reply.ok();
 }
 
-/** Sets all pairs of the request and returns the number of new fields. */
+/** Sets all field-value pairs of the request and returns the number of new fields. */
 function setPairs(ctx: Context): number {
   const { args, command, keyspace } = ctx;
   if ((args.count & 1) === 1) fail(wrongArity(command.name));
@@ -251,7 +251,10 @@ function scanStep(ctx: Context, ref: number, from: number): void {
   reply.closeArray(mark, replied);
 }
 
-/** Writes the pair at the cursor if it matches. Returns the number of elements written. */
+/**
+ * Writes the field at the hash cursor if it passes the MATCH filter, followed by its value unless
+ * NOVALUES was given. Returns the number of reply elements written.
+ */
 function scanned({ keyspace, reply }: Context): number {
   const { field, value } = keyspace.values.hashes.cursor;
   if (!scanOptions.matches(field.bytes, field.start, field.end)) return 0;

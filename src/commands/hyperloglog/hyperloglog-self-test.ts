@@ -1,6 +1,7 @@
 /**
- * PFSELFTEST checks that registers retain their values and that counts are within the expected
- * error, in both encodings. It blocks the server for about a second.
+ * PFSELFTEST checks that HyperLogLog registers retain their values, and that cardinality estimates
+ * are within the expected error in both the sparse and the dense encoding. It blocks the server for
+ * about a second.
  */
 import type { Prng } from '../../base/prng.ts';
 import type { Context } from '../../engine/context.ts';
@@ -17,7 +18,7 @@ import { HllEditor, setDense } from '../../values/hyperloglog-editor.ts';
 
 const cycles = 1000;
 const elements = 10_000_000;
-/** The standard error of a count. */
+/** The relative standard error of a cardinality estimate. */
 const relativeError = 1.04 / Math.sqrt(registerCount);
 
 /** PFSELFTEST */
@@ -70,7 +71,7 @@ function testCounts(random: Prng, sparseBytesMax: number): void {
   }
 }
 
-/** Allow six standard errors, so that the test does not fail by chance. */
+/** Checks both estimates. It allows six standard errors so that it does not fail by chance. */
 function check(count: number, dense: HllEditor, sparse: HllEditor): void {
   const counted = estimate(dense.bytes, 0, dense.length);
   if (counted !== estimate(sparse.bytes, 0, sparse.length)) {

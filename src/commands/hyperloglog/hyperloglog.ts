@@ -1,9 +1,10 @@
 /**
  * The HyperLogLog commands. The values are strings (values/hyperloglog.ts) that any string command
- * can modify, so each command first validates the value.
+ * can modify, so each HyperLogLog command first validates the value. A `ref` refers to the key's
+ * record (its keyspace entry), and is 0 if the key does not exist.
  *
- * A dense value is modified in place. A sparse one is loaded into an editor and written back in
- * full if it changed.
+ * A dense value is modified in place. A sparse value is loaded into a working buffer, called the
+ * editor, and is written back in full if it changed.
  */
 import { hiOf, loOf } from '../../base/number.ts';
 import { family } from '../../engine/command.ts';
@@ -39,7 +40,7 @@ import { hyperloglogRows } from './rows.ts';
 const notHyperloglog = 'WRONGTYPE Key is not a valid HyperLogLog string value.';
 const corrupt = 'INVALIDOBJ Corrupted HLL object detected';
 
-/** The value most recently passed to `open`. */
+/** The string that the most recent call of `open` read. */
 const value = new Element();
 const union = new HllUnion();
 
@@ -51,7 +52,7 @@ export const hyperloglogCommands = family(hyperloglogRows, {
   pfselftest,
 });
 
-/** Points `value` at a record's string, validates it and returns its encoding. */
+/** Points `value` at the record's string, validates it and returns its HyperLogLog encoding. */
 function open({ keyspace }: Context, ref: number): HllEncoding {
   keyspace.records.readString(ref, value);
   return hllEncoding(value.bytes, value.start, value.end) ?? fail(notHyperloglog);
@@ -84,7 +85,8 @@ function addToDense({ args, keyspace }: Context, ref: number): number {
     const had = bytes[start + at] | (bytes[start + at + 1] << 8);
     const pair = densePair(had, index, registerValueOf(place));
     arena.setU8(block, stringAt + at, pair & 255);
-    // Write the second byte only if the register extends into it. The last register does not.
+    // Write the second byte only if the register extends into it. The last register has no second
+    // byte, so that write would be past the end of the value.
     if (((index * 6) & 7) > 2) arena.setU8(block, stringAt + at + 1, pair >>> 8);
     raised++;
   }
@@ -93,8 +95,8 @@ function addToDense({ args, keyspace }: Context, ref: number): number {
 }
 
 /**
- * Like `addToDense`, for a sparse value. If `ref` is 0, it creates the value, which adds 1 to the
- * result.
+ * Like `addToDense`, but for a sparse value. If `ref` is 0, the value is created and the returned
+ * count is increased by 1.
  */
 function addToSparse(ctx: Context, ref: number): number {
   const { args, keyspace } = ctx;
@@ -113,7 +115,7 @@ function addToSparse(ctx: Context, ref: number): number {
   return raised;
 }
 
-/** Stores the editor's contents in the first key. `ref` is its record, or 0. */
+/** Stores the editor's contents in the key at argument 1. `ref` is that key's record, or 0. */
 function storeEdited(ctx: Context, ref: number): void {
   const { db, keyspace } = ctx;
   const { arena, records } = keyspace;
@@ -132,8 +134,8 @@ function storeEdited(ctx: Context, ref: number): void {
 }
 
 /**
- * Converts an `embstr` value to the raw encoding, even if the HyperLogLog in it is corrupt. Returns
- * its record.
+ * Converts an `embstr` value to the raw encoding and returns its record. The value is converted
+ * even if the HyperLogLog in it is corrupt.
  */
 function unshare(ctx: Context, ref: number): number {
   const isShort = encodingOf(ctx.keyspace.arena, ref) === encodings.embstr;
@@ -180,7 +182,10 @@ function computeCount(ctx: Context, ref: number): number {
   return count;
 }
 
-/** Merges the key at argument `index` into the union. Returns its encoding, if it exists. */
+/**
+ * Merges the HyperLogLog at argument `index` into `union`. Returns the HyperLogLog's encoding, or
+ * undefined if the key does not exist.
+ */
 function addToUnion(ctx: Context, index: number): HllEncoding | undefined {
   const ref = ctx.readType(index, types.string);
   if (ref === 0) return undefined;
@@ -240,8 +245,8 @@ function pfdebug(ctx: Context): void {
 }
 
 /**
- * Converts the sparse value that `open` read to dense, and counts a change so that the command is
- * propagated. Returns its record.
+ * Converts the sparse value that `open` read to the dense encoding, and returns its record. It
+ * increments the dirty counter so that the command is propagated.
  */
 function makeDense(ctx: Context, ref: number): number {
   const { db, keyspace } = ctx;

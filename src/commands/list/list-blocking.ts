@@ -1,7 +1,7 @@
 /**
  * Blocking list commands. Each first behaves like its non-blocking counterpart. If there is no
- * element, the session blocks and the command runs again when one of its keys is created. The
- * non-blocking form is propagated to replicas and the AOF.
+ * element, the client blocks, and the command runs again when one of its keys is created. The
+ * equivalent non-blocking command is propagated to replicas and the AOF.
  */
 import type { Context } from '../../engine/context.ts';
 import { types } from '../../values/value.ts';

@@ -5,7 +5,7 @@ import { eventClasses } from '../../keyspace/events.ts';
 import { listLength } from '../../values/list.ts';
 import { encodings, types } from '../../values/value.ts';
 
-/** Creates an empty list for the key at argument `index` and returns its record. */
+/** Adds an empty list under the key at argument `index`. Returns its record (keyspace entry). */
 export function addList({ args, db, keyspace }: Context, index: number): number {
   const root = keyspace.values.lists.create();
   const start = args.start(index);
@@ -18,7 +18,10 @@ export function touched({ args, db, engine }: Context, index: number): void {
   engine.changed(db.index, args.bytes, args.start(index), args.end(index));
 }
 
-/** Call after removing elements. Shrinks the list, or deletes the key if it is empty. */
+/**
+ * Call after removing elements. Deletes the key if the list is empty. Otherwise, converts the list
+ * to a listpack if it has become small enough.
+ */
 export function shortened(ctx: Context, index: number, ref: number): void {
   const { arena, values } = ctx.keyspace;
   if (listLength(arena, ref) > 0) {

@@ -22,7 +22,10 @@ export function rpoplpush(ctx: Context): void {
   if (!moveElement(ctx, false, true)) ctx.reply.nullBulk();
 }
 
-/** Moves an element from key 1 to key 2 and replies with it. Returns false if there is none. */
+/**
+ * Moves an element from the list at argument 1 to the list at argument 2, and replies with the
+ * element. Returns false if the source list does not exist.
+ */
 export function moveElement(ctx: Context, isFromHead: boolean, isToHead: boolean): boolean {
   const { arena, values } = ctx.keyspace;
   const { lists } = values;
@@ -32,8 +35,8 @@ export function moveElement(ctx: Context, isFromHead: boolean, isToHead: boolean
   if (isFromHead) lists.readHead(source, element);
   else lists.readTail(source, element);
   const length = element.length;
-  // Redis pops an integer from a quicklist as a number, not as text. Its length then counts as 0
-  // when deciding whether the target list has outgrown its listpack.
+  // Redis pops an integer from a quicklist as a number, not as text. It therefore counts the
+  // element's length as 0 when it decides whether the target list has outgrown its listpack.
   const isNumber = element.isInteger && encodingOf(arena, source) === encodings.quicklist;
   const carried = carry(length);
   if (isFromHead) lists.popHead(source);
@@ -49,7 +52,7 @@ export function moveElement(ctx: Context, isFromHead: boolean, isToHead: boolean
   return true;
 }
 
-/** Copies the element's bytes out of the arena. */
+/** Copies the element's bytes out of the arena, the memory that holds the data set. */
 function carry(length: number): Uint8Array {
   if (length > carriedBytesKept) return element.bytes.slice(element.start, element.end);
   for (let i = 0, from = element.start; i < length; i++, from++) kept[i] = element.bytes[from];

@@ -49,12 +49,12 @@ export function popOne(ctx: Context, index: number, ref: number, isHead: boolean
   popped(ctx, index, ref, isHead, 1);
 }
 
-/** Batch handler for repeated LPOP key. */
+/** Runs consecutive pipelined `LPOP key` requests for the same key as one operation. */
 export function lpopBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
   return popBatch(ctx, count, true);
 }
 
-/** Batch handler for repeated RPOP key. */
+/** Runs consecutive pipelined `RPOP key` requests for the same key as one operation. */
 export function rpopBatch(ctx: Context, _: RequestBatch, __: number, count: number): number {
   return popBatch(ctx, count, false);
 }
@@ -71,7 +71,8 @@ function popBatch(ctx: Context, count: number, isHead: boolean): number {
   let taken = Math.min(count, length - 1);
   if (taken === 0) return 0;
   replyEach(ctx, ref, isHead ? 0 : length - 1, taken, isHead);
-  // The client is over its output limit. Without batching, only the first pop would have run.
+  // If the client has exceeded its output buffer limit, pop only one element. Had the requests run
+  // one by one, only the first would have run.
   if (ctx.reply.isOverflown) taken = 1;
   values.lists.removeRange(ref, isHead ? 0 : -taken, taken);
   popped(ctx, 1, ref, isHead, taken);

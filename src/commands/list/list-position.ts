@@ -8,16 +8,16 @@ import { types } from '../../values/value.ts';
 const int64Max = 2 ** 63;
 const int64Min = -(2n ** 63n);
 
-/** Without COUNT, the reply is one position instead of an array. */
+/** Means that COUNT was not given, in which case the reply is one position instead of an array. */
 const noCount = -1;
 
 const search = new ListpackSearch();
 
 interface Wanted {
-  /** The first match to return, starting at 1. */
+  /** The number of the first match to return, counting from 1. */
   readonly rank: number;
   readonly isForward: boolean;
-  /** The number of matches to return; 0 for all, or `noCount`. */
+  /** The number of matches to return. It is 0 for all matches, and `noCount` without COUNT. */
   readonly count: number;
   /** The number of elements to scan; 0 for all. */
   readonly lengthMax: number;
@@ -108,7 +108,10 @@ function replyAll(ctx: Context, ref: number, wanted: Wanted): void {
   reply.closeArray(mark, replied);
 }
 
-/** Positions the walk before the first element. Returns the number of elements to scan. */
+/**
+ * Positions the list iterator before the first element to scan. Returns the number of elements to
+ * scan.
+ */
 function startSearch(ctx: Context, ref: number, wanted: Wanted): number {
   const { args, keyspace } = ctx;
   const { isForward, lengthMax } = wanted;

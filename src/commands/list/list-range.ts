@@ -6,7 +6,10 @@ import { writeRun, writeRunBack } from '../reply-elements.ts';
 
 const element = new Element();
 
-/** Replies with an array of `count` elements starting at index `from`. They must exist. */
+/**
+ * Replies with an array of `count` elements starting at index `from`. The caller must ensure that
+ * all of these elements exist.
+ */
 export function replyRange(
   ctx: Context,
   ref: number,

@@ -2,8 +2,8 @@
  * List commands that push, read or modify elements. Pops are in list-pop.ts, moves in list-move.ts
  * and blocking commands in list-blocking.ts.
  *
- * A client that receives keyspace events on its command connection can observe the order of reply
- * and event. Each command uses the same order as Redis.
+ * A client that receives keyspace events on its command connection can see whether a command's
+ * reply or its event comes first. Each command therefore sends the two in the same order as Redis.
  */
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
@@ -68,12 +68,12 @@ function push(ctx: Context, isHead: boolean, needsList: boolean): void {
   ctx.dirty(count - 3);
 }
 
-/** Batch handler for repeated LPUSH key element. */
+/** Runs consecutive pipelined `LPUSH key element` requests for the same key as one operation. */
 function lpushBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
   return pushBatch(ctx, batch, first, count, true);
 }
 
-/** Batch handler for repeated RPUSH key element. */
+/** Runs consecutive pipelined `RPUSH key element` requests for the same key as one operation. */
 function rpushBatch(ctx: Context, batch: RequestBatch, first: number, count: number): number {
   return pushBatch(ctx, batch, first, count, false);
 }

@@ -34,7 +34,8 @@ function spublish(ctx: Context): void {
 function subscribing(kind: SubscriptionKind, name: string): (ctx: Context) => void {
   return (ctx) => {
     const { args, engine, session } = ctx;
-    // SUBSCRIBE is allowed inside MULTI for the sake of old clients. SSUBSCRIBE never was.
+    // SUBSCRIBE is allowed inside MULTI for compatibility with old clients. Redis has never allowed
+    // SSUBSCRIBE there.
     if (session.deniesBlocking && kind === 'shardChannels') {
       fail(`ERR ${name} isn't allowed for a DENY BLOCKING client`);
     }

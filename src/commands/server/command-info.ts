@@ -1,7 +1,8 @@
 /**
- * Builds the entries of COMMAND INFO from a command's row in the command table. The entries of
- * COMMAND DOCS also use the command's documentation. An entry is a small tree of values that
- * `writeTree` encodes.
+ * Builds the entries of the COMMAND INFO and COMMAND DOCS replies. Both use the command's row in
+ * the command table, which declares its arity, flags, key specs and ACL categories. COMMAND DOCS
+ * also uses the command's documentation. An entry is a small tree of values that `writeTree`
+ * encodes as RESP.
  */
 
 import { type Command, categoryWords, commandFlags, shownFlagWords } from '../../engine/command.ts';
@@ -16,7 +17,7 @@ import {
 } from '../../engine/registry/key-specs.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 
-/** A reply tree. Strings are bulk strings; simple strings are wrapped as `status`. */
+/** A reply as a tree. A string is sent as a bulk string, and `{ status }` as a simple string. */
 export type ReplyTree =
   | string
   | number
@@ -57,7 +58,7 @@ export function commandInfo(command: Command): ReplyTree {
     statusSet(wordsOf(command.categories, categoryWords).map((word) => `@${word}`)),
     new Set(command.row.tips),
     new Set(command.keySpecs.map(keySpecInfo)),
-    // Redis replies with an empty set if there are no subcommands, and otherwise an array.
+    // Redis replies with an empty set if there are no subcommands, and with an array otherwise.
     command.subcommands.length === 0 ? new Set() : command.subcommands.map(commandInfo),
   ];
 }
@@ -142,7 +143,7 @@ function subcommandDocs(subcommands: readonly Command[], doc: CommandDoc | undef
   return toTree(subcommands.map((sub) => [sub.name, commandDocs(sub, docOfSubcommand(sub, doc))]));
 }
 
-/** Looks up a subcommand's documentation within that of its container. */
+/** Looks up a subcommand's documentation in `doc`, the documentation of its parent command. */
 export function docOfSubcommand(
   subcommand: Command,
   doc: CommandDoc | undefined,

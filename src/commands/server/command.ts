@@ -1,8 +1,8 @@
 /**
  * COMMAND: introspection of the command registry.
  *
- * Lists are in registry order. Commands are reported under their original names even if they were
- * renamed. However, a client that asks about a command must use the name by which it would call it.
+ * Commands are listed in the order of the registry. A renamed command is reported under its
+ * original name, but a client that asks about it must use the new name.
  */
 
 import { asciiLower } from '../../base/ascii.ts';
@@ -33,8 +33,9 @@ import { commandDocs, commandInfo, docOfSubcommand, flagSet, writeTree } from '.
 import { commandRows } from './rows.ts';
 
 /**
- * `loadDocs` is called by the first COMMAND DOCS, and returns the docs by command name. A command
- * without an entry has no summary or arguments.
+ * Defines COMMAND and its subcommands. `loadDocs` is called by the first COMMAND DOCS, and returns
+ * the docs by command name. A command that is missing from those docs is reported without a summary
+ * or arguments.
  */
 export function commandFamily(
   loadDocs: () => Readonly<Record<string, CommandDoc>>,
@@ -156,7 +157,10 @@ function matching(args: Args): ListFilter {
   return ({ name }) => globMatch(bytes, start, end, latin1Bytes(name), 0, name.length, true);
 }
 
-/** COMMAND GETKEYS and GETKEYSANDFLAGS. A complete request follows the subcommand. */
+/**
+ * COMMAND GETKEYS and GETKEYSANDFLAGS. The arguments after the subcommand name are a complete
+ * command, whose keys are returned.
+ */
 function replyKeys({ engine: { registry }, args, reply }: Context, withFlags: boolean): void {
   const request = {
     bytes: args.bytes,
@@ -183,7 +187,10 @@ function replyKeys({ engine: { registry }, args, reply }: Context, withFlags: bo
   }
 }
 
-/** Looks up a request's command as execution would, resolving the subcommand of a container. */
+/**
+ * Looks up the command that would run for this request. If that command has subcommands and the
+ * request has more than the command name, the subcommand is looked up instead.
+ */
 function commandOf(
   registry: Registry,
   { bytes, bounds, count: argumentCount }: Request,

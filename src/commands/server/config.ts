@@ -11,7 +11,9 @@ import { replyHelp } from '../help.ts';
 import { configRows } from './rows.ts';
 
 export interface ConfigMachine {
-  /** Returns true if the directives affect listening addresses, which change asynchronously. */
+  /**
+   * Returns true if the directives affect listening addresses, which are changed asynchronously.
+   */
   listensBy(pairs: Pairs): boolean;
   /**
    * Runs CONFIG SET for directives that affect listening addresses. If validation fails, it returns
@@ -87,7 +89,10 @@ function set(ctx: Context, machine: ConfigMachine): void {
   reply.ok();
 }
 
-/** Holds the session until the server is listening, so that its next request sees the change. */
+/**
+ * Suspends the client's requests until the server is listening on the new addresses, so that the
+ * client's next request sees the change.
+ */
 function setListening(ctx: Context, pairs: Pairs, caller: Caller, machine: ConfigMachine): void {
   const { engine, session } = ctx;
   if (session.deniesBlocking) {

@@ -42,7 +42,7 @@ const samples: Readonly<Record<string, Sample>> = {
     reply.push(2);
     reply.bulkText('server-cpu-usage');
     reply.integer(42);
-    // A push is not a reply, and the client is still waiting for one.
+    // A push message does not count as the command's reply, so a regular reply must follow.
     reply.bulkText('Some real reply following the push reply');
   },
   verbatim: (reply) => reply.verbatim('txt', 'This is a verbatim\nstring'),

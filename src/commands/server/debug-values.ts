@@ -1,6 +1,7 @@
 /**
- * DEBUG subcommands that inspect keys and hash tables. Expired keys are shown like any other,
- * except in the subcommands for which Redis does a normal lookup.
+ * DEBUG subcommands that inspect keys and hash tables. They show an expired key like any other key,
+ * except for DEBUG LISTPACK and HTSTATS-KEY. Those two treat it as missing, because Redis does a
+ * normal key lookup for them.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';
@@ -26,7 +27,7 @@ import { accessClock, encodingOf, encodings, rootOf, typeOf, types } from '../..
 /** The minimum size of a Redis hash table. */
 const placesMin = 4;
 
-/** Returns the record of the key at argument 2, even if it has expired. */
+/** Returns the record (keyspace entry) of the key at argument 2, even if the key has expired. */
 function found({ args, db }: Context): number {
   const ref = db.find(args.bytes, args.start(2), args.end(2));
   return ref === 0 ? fail(replyErrors.noSuchKey) : ref;
@@ -38,7 +39,10 @@ function lookedUp({ args, db, keyspace }: Context): number {
   return ref === 0 ? fail(replyErrors.noSuchKey) : ref;
 }
 
-/** DEBUG OBJECT key. It shows the record's address and size in the arena. */
+/**
+ * DEBUG OBJECT key. The address and size in the reply are those of the key's record in the arena,
+ * the memory that holds the data set.
+ */
 export function object(ctx: Context): void {
   const { keyspace, reply } = ctx;
   const { arena, records } = keyspace;
@@ -132,9 +136,9 @@ export function htstatsKey(ctx: Context): void {
 }
 
 /**
- * Formats table statistics as Redis does. Redis uses chained tables with a power-of-two size, and
- * Starling does not. The reply therefore shows the size that Redis's table would have, and probe
- * distances instead of chain lengths.
+ * Formats hash table statistics as Redis does. Redis's tables use chaining and have a power-of-two
+ * size, whereas Starling's use open addressing. The reply therefore shows the size that Redis's
+ * table would have, and probe distances instead of chain lengths.
  */
 function tableStats({ args }: Context, { longest, records, slots }: TableStatistics): string {
   const head = 'Hash table 0 stats (main hash table):\n';

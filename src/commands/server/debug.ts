@@ -1,6 +1,7 @@
 /**
- * DEBUG: testing and introspection. Operations on the server itself come through `DebugMachine`.
- * Subcommands of higher layers, such as RELOAD and REPLICATE, are passed in at registration.
+ * DEBUG: testing and introspection. Subcommands that act on the server itself do so through the
+ * `DebugMachine` interface. Subcommands that higher layers implement, such as RELOAD and REPLICATE,
+ * are passed to `debugFamily`.
  */
 import { globMatch } from '../../base/glob.ts';
 import { parseDoubleLoosely, parseMemory } from '../../base/number.ts';
@@ -19,7 +20,7 @@ import { debugRows } from './rows.ts';
 
 export type Crash = 'assert' | 'oom' | 'panic' | 'segfault';
 
-/** What DEBUG needs from the server. */
+/** The server operations that DEBUG needs. */
 export interface DebugMachine {
   /** Blocks the server for `us` microseconds. */
   stall(us: number): void;
@@ -43,7 +44,10 @@ const keyTextMax = 127;
 const matchesTried = 100_000;
 const matchedBytesMax = 16;
 
-/** `extra` has the subcommands of higher layers, by name. They check their own arity. */
+/**
+ * Defines the DEBUG command. `extra` holds the handlers of the subcommands that higher layers
+ * implement, by subcommand name. These handlers check their own arity.
+ */
 export function debugFamily(
   machine: DebugMachine,
   extra: Readonly<Record<string, Handler>>,
@@ -191,7 +195,7 @@ class TextBytes {
   readonly #key = new Uint8Array(keyTextMax);
   readonly #value: Uint8Array;
 
-  /** `size` is the value length, or 0 for the natural length of the text. */
+  /** `size` is the length of every value. If it is 0, each value is as long as its text. */
   constructor(size: number) {
     this.#size = size;
     this.#value = new Uint8Array(Math.max(size, keyTextMax));
@@ -203,7 +207,7 @@ class TextBytes {
     return this.#key;
   }
 
-  /** Returns the value, truncated or padded with zeros. */
+  /** Returns a buffer with `text`, truncated or padded with zero bytes to the value length. */
   value(text: string): Uint8Array {
     this.valueLength = this.#size === 0 ? text.length : this.#size;
     const length = Math.min(text.length, this.valueLength);
@@ -230,7 +234,7 @@ function stringmatch({ keyspace, reply }: Context): void {
   reply.simple('Apparently Redis did not crash: test passed');
 }
 
-/** DEBUG STRUCTSIZE: the sizes of the arena's structures, in bytes. */
+/** DEBUG STRUCTSIZE: the sizes in bytes of the structures that store keys and hash tables. */
 function structsize({ reply }: Context): void {
   reply.bulkText('bits:32 record:12 expiry:8 tableroot:16 tablesegment:16 tableslot:8 ');
 }
@@ -243,7 +247,7 @@ function packedThreshold({ args, keyspace, reply }: Context): void {
   reply.ok();
 }
 
-/** DEBUG REPLYBUFFER PEAK-RESET-TIME never | reset | ms, REPLYBUFFER RESIZING 0 | 1 */
+/** DEBUG REPLYBUFFER PEAK-RESET-TIME <NEVER | RESET | ms> and DEBUG REPLYBUFFER RESIZING <0 | 1> */
 function replyBuffer(ctx: Context): void {
   const { args, reply } = ctx;
   const { switches } = ctx.engine;
@@ -259,7 +263,7 @@ function replyBuffer(ctx: Context): void {
   reply.ok();
 }
 
-/** Parses the argument's leading integer like `atoi`, or returns 0. */
+/** Parses the argument's leading integer like `atoi`. Returns 0 if there is no such integer. */
 function leadingInteger(args: Args, index: number): number {
   const value = Number.parseInt(args.text(index), 10);
   return Number.isNaN(value) ? 0 : value | 0;

@@ -48,7 +48,10 @@ export interface CpuSeconds {
 
 export interface HotKeysHost {
   cpu(): CpuSeconds;
-  /** Returns a test for whether this node owns a slot, or undefined outside a cluster. */
+  /**
+   * Returns a function that tests whether this node owns a slot. Returns undefined if cluster mode
+   * is disabled.
+   */
   ownsSlots(): ((slot: number) => boolean) | undefined;
 }
 
@@ -133,7 +136,7 @@ function readOptions(ctx: Context, host: HotKeysHost): HotKeysOptions {
   return { tracksTime, tracksBytes, count, durationMs, ratio, slots, startMs: nowMs };
 }
 
-/** Unknown metric names are ignored, provided that at least one is valid. */
+/** Parses the METRICS clause. Unknown names are ignored if at least one metric name is valid. */
 function readMetrics({ args }: Context): {
   readonly tracksTime: boolean;
   readonly tracksBytes: boolean;
@@ -215,7 +218,10 @@ function replyCollection(ctx: Context, { cpu, keys }: Collection, host: HotKeysH
   if (tracksBytes) replyTop(reply, 'by-net-bytes', keys.byBytes, { count, ratio });
 }
 
-/** Replies with slot ranges, each an array of one slot or of the first and last slot. */
+/**
+ * Replies with the ranges of slots for which `has` is true. Each range is an array: [first, last],
+ * or [slot] for a single slot.
+ */
 function replyRanges(reply: ReplyWriter, has: (slot: number) => boolean): void {
   const mark = reply.deferArray();
   let ranges = 0;
@@ -232,7 +238,10 @@ function replyRanges(reply: ReplyWriter, has: (slot: number) => boolean): void {
   reply.closeArray(mark, ranges);
 }
 
-/** Sampled costs are scaled up by `ratio`. */
+/**
+ * Replies with the `count` most expensive keys. Only one in `ratio` commands is sampled, so each
+ * key's measured cost is multiplied by `ratio`.
+ */
 function replyTop(
   reply: ReplyWriter,
   title: string,

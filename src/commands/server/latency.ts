@@ -96,7 +96,7 @@ function graphOf(event: string, { maxMs, samples }: LatencySeries, nowSeconds: n
   );
 }
 
-/** Seconds, minutes, hours or days. */
+/** Formats an age in seconds, minutes, hours or days, such as `5m`. */
 function ageText(seconds: number): string {
   if (seconds < 60) return `${seconds}s`;
   if (seconds < 3600) return `${Math.floor(seconds / 60)}m`;
@@ -128,7 +128,10 @@ function histogram(ctx: Context): void {
   }
 }
 
-/** Returns the named commands with their subcommands, or all. Unknown names are ignored. */
+/**
+ * Returns the commands that the request names, with their subcommands. Unknown names are ignored.
+ * If the request names no command, all commands are returned.
+ */
 function commandsAsked({ args, engine }: Context): Command[] {
   const { registry } = engine;
   const asked: Command[] = [];

@@ -1,10 +1,11 @@
 /**
- * LOLWUT draws a random murmuration of starlings. Each bird is placed around one of a few centres,
- * so the flock has dense and sparse areas.
+ * LOLWUT draws a random murmuration (a flock of starlings). Each bird is placed near one of a few
+ * centres, so the flock has dense and sparse areas.
  *
  *   LOLWUT [VERSION n] [columns] [rows] [birds]
  *
- * Redis validates the numbers only for versions 5 and 6; other versions accept any arguments.
+ * As in Redis, the numbers are validated only for versions 5 and 6. Other versions accept any
+ * arguments.
  */
 import { parseSafeInteger } from '../../base/number.ts';
 import type { Prng } from '../../base/prng.ts';
@@ -12,7 +13,7 @@ import type { Args } from '../../engine/args.ts';
 import type { Context } from '../../engine/context.ts';
 import { redisVersion, starlingVersion } from '../../engine/version.ts';
 
-/** Columns, rows and birds. */
+/** The default and maximum values of the arguments `columns`, `rows` and `birds`, in that order. */
 const sizes = [
   { standard: 66, max: 200 },
   { standard: 16, max: 100 },
@@ -36,7 +37,7 @@ export function lolwut({ args, keyspace, reply }: Context): void {
   reply.verbatim('txt', `${sky}\n${name}\n`);
 }
 
-/** Parses a size. Unless `isStrict`, an invalid size gives NaN instead of an error. */
+/** Parses a size. An invalid size is an error if `isStrict` is set, and gives NaN otherwise. */
 function sizeAt(args: Args, index: number, isStrict: boolean): number {
   if (isStrict) return args.integer(index);
   return parseSafeInteger(args.bytes, args.start(index), args.end(index));

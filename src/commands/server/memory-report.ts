@@ -3,7 +3,7 @@ import { humanBytes } from '../../engine/info/info.ts';
 import type { MemoryMetrics } from '../../engine/stats/memory-stats.ts';
 
 const mebibyte = 1024 * 1024;
-/** Below this usage, ratios are not meaningful. */
+/** With less memory in use than this, the ratios that the report checks are not meaningful. */
 const usedMin = 5 * mebibyte;
 const peakShareMax = 1.5;
 const fragmentationMax = 1.1;

@@ -1,6 +1,7 @@
 /**
- * MEMORY: memory usage reports. A key's size is that of its arena blocks plus its slot in the key
- * table.
+ * MEMORY: memory usage reports. The data set is stored in the arena, an allocator outside the
+ * JavaScript heap. A key's size is the size of its blocks in the arena plus its slot in the
+ * database's hash table.
  */
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
@@ -14,7 +15,7 @@ import { memoryReport } from './memory-report.ts';
 import { memoryRows } from './rows.ts';
 
 const samplesDefault = 5;
-/** The size of a hash table slot, which holds a key's hash and a reference to its record. */
+/** The size of a hash table slot, which holds a key's hash and a reference to the key's data. */
 const slotBytes = 8;
 
 const helpLines = [
@@ -31,7 +32,7 @@ const helpLines = [
   '    sampled up to <count> times (default: 5, 0 means sample all).',
 ];
 
-/** `purge` returns unused memory to the operating system. */
+/** Defines the MEMORY command. `purge` releases unused memory to the operating system. */
 export function memoryFamily(figures: () => MemoryMetrics, purge: () => void): CommandDefinition[] {
   return family(memoryRows, {
     memory: {

@@ -8,13 +8,16 @@ import { lolwut } from './lolwut.ts';
 import { serverRows } from './rows.ts';
 import { type ShutdownMachine, shutdownFamily } from './shutdown.ts';
 
-/** What these commands need from the server. */
+/** The server operations that these commands need. */
 export interface ServerMachine {
-  /** Unix seconds of the last save, or of start-up. */
+  /** Returns the Unix time in seconds of the last save, or of start-up if there has been none. */
   lastSaveSeconds(): number;
   /** Saves synchronously. Returns `busy` if a background save is in progress. */
   save(): 'saved' | 'busy' | { readonly failure: string };
-  /** Starts a background save. With `mayWait`, schedules it if another job is running. */
+  /**
+   * Starts a background save. If another background job, such as an AOF rewrite, is running and
+   * `mayWait` is set, the save is scheduled for later instead.
+   */
   saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed';
   /** Schedules a background save to start after this command. */
   saveSoon(): 'scheduled' | 'saving';
@@ -73,7 +76,7 @@ export function serverFamily(machine: ServerMachine & ShutdownMachine): CommandD
   return [...commands, ...shutdownFamily(machine)];
 }
 
-/** MODULE LOAD and LOADEX exist so that ACL rules that name them remain valid. */
+/** MODULE LOAD and LOADEX always fail. They exist so that ACL rules naming them remain valid. */
 function refuseModule(): never {
   fail('ERR Error loading the extension: native modules are not supported');
 }

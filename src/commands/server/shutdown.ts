@@ -11,17 +11,17 @@ export interface ShutdownOptions {
   readonly now: boolean;
   /** Log errors and exit anyway. */
   readonly force: boolean;
-  /** A cluster primary that still has slots refuses to exit. */
+  /** Refuse to exit if this node is a cluster primary that still has slots. */
   readonly safe?: boolean;
-  /** A cluster primary first hands its slots over to a replica. */
+  /** If this node is a cluster primary, hand its slots over to a replica before exiting. */
   readonly failover?: boolean;
 }
 
-/** What SHUTDOWN needs from the server. */
+/** The server operations that SHUTDOWN needs. */
 export interface ShutdownMachine {
   /** Exits the process. If the shutdown fails, `failed` is called, during this call or later. */
   shutDown(options: ShutdownOptions, failed: (error: string) => void): void;
-  /** False when there is no shutdown to abort. */
+  /** Aborts the shutdown in progress. Returns false if no shutdown is in progress. */
   abortShutdown(): boolean;
 }
 
@@ -62,7 +62,7 @@ function shutDown(ctx: Context, machine: ShutdownMachine): void {
   end(ctx, options, machine);
 }
 
-/** Blocks the session until the server exits or the shutdown fails. */
+/** Starts the shutdown, and blocks the client until the server exits or the shutdown fails. */
 function end(
   { engine, session }: Context,
   options: ShutdownOptions,

@@ -1,4 +1,4 @@
-/** SLOWLOG and COMMANDLOG: recent commands that were slow, large or had a large reply. */
+/** SLOWLOG and COMMANDLOG: recent commands that were slow or had a large request or reply. */
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';

@@ -7,7 +7,7 @@
  *   _#||||        the labels follow after an empty line
  */
 
-/** The three heights that one row can show, from lowest to highest. */
+/** The characters for the three bar heights that one line of text can show, lowest first. */
 const heights = ['_', 'o', '#'];
 const filled = '|';
 
@@ -16,7 +16,10 @@ export interface Point {
   readonly label: string;
 }
 
-/** Draws a chart `rows` high, wrapped at `columns` points. Every line ends with a line feed. */
+/**
+ * Draws a chart whose bars are up to `rows` lines high. After every `columns` points, the chart
+ * wraps and continues below. Every line ends with a line feed.
+ */
 export function sparkline(points: readonly Point[], columns: number, rows: number): string {
   const values = points.map(({ value }) => value);
   const low = Math.min(...values);

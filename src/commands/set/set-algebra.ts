@@ -1,7 +1,7 @@
 /**
- * Set unions and differences, returned or stored. A stored result is built in a temporary set
- * first, because the destination may be one of the sources. It starts as an intset and is converted
- * like any other set.
+ * SUNION, SDIFF and their STORE variants. A result that will be stored is built in a temporary set
+ * first, because the destination may be one of the sources. The temporary set starts as an intset
+ * and changes its encoding as it grows, like any other set.
  */
 import type { Context } from '../../engine/context.ts';
 import { eventClasses } from '../../keyspace/events.ts';
@@ -9,7 +9,10 @@ import { encodingOf, encodings, types } from '../../values/value.ts';
 import { replyElement } from '../reply-element.ts';
 import { temporarySet } from './temporary-set.ts';
 
-/** Returns the records of the sets at arguments [from, to), with 0 for missing keys. */
+/**
+ * Returns the records (keyspace entries) of the sets at arguments [from, to), with 0 for each
+ * missing key.
+ */
 export function setsAt(ctx: Context, from: number, to: number): number[] {
   const refs: number[] = [];
   for (let i = from; i < to; i++) refs.push(ctx.readType(i, types.set));
@@ -55,8 +58,9 @@ export function sdiffstore(ctx: Context): void {
 }
 
 /**
- * Returns true if the set may contain duplicates. A listpack loaded by RESTORE may contain them,
- * unless `sanitize-dump-payload` checked it. Results must still contain each member only once.
+ * Returns true if the set might contain duplicate members. A listpack loaded by RESTORE can contain
+ * duplicates, unless `sanitize-dump-payload` made RESTORE check it. Results must still contain each
+ * member only once.
  */
 function mayRepeat({ keyspace }: Context, ref: number): boolean {
   return encodingOf(keyspace.arena, ref) === encodings.listpack;
@@ -72,8 +76,8 @@ function replySet({ keyspace, reply }: Context, ref: number): void {
 }
 
 /**
- * Stores a temporary set under the key at argument 1 and replies with its size. An empty set
- * deletes the key.
+ * Stores a temporary set under the key at argument 1 and replies with the set's size. If the set is
+ * empty, the key is deleted instead.
  */
 export function storeSet(ctx: Context, result: number, event: string): void {
   const { args, db, keyspace, reply } = ctx;
@@ -155,7 +159,10 @@ function replyDifference(ctx: Context, first: number, others: readonly number[])
   reply.closeSet(mark, replied);
 }
 
-/** Returns the sets that exist, largest first, because a larger set more likely has a member. */
+/**
+ * Returns the sets that exist, sorted largest first, because a larger set is more likely to contain
+ * a given member.
+ */
 function bySize({ keyspace }: Context, refs: readonly number[]): number[] {
   const { sets } = keyspace.values;
   return refs.filter((ref) => ref !== 0).sort((a, b) => sets.count(b) - sets.count(a));

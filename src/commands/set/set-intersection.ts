@@ -1,6 +1,6 @@
 /**
- * Set intersections, returned, counted or stored. Each member of the smallest set is looked up in
- * all the others.
+ * SINTER, SINTERCARD and SINTERSTORE. Each member of the smallest set is looked up in all the other
+ * sets.
  */
 import { isInt64 } from '../../base/number.ts';
 import type { Context } from '../../engine/context.ts';
@@ -73,7 +73,10 @@ function resultEncoding(smallest: Encoding): Encoding {
   return smallest === encodings.intset ? encodings.intset : encodings.listpack;
 }
 
-/** Returns the sets at arguments [from, to), smallest first, or none if any is missing. */
+/**
+ * Returns the sets at arguments [from, to), smallest first. Returns an empty array if any of the
+ * keys is missing.
+ */
 function sourcesAt(ctx: Context, from: number, to: number): number[] {
   const { sets } = ctx.keyspace.values;
   const refs = setsAt(ctx, from, to);
@@ -81,7 +84,10 @@ function sourcesAt(ctx: Context, from: number, to: number): number[] {
   return refs.length === 1 ? refs : refs.sort((a, b) => sets.count(a) - sets.count(b));
 }
 
-/** Advances the cursor over the first set to the next member that all sets contain. */
+/**
+ * Advances the cursor, which iterates over the first set, to the next member that all sets contain.
+ * Returns false if there is no such member.
+ */
 function nextCommon({ keyspace }: Context, refs: readonly number[]): boolean {
   const { sets } = keyspace.values;
   const { cursor } = sets;

@@ -10,7 +10,7 @@ import { temporarySet } from './temporary-set.ts';
 
 /**
  * SPOP removes members one by one if the number that will remain exceeds `count` / 5. Otherwise it
- * moves the remaining members to a new set (SPOP_MOVE_STRATEGY_MUL).
+ * moves the remaining members to a new set. The 5 is Redis's SPOP_MOVE_STRATEGY_MUL.
  */
 const stayShare = 5;
 
@@ -67,7 +67,7 @@ function popAll(ctx: Context, ref: number, size: number): void {
   const { args, db, keyspace, reply } = ctx;
   const { cursor } = keyspace.values.sets;
   const { lazyServerDel } = keyspace.settings;
-  // Redis implements this case with SUNION, which counts a keyspace hit.
+  // Redis pops a whole set by running SUNION, which counts a keyspace hit, so we count one too.
   keyspace.hits++;
   reply.set(size);
   cursor.begin(ref);
@@ -91,7 +91,10 @@ function popEach(ctx: Context, ref: number, count: number, feed: SremFeed): void
   }
 }
 
-/** Pops all but `staying` members. These move to a new set, whose encoding may differ. */
+/**
+ * Pops all but `staying` members. The members that stay are moved to a new set, whose encoding may
+ * differ from that of the original set.
+ */
 function popAllBut(ctx: Context, ref: number, staying: number, feed: SremFeed): void {
   const { arena, random, records, values } = ctx.keyspace;
   const { sets } = values;

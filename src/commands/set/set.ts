@@ -1,7 +1,7 @@
 /**
- * Set commands. A missing key is treated as an empty set; a set is created with its first member
- * and deleted with its last. Operations on several sets are in set-algebra.ts and
- * set-intersection.ts.
+ * Set commands. A missing key is treated as an empty set. The key is created when its first member
+ * is added, and deleted when its last member is removed. Operations on several sets are in
+ * set-algebra.ts and set-intersection.ts.
  */
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
@@ -39,8 +39,8 @@ function sadd(ctx: Context): void {
 }
 
 /**
- * Creates a set for the key at argument `index` and returns its record. The set is sized for
- * `expected` members, starting at argument `first`.
+ * Creates an empty set for the key at argument `index` and returns its record (keyspace entry). The
+ * set is sized for the `expected` members that the request lists from argument `first` onward.
  */
 function newSet(ctx: Context, index: number, first: number, expected: number): number {
   const { args, db, keyspace } = ctx;
@@ -97,7 +97,10 @@ function smove(ctx: Context): void {
   reply.integer(1);
 }
 
-/** Completes SMOVE after the member has left the source. `to` is 0 if the target is missing. */
+/**
+ * Completes SMOVE after the member has been removed from the source set. `to` is 0 if the
+ * destination key does not exist.
+ */
 function moved(ctx: Context, from: number, to: number): void {
   const { args, db, keyspace } = ctx;
   const { sets } = keyspace.values;
@@ -126,7 +129,7 @@ function smismember(ctx: Context): void {
   for (let i = 2; i < args.count; i++) reply.integer(isMember(ctx, ref, i) ? 1 : 0);
 }
 
-/** Returns true if the argument is a member. `ref` may be 0. */
+/** Returns true if argument `index` is a member of the set. `ref` is 0 for a missing key. */
 function isMember({ args, keyspace }: Context, ref: number, index: number): boolean {
   if (ref === 0) return false;
   return keyspace.values.sets.has(ref, args.bytes, args.start(index), args.end(index));
@@ -198,7 +201,7 @@ function scanStep(ctx: Context, ref: number, from: number): void {
   reply.closeArray(mark, replied);
 }
 
-/** Writes the member at the cursor if it matches. Returns true if it was written. */
+/** Writes the member at the set cursor and returns true, unless MATCH filters it out. */
 function scanned({ keyspace, reply }: Context): boolean {
   const { member } = keyspace.values.sets.cursor;
   if (!scanOptions.matches(member.bytes, member.start, member.end)) return false;

@@ -1,4 +1,7 @@
-/** Propagates the members that SPOP chose at random as SREM commands of bounded length. */
+/**
+ * Propagates SPOP as SREM commands that name the randomly chosen members. Each SREM has at most
+ * `membersMax` members.
+ */
 import type { Context } from '../../engine/context.ts';
 import type { Element } from '../../structures/element.ts';
 

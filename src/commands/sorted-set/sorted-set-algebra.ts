@@ -2,11 +2,12 @@
  * ZUNION, ZINTER, ZDIFF, their STORE variants and ZINTERCARD. A plain set is treated as a sorted
  * set whose scores are all 1.
  *
- * (1) Except in ZDIFF, inputs are processed from smallest to largest. This fixes the order in which
- *     scores are added, and therefore the rounding.
+ * (1) Except in ZDIFF, inputs are processed from smallest to largest. This determines the order in
+ *     which scores are added, and therefore the rounding.
  * (2) A product or sum that is NaN counts as 0.
- * (3) The aggregate is SUM, MIN, MAX or COUNT, which sums only the weights. A result stored with
- *     COUNT is propagated as ZADD, because only Redis 8.8 supports COUNT.
+ * (3) The AGGREGATE option is SUM, MIN, MAX or COUNT. COUNT ignores the scores and sums the
+ *     weights. A result stored with COUNT is propagated as ZADD, because only Redis 8.8 supports
+ *     COUNT.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -194,7 +195,7 @@ function sum(a: number, b: number): number {
   return Number.isNaN(both) ? 0 : both;
 }
 
-// Unlike Math.min and Math.max, these ignore a NaN in `b`.
+// Unlike Math.min and Math.max, `min` and `max` return `a` if `b` is NaN.
 
 function min(a: number, b: number): number {
   if (b < a) return b;
@@ -270,7 +271,7 @@ function weighted(score: number, weight: number): number {
 
 // Operations.
 
-/** Leaves the result in the builder. */
+/** Computes the result of the operation and leaves it in `values.zsetBuilder`. */
 function build(values: Values, operation: Operation, request: Request): void {
   values.zsetBuilder.begin();
   if (operation === 'union') unite(values, request);
@@ -313,15 +314,15 @@ function intersect(values: Values, { aggregate, counts, sources }: Request): voi
   }
 }
 
-/** Adds a member that is not in the builder. */
+/** Adds a member to the result. The member must not be in `zsetBuilder` yet. */
 function gather({ zsetBuilder }: Values, score: number, { bytes, end, start }: Element): void {
   zsetBuilder.find(bytes, start, end);
   zsetBuilder.add(score, bytes, start, end);
 }
 
 /**
- * Subtracts the other sources from the first with the cheaper of two algorithms
- * (zsetChooseDiffAlgorithm).
+ * Finds the members of the first source that are in none of the other sources. Like Redis's
+ * zsetChooseDiffAlgorithm, it chooses the cheaper of two algorithms, `askOthers` and `takeOut`.
  */
 function subtract(values: Values, sources: Source[]): void {
   const [first, ...others] = sources;

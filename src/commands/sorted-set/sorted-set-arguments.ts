@@ -1,6 +1,6 @@
 /**
- * Parses the score and lexicographic ranges of sorted set commands into two shared objects. A range
- * is valid until the handler returns.
+ * Parses the score ranges and lexicographic ranges of sorted set commands into two shared objects,
+ * `scoreRange` and `lexRange`. A parsed range is valid until the command handler returns.
  */
 import { parseDoubleLoosely } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
@@ -49,7 +49,8 @@ function readLexBound(args: Args, index: number, bound: LexBound): void {
     bound.set(bytes, start + 1, end, sign === openBracket);
     return;
   }
-  // Redis checks only two bytes, so it accepts `+` or `-` followed by a NUL and anything else.
+  // Redis checks only the first two bytes. It therefore accepts a `+` or `-` that is followed by a
+  // NUL, whatever comes after the NUL.
   const isAlone = end - start === 1 || bytes[start + 1] === 0;
   if ((sign !== plus && sign !== minus) || !isAlone) fail(replyErrors.notLexRange);
   bound.setInfinite(sign === plus ? 1 : -1);

@@ -6,7 +6,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { keyAt, keyLength } from '../../structures/record.ts';
 import type { ZsetCursor } from '../../values/zset/zset-cursor.ts';
 
-/** Returns true if each member-score pair is a nested array, as in RESP3. */
+/** Returns true if each member-score pair is sent as a nested array, which is the case in RESP3. */
 export function nestsPairs(reply: ReplyWriter): boolean {
   return reply.resp === 3;
 }
@@ -24,7 +24,10 @@ export function replyMember(reply: ReplyWriter, cursor: ZsetCursor, withScore: b
   if (withScore) reply.double(cursor.score());
 }
 
-/** Writes the first `count` member records with their scores. */
+/**
+ * Writes the first `count` members in `records`, each with its score from `scores`. A record is the
+ * block of memory that holds a member's name.
+ */
 export function replyScored(
   reply: ReplyWriter,
   arena: Arena,
@@ -50,8 +53,8 @@ export function deleteIfEmpty(ctx: Context, index: number, ref: number): void {
 }
 
 /**
- * Stores a detached sorted set record under the key at argument `index`, or deletes the key if the
- * set is empty. Replies with the number of members.
+ * Stores the sorted set `ref`, which is not in any database yet, under the key at argument `index`.
+ * If the set is empty, the key is deleted instead. Replies with the number of members.
  */
 export function store(ctx: Context, index: number, ref: number, event: string): void {
   const { args, db, keyspace, reply } = ctx;
