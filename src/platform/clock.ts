@@ -1,13 +1,14 @@
 /**
- * The interface for time and timers.
+ * The interface for time and timers. An event is one call from the platform into the server, for
+ * example when bytes arrive or a timer fires.
  *
- * (1) `nowMs` is the wall clock and may jump; `monotonicUs` never goes back. Neither advances
- *     during a simulated event.
+ * (1) `nowMs` is the wall clock and can jump; `monotonicUs` never goes back. In the simulator,
+ *     neither advances during an event.
  * (2) Timers run in the order of their due times. Timers with the same due time run in the order in
  *     which they were started.
  * (3) Callbacks passed to `soon` run once, in order, after the current event and before the
- *     platform waits for the next one. If one of them calls `soon`, the new callback runs in the
- *     next such round.
+ *     platform waits for the next event. If such a callback calls `soon`, the new callback runs in
+ *     the next round of `soon` callbacks.
  * (4) A callback never runs synchronously inside the call that scheduled it.
  */
 export interface Clock {
@@ -20,7 +21,7 @@ export interface Clock {
   /** Returns the offset of local time from UTC at the given time. */
   utcOffsetMs(atMs: number): number;
 
-  /** Runs once, not before `delayMs` have passed; 0 <= delayMs <= `delayMsMax`. */
+  /** Calls `run` once, after at least `delayMs`. Requires 0 <= delayMs <= `delayMsMax`. */
   after(delayMs: number, run: () => void): Timer;
 
   soon(run: () => void): void;

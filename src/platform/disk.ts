@@ -1,22 +1,23 @@
 /**
- * The file system interface. Paths are byte strings (`base/byte-text.ts`). A relative path starts
- * at the host's current directory.
+ * The file system interface. Paths are byte strings, which have one character per byte
+ * (`base/byte-text.ts`). A relative path starts at the host's current directory.
  *
  * (1) Data survives a process crash as soon as it is written. It survives a machine crash only
  *     after `sync` or `datasync` of the file. The creation, renaming or removal of a file survives
  *     a machine crash only after `syncDirectory` of its directory. That call does nothing on
  *     systems that cannot sync directories.
- * (2) Calls on one file are executed in order. A call is complete when its `done` runs, which is
- *     never before the call has returned.
+ * (2) Calls on one file are executed in order. A call is complete when its `done` callback runs.
+ *     `done` never runs before the call has returned.
  * (3) The caller must not change bytes[start, end) until `done` runs.
- * (4) Calls that end in `Now` are synchronous and block the server. They are meant for start-up,
- *     CONFIG REWRITE, and AOF writes, which go to the page cache.
+ * (4) Methods whose names end in `Now` are synchronous and block the server. They are meant for
+ *     start-up, for CONFIG REWRITE, and for AOF writes, which only go to the page cache.
  */
 import type { Done, Failure } from './failure.ts';
 
 export interface Disk {
   /**
-   * `read` needs an existing file. `write` creates or truncates it. `append` creates or keeps it.
+   * With `read`, the file must exist. `write` and `append` create the file if it is missing.
+   * `write` truncates an existing file, and `append` keeps its content.
    */
   open(path: string, how: OpenHow, done: Done<File>): void;
   openNow(path: string, how: OpenHow): File | Failure;
@@ -88,7 +89,7 @@ export interface File {
   truncate(sizeBytes: number, done: Done<undefined>): void;
   truncateNow(sizeBytes: number): Failure | undefined;
 
-  /** Nothing may be called after it. */
+  /** Closes the file. No other method may be called afterwards. */
   close(done: Done<undefined>): void;
   closeNow(): Failure | undefined;
 }

@@ -11,7 +11,9 @@ import type { Failure } from './failure.ts';
 export const encryptedPieceBytes = 64 * 1024;
 
 export interface Encryption {
-  /** `recipients` are public keys (`age1…`). A Failure identifies an invalid one. */
+  /**
+   * `recipients` are public keys (`age1…`). If a key is invalid, returns a Failure that says why.
+   */
   encrypt(recipients: readonly string[]): Encryptor | Failure;
   /**
    * `identities` are secret keys (`AGE-SECRET-KEY-1…`). `head` is the start of the file and must
@@ -30,8 +32,8 @@ export interface Decryptor {
   /** The length of the header. */
   readonly headBytes: number;
   /**
-   * Decrypts a sequence of whole pieces, the first of which has index `number` in the file. Returns
-   * undefined if authentication fails.
+   * Decrypts a sequence of whole pieces. `number` is the index of the first of these pieces in the
+   * file. Returns undefined if authentication fails.
    */
   open(ciphertext: Uint8Array, number: number, isLast: boolean): Uint8Array | undefined;
 }

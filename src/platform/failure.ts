@@ -1,7 +1,7 @@
 /**
- * A failed platform operation. It is a value that is delivered instead of the result; the platform
- * never throws for an external error. `code` is the system's error name ('ENOENT'), for callers to
- * test. `message` is the system's description ("No such file or directory"), as Redis prints it.
+ * A failed platform operation. A Failure is delivered instead of the result; the platform never
+ * throws for an external error. `code` is the system's error name ('ENOENT'), for callers to test.
+ * `message` is the system's description ("No such file or directory"), as Redis prints it.
  */
 export class Failure {
   readonly code: string;
@@ -16,7 +16,10 @@ export class Failure {
 /** Called once, always after the call that started the work has returned. */
 export type Done<Result> = (result: Result | Failure) => void;
 
-/** The errors that both platforms can report by name, with the C library's messages. */
+/**
+ * The error codes that both the real and the simulated platform can report, with the C library's
+ * messages.
+ */
 export const failureTexts = {
   EACCES: 'Permission denied',
   EADDRINUSE: 'Address already in use',

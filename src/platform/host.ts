@@ -1,14 +1,14 @@
 /**
  * The interface to the process and its machine. Nothing here is on the hot path. Names, paths and
- * arguments are byte strings (`base/byte-text.ts`).
+ * arguments are byte strings, which have one character per byte (`base/byte-text.ts`).
  */
 import type { Failure } from './failure.ts';
 
 export interface Host {
   readonly pid: number;
-  /** Part of the names of temporary files. It is unique among running servers. */
+  /** An ID to include in the names of temporary files. It is unique among running servers. */
   readonly fileMark: string;
-  /** The executable, the script and the arguments that follow it. */
+  /** The executable, the script, and the arguments that follow the script. */
   readonly execPath: string;
   readonly scriptPath: string;
   readonly args: readonly string[];
@@ -24,16 +24,17 @@ export interface Host {
   /** The number of threads that this process can run in parallel. */
   readonly processors: number;
 
-  /** Standard output is a terminal. */
+  /** True if standard output is a terminal. */
   readonly isTerminal: boolean;
-  /** Started by `daemonize`. */
+  /** True if this process was started by `daemonize`. */
   readonly isDaemon: boolean;
 
   environment(name: string): string | undefined;
 
   /**
-   * Returns the collation of a locale (`de_DE.UTF-8`), or of the environment's locale for an empty
-   * name. The result is `bytes` for byte order, as in C, and undefined for an unknown locale.
+   * Returns the collation of a locale (`de_DE.UTF-8`). An empty name selects the environment's
+   * locale. Returns 'bytes' if the locale sorts by byte order, as the C locale does. Returns
+   * undefined if the locale is unknown.
    */
   collation(locale: string): Collation | 'bytes' | undefined;
 
@@ -44,10 +45,14 @@ export interface Host {
   /**
    * Runs the garbage collector to return unreferenced memory to the system. The runtime collects
    * automatically only when its own heap grows, and shared buffers do not count as growth. Without
-   * this call, they might never be freed. It takes a few milliseconds, or longer with a large heap.
+   * this call, shared buffers might never be freed. The call takes a few milliseconds, or longer
+   * with a large heap.
    */
   releaseMemory(): void;
-  /** Like `releaseMemory`, but within about a second, and incrementally if the runtime can. */
+  /**
+   * Like `releaseMemory`, but the collection happens within about a second, and is incremental if
+   * the runtime supports that.
+   */
   releaseMemorySoon(): void;
   cpu(): HostCpu;
 
@@ -64,12 +69,12 @@ export interface Host {
   changeDirectory(path: string): Failure | undefined;
   setUmask(mask: number): number;
 
-  /** The name that `ps` shows. */
+  /** Sets the process title that `ps` shows. */
   setTitle(title: string): void;
 
   /**
-   * Adds a handler, which runs as a separate event on every such signal. The signal's default
-   * action is disabled.
+   * Adds a handler, which runs from the event loop each time the signal arrives. The signal's
+   * default action is disabled.
    */
   onSignal(name: SignalName, run: () => void): void;
   /**
@@ -78,8 +83,8 @@ export interface Host {
    */
   readonly endsAfterHangup: boolean;
   /**
-   * Sets the handler for failed assertions and other uncaught exceptions. It receives a crash
-   * report, and the process must then exit.
+   * Sets the handler for failed assertions and other uncaught exceptions. The handler receives a
+   * crash report, and the process must then exit.
    */
   onCrash(run: (report: string) => void): void;
   /** Blocks the process for `us` microseconds, for DEBUG SLEEP. In the simulator no time passes. */
@@ -100,7 +105,7 @@ export interface Host {
   exit(code: number): void;
 }
 
-/** Compares two Unicode strings: negative, 0 or positive. */
+/** Compares two Unicode strings and returns a negative number, 0 or a positive number. */
 export type Collation = (a: string, b: string) => number;
 
 /** If `signal` is 0, the program exited normally with status `code`. */
@@ -135,7 +140,10 @@ export interface HostMemory {
   readonly heapUsedBytes: number;
   readonly heapTotalBytes: number;
   readonly heapLimitBytes: number;
-  /** Off-heap buffers referenced from the heap, excluding the arena's shared buffers. */
+  /**
+   * Off-heap buffers that are referenced from the heap. This excludes the shared buffers that hold
+   * the data set (the arena).
+   */
   readonly externalBytes: number;
 }
 
@@ -143,10 +151,10 @@ export interface HostMemory {
 export interface HostCpu {
   readonly userSeconds: number;
   readonly systemSeconds: number;
-  /** Child processes that have exited. */
+  /** CPU time of child processes that have exited. */
   readonly childrenUserSeconds: number;
   readonly childrenSystemSeconds: number;
-  /** The thread that runs commands, excluding garbage collector and worker threads. */
+  /** CPU time of the thread that runs commands, excluding garbage collector and worker threads. */
   readonly mainThreadUserSeconds: number;
   readonly mainThreadSystemSeconds: number;
 }

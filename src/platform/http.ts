@@ -1,12 +1,13 @@
 /**
- * An HTTP/1.1 server. The platform parses requests and enforces the limits; a site handles them.
+ * An HTTP/1.1 server. The platform parses requests and enforces the limits. The application
+ * supplies a site (`HttpSite`), which handles the requests.
  *
- * (1) A site sees a request once its body is complete. A body above the site's limit is refused
- *     with 413 and is never buffered.
- * (2) A connection has one request in progress. A pipelined request waits until the previous
- *     response has been sent.
- * (3) Connections are limited in number. At the limit a new one replaces the one that has been idle
- *     longest, so idle or slow clients cannot lock out a health probe.
+ * (1) The site handles a request only once its body is complete. A body above the site's size limit
+ *     is refused with 413 and is never buffered.
+ * (2) A connection has at most one request in progress. A pipelined request waits until the
+ *     previous response has been sent.
+ * (3) The number of connections is limited. At the limit, a new connection replaces the one that
+ *     has been idle longest, so idle or slow clients cannot lock out a health probe.
  */
 import type { Done } from './failure.ts';
 import type { Address, Listening } from './network.ts';
@@ -24,9 +25,9 @@ export interface HttpAddress {
 }
 
 export interface HttpSite {
-  /** The largest body that this request may have; 0 if it may have none. */
+  /** Returns the maximum body size for this request, or 0 if no body is allowed. */
   bodyBytesMax(head: HttpHead): number;
-  /** The response to a body above that limit. The default is a plain-text response. */
+  /** Returns the response to a body above `bodyBytesMax`. The default is a plain-text response. */
   bodyRefusal?(head: HttpHead): HttpResponse | undefined;
   handle(request: HttpRequest, reply: HttpReply): void;
 }
@@ -48,7 +49,7 @@ export interface HttpRequest extends HttpHead {
   readonly body: Uint8Array;
 }
 
-/** A string holds one byte per character. Bytes must not be changed once they are handed over. */
+/** A string holds one byte per character. Do not modify a Uint8Array after passing it as a body. */
 export type HttpBody = string | Uint8Array;
 
 export interface HttpResponseHead {
@@ -62,10 +63,13 @@ export interface HttpResponse extends HttpResponseHead {
   readonly body: HttpBody;
 }
 
-/** Call `send` or `stream` once, now or later. Neither has an effect if the client is gone. */
+/**
+ * Call either `send` or `stream`, exactly once. The call can be made after `handle` has returned.
+ * It has no effect if the client has disconnected.
+ */
 export interface HttpReply {
   send(response: HttpResponse): void;
-  /** Sends the head at once and the body in pieces, as server-sent events need. */
+  /** Sends the status and headers immediately and the body in pieces, as for server-sent events. */
   stream(head: HttpResponseHead): HttpStream;
   /** `listener` runs if the connection closes before the response is complete. */
   onAbort(listener: () => void): void;

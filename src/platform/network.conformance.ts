@@ -11,7 +11,7 @@ const host = '127.0.0.1';
 /** A handler that records its events. */
 class Witness implements ConnectionHandler {
   bytes: number[] = [];
-  /** If set, receives the data instead of `bytes`. */
+  /** If set, this function receives the data, and nothing is appended to `bytes`. */
   onReceived: ((bytes: Uint8Array, end: number) => void) | undefined;
   drains = 0;
   /** Ranges that `batchWrites` could not send completely. */
@@ -300,10 +300,13 @@ function writing(name: string, make: MakeTrial): void {
   );
 }
 
-/** Writes the next bytes of the pattern, and overwrites its buffers as soon as (7) allows. */
+/**
+ * Writes consecutive parts of the test pattern to a connection. It overwrites its buffers as soon
+ * as invariant (7) allows, so that the test fails if the network still reads them.
+ */
 class PatternWriter {
   readonly #side: Side;
-  /** True once a write returned false or was reported to `cut`. */
+  /** True once a write has returned false, or `cut` has reported that one was only partly sent. */
   isRefused = false;
   #position = 0;
   #taken: Uint8Array[] = [];

@@ -3,11 +3,11 @@
  *
  * (1) `received` gets bytes[0, end) of a buffer that the network owns and overwrites after the
  *     call. The handler must copy any bytes that it needs later.
- * (2) `write` sends bytes[start, end) of the caller's buffer. It returns true if all were consumed,
- *     and the caller may reuse the buffer. It returns false if some are pending; the caller must
- *     then leave the range unchanged until `drained`.
- * (3) After one or more writes returned false, `drained` is called once, when all their ranges are
- *     released. Writes are sent in order.
+ * (2) `write` sends bytes[start, end) of the caller's buffer. If it returns true, all bytes were
+ *     consumed and the caller can reuse the buffer. If it returns false, some bytes are pending,
+ *     and the caller must leave the range unchanged until `drained` is called.
+ * (3) After one or more writes have returned false, `drained` is called once, when the network no
+ *     longer needs any of their ranges. Writes are sent in order.
  * (4) `closed` is called exactly once per connection, never from within one of the connection's
  *     methods, and it is the last callback. After `closed`, `end` or `destroy`, `write` returns
  *     true and sends nothing.
@@ -15,19 +15,23 @@
  *     discards pending data. When the peer closes, `finished` and `closed` follow, so no connection
  *     stays half-open.
  * (6) An error closes the connection and is passed to `closed`. It is never thrown.
- * (7) Within `batchWrites`, a write may return true before the system call is made. Its range must
- *     stay unchanged until `batchWrites` returns. If the system then accepts only part of it, `cut`
- *     is called, with the same meaning as a false result.
+ * (7) Within `batchWrites`, a write can return true before the system call is made. The written
+ *     range must stay unchanged until `batchWrites` returns. If the system then accepts only part
+ *     of the range, the handler's `cut` is called, which means the same as if `write` had returned
+ *     false.
  * (8) TLS is transparent. `accepted` and `done` are called after the handshake. A client whose
- *     handshake fails is reported only to `refused`. TLS requires a prior call of `secure`; later
- *     calls apply to new connections.
+ *     handshake fails is reported only to `refused`. `secure` must be called before TLS is used.
+ *     Later calls of `secure` apply to new connections.
  */
 import type { Done, Failure } from './failure.ts';
 
-/** Reads below this size count as short. */
+/** A read of fewer bytes than this is a short read; see `Connection.giveShortReads`. */
 export const shortReadBytesMax = 4096;
 
-/** Receives bytes[start, end) from the connection with this token. Invariant (1) applies. */
+/**
+ * Receives a short read, bytes[start, end), from the connection that passed `token` to
+ * `giveShortReads`. Invariant (1) applies.
+ */
 export type TakeShortRead = (token: number, bytes: Uint8Array, start: number, end: number) => void;
 
 /** The ways to serve sockets, in order from the fastest to the most portable. */
@@ -45,29 +49,32 @@ export interface Network {
   /** Sets the TLS settings. If they are invalid, returns the reason and keeps the previous ones. */
   secure(settings: TlsSettings): string | undefined;
 
-  /** Runs `work`. Its writes may be sent as one batch at the end, which is cheaper; see (7). */
+  /**
+   * Runs `work`. The network can send the writes of `work` as one batch at the end, which is
+   * cheaper; see (7).
+   */
   batchWrites(work: () => void): void;
 
   /**
-   * Selects the `wanted` backend or, if it does not work here, the fastest of the slower ones that
-   * does. Call it at most once, before listening or starting threads. Absent if the platform has
-   * only one backend.
+   * Selects the `wanted` backend. If that backend does not work on this machine, falls back to the
+   * next one in `NetworkBackend` order that works. Call this method at most once, before listening
+   * or starting threads. Absent if the platform has only one backend.
    */
   useBackend?(wanted: NetworkBackend, done: () => void): void;
 
-  /** Absent means libuv. */
+  /** The backend in use. If absent, the backend is libuv. */
   readonly backend?: NetworkBackend;
 
   /**
-   * Starts I/O threads for connections accepted from now on by `forClients` listeners. Absent if
-   * the platform has no I/O threads. `ended` is called when a thread exits, which closes its
-   * connections.
+   * Starts I/O threads. They serve the connections that listeners with `forClients` accept from now
+   * on. `ended` is called when a thread exits; the exit closes that thread's connections. Absent if
+   * the platform has no I/O threads.
    */
   startThreads?(count: number, ended: (why: Failure) => void, done: Done<undefined>): void;
 
   /**
-   * Like `startThreads`, but waits until the main thread has been busy for a while. `done` may
-   * never be called.
+   * Like `startThreads`, but waits until the main thread has been busy for a while. If that never
+   * happens, `done` is never called.
    */
   startThreadsWhenBusy?(count: number, ended: (why: Failure) => void, done: Done<undefined>): void;
 
@@ -181,16 +188,17 @@ export interface Connection {
   certificate?(): CertificateNames | undefined;
   /** The file descriptor, for display only, or -1 if there is none. It may change. */
   readonly descriptor: number;
-  /** The I/O thread that currently serves it. Absent or 0 means the main thread. */
+  /** The I/O thread that currently serves the connection. Absent or 0 means the main thread. */
   readonly thread?: number;
 
   /** See (2). Returns true for an empty range. */
   write(bytes: Uint8Array, start: number, end: number): boolean;
 
   /**
-   * From the second read on, passes short reads to `take` instead of the handler. `take` only
-   * buffers the data. When many sockets are read in a row, that is cheaper than accessing each
-   * connection's objects between the system calls. Absent on platforms where this gains nothing.
+   * From the second read on, passes reads of fewer than `shortReadBytesMax` bytes to `take` instead
+   * of the handler. `take` only buffers the data. When many sockets are read in succession,
+   * buffering is cheaper than accessing each connection's objects between the system calls. Absent
+   * on platforms where this gains nothing.
    */
   giveShortReads?(take: TakeShortRead, token: number): void;
 
@@ -200,7 +208,10 @@ export interface Connection {
    */
   readonly pendingBytes: number;
 
-  /** Stop and restart calls of `received`. While paused, a close by the peer may go unnoticed. */
+  /**
+   * `pause` stops the calls of `received`, and `resume` restarts them. While the connection is
+   * paused, a close by the peer might go unnoticed.
+   */
   pause(): void;
   resume(): void;
 

@@ -1,10 +1,11 @@
 /**
- * The interfaces to everything outside the server. Only `node/` (real) and `sim/` (deterministic)
- * implement them. Both must pass the conformance suites in this directory
- * (`clock.conformance.ts`...).
+ * The interfaces to everything outside the server. Only `node/` (real) and `sim/` (deterministic
+ * simulator) implement them. Both must pass the conformance suites in this directory, such as
+ * `clock.conformance.ts`.
  *
- * Every operation that may take time completes by callback, and a callback never runs inside the
- * call that started it. There are no promises, so nothing can run between a check and its use.
+ * Every operation that can take time completes by callback, and a callback never runs inside the
+ * call that started the operation. There are no promises, so no other code can run between checking
+ * a condition and acting on it.
  */
 import type { Clock } from './clock.ts';
 import type { Disk } from './disk.ts';
@@ -27,7 +28,7 @@ export interface Platform {
   readonly threads: Threads;
   readonly log: Log;
   readonly host: Host;
-  /** Optional, and used only for backups. Simulator tests supply their own. */
+  /** `web` and `encryption` are used only for backups. Simulator tests supply their own. */
   readonly web?: Web;
   readonly encryption?: Encryption;
   /** Serves `http-port`. The simulator has none: its tests call the routes directly. */

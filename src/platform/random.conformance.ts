@@ -11,7 +11,7 @@ function onRandom(make: MakeTrial, body: (random: Random) => void) {
   return on(make, async ({ platform }) => body(platform.random));
 }
 
-/** How often each of `kinds` came up in `draws` draws. */
+/** Counts how often each value from 0 to `kinds` - 1 occurs in `draws` calls of `draw`. */
 function tally(kinds: number, draws: number, draw: () => number): number[] {
   const counts = new Array<number>(kinds).fill(0);
   for (let i = 0; i < draws; i++) counts[draw()]++;

@@ -3,15 +3,16 @@
  *
  * A job is a state machine: `begin` creates it and `step` does a bounded amount of work. On the
  * real platform a worker thread calls `step` in a loop. In the simulator the same code runs between
- * events, in virtual time. A job must therefore not depend on the clock, and shares nothing except
- * its data.
+ * events, in virtual time. A job must therefore not depend on the clock. It shares nothing with its
+ * owner (the code that started it) except the data that is passed to it.
  *
  * (1) A job's messages arrive in order, all before `done`.
- * (2) `done` is called exactly once, after `run` has returned. It gets undefined if a step returned
- *     true, `ECANCELED` after `cancel`, or `EJOB` with the message if the job threw.
+ * (2) `done` is called exactly once, after `run` has returned. It gets undefined if the job
+ *     finished, that is, if `step` returned true. It gets `ECANCELED` after `cancel`, and `EJOB`
+ *     with the error message if the job threw.
  * (3) A SharedArrayBuffer in the data or in a message is shared. Everything else is copied.
  * (4) If no thread can be started, `run` returns the Failure and nothing else happens.
- * (5) A cancelled job has no further effects, not even on disk, once `done` has run.
+ * (5) Once `done` has run, a cancelled job has no further effects, not even on disk.
  */
 import type { Disk, File, OpenHow } from './disk.ts';
 import type { Done, Failure } from './failure.ts';
@@ -25,7 +26,7 @@ export interface Threads {
   ): RunningJob | Failure;
 }
 
-/** What can be copied to a thread. */
+/** The values that can be passed to or from a thread. */
 export type ThreadData =
   | undefined
   | boolean
@@ -42,14 +43,16 @@ export interface JobKind<Data extends ThreadData> {
    * `persistence/save-job`.
    */
   readonly module: string;
-  /** The name under which the module exports it. */
+  /** The name under which the module exports this object. */
   readonly name: string;
   /**
-   * True if the job's owner is processing its reports. The job then does not sleep between steps to
-   * give a busy owner more CPU time.
+   * The platform can make a job sleep between steps to give a busy server more CPU time. Set this
+   * flag if the server is busy with the job's own messages, so that the job does not sleep.
    */
   readonly isAwaited?: boolean;
-  /** Others are waiting for the job, so it runs at the same CPU priority as commands. */
+  /**
+   * True if other work is waiting for the job. The job then runs at the CPU priority of commands.
+   */
   readonly isUrgent?: boolean;
   begin(data: Data, host: JobHost): Job;
 }
@@ -96,5 +99,5 @@ export interface RunningJob {
   cancel(): void;
 }
 
-/** Units of work that a job does between two checks for messages. */
+/** The `units` argument of `Job.step`: the work that a job does between two checks for messages. */
 export const stepUnits = 256;

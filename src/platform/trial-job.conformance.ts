@@ -6,7 +6,7 @@ import { Failure } from './failure.ts';
 import type { Job, JobKind, ThreadData } from './threads.ts';
 
 export interface TrialJobData {
-  /** The first word is incremented once per unit of work. */
+  /** The job increments the first 32-bit integer of this buffer once per unit of work. */
   readonly counter: SharedArrayBuffer;
   /** The final count. By default the job never ends. */
   readonly until?: number;

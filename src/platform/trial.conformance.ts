@@ -1,6 +1,7 @@
 /**
- * The fixture that a conformance suite needs from an implementation: a fresh platform, and a way to
- * wait for a condition. The real platform waits; the simulator runs its events.
+ * A trial is the test fixture that a conformance suite needs from a platform implementation: a
+ * fresh platform, and a way to wait for a condition. The real platform waits in real time. The
+ * simulator runs its events until the condition holds.
  */
 import assert from 'node:assert/strict';
 import { type Done, Failure } from './failure.ts';
@@ -32,7 +33,10 @@ export function on(make: MakeTrial, body: (trial: Trial) => Promise<void>): () =
   };
 }
 
-/** Starts a call that completes by callback, checks that it completes later, and waits for it. */
+/**
+ * Starts an operation that completes by callback, checks that the callback does not run
+ * synchronously, and waits for the result.
+ */
 export async function outcome<Result>(
   trial: Trial,
   start: (done: Done<Result>) => void,
@@ -44,7 +48,7 @@ export async function outcome<Result>(
   return results[0];
 }
 
-/** As `outcome`, and it must not fail. */
+/** Like `outcome`, but asserts that the operation succeeds. */
 export async function success<Result>(
   trial: Trial,
   start: (done: Done<Result>) => void,

@@ -1,8 +1,9 @@
 /**
  * An HTTP client with fully buffered responses, for services such as object storage.
  *
- * (1) `done` is called once, after the call has returned. Any status counts as a response. A
- *     Failure means that there was no response, and the request may or may not have been executed.
+ * (1) `done` is called once, after `request` has returned. It gets a response regardless of the
+ *     HTTP status. A Failure means that no response arrived, so it is unknown whether the request
+ *     was executed.
  * (2) Requests are not retried, and redirects are not followed.
  */
 import type { Done } from './failure.ts';

@@ -70,8 +70,8 @@ function launch(
 }
 
 /**
- * Returns a function that connects with a client's TLS options. The server's own TLS settings are
- * not used, because they require a certificate.
+ * Returns a function that opens outgoing connections with the given TLS client options. The
+ * server's own TLS settings are not used, because they require a certificate.
  */
 function tlsConnector(options: TlsOptions): Network['connect'] {
   const inbox = new Inbox();

@@ -18,7 +18,7 @@ listen on consecutive ports. All data is discarded on exit.
   --directive   any directive of redis.conf, for all nodes
 `;
 
-/** Resolves to the exit code, or to undefined while the cluster runs. */
+/** Resolves to the exit code, or to undefined if the cluster has started and keeps running. */
 export async function main(words: readonly string[]): Promise<number | undefined> {
   if (words.some((word) => word === '--help' || word === '-h')) return printed(usage);
   if (words.includes('--version')) return printed(`starling-cluster ${starlingVersion}\n`);

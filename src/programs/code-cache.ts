@@ -2,8 +2,9 @@
  * Loads a script with the V8 code cache that was created when the package was built. This takes a
  * third of the time needed to compile the script.
  *
- * (1) A cache is valid for one source text, Node version, platform and architecture. The file names
- *     encode all of these, because V8 itself checks only the V8 version, the V8 flags and the
+ * (1) A cache is valid for one source text, Node version, platform and architecture. The cache's
+ *     file name encodes all of these; the source text is represented by the hash in the script's
+ *     name. This is necessary because V8 itself checks only the V8 version, the V8 flags and the
  *     length of the source.
  * (2) If the process has different V8 flags, V8 rejects the cache and compiles the source.
  */
@@ -26,10 +27,16 @@ export function cachePathOf(scriptPath: string): string {
   return `${scriptPath}.${version}-${platform}-${arch}.cache`;
 }
 
-/** Keeps the stub modules of `nameMap` alive: Node drops the source map of a collected module. */
+/**
+ * Keeps the stub modules of `nameMap` alive, because Node drops a module's source map when the
+ * module is garbage collected.
+ */
 const mapped = new Set<Module>();
 
-/** Node loads source maps only for modules, so this registers an empty one for the script. */
+/**
+ * Registers the script's source map. Node loads source maps only for modules, so this function
+ * compiles an empty stub module that refers to the map.
+ */
 function nameMap(scriptPath: string): void {
   const stub = new Module(scriptPath) as Module & {
     _compile?: (text: string, path: string) => void;
@@ -58,8 +65,8 @@ const tail = '\n})';
 
 /**
  * Compiles a script file. The source is ASCII except for comments, so it is read as Latin-1, which
- * needs no decoding. `head` and `tail` are added while it is still a buffer, because concatenating
- * strings would leave a second copy of several megabytes in memory.
+ * needs no decoding. `head` and `tail` are added while the source is still a buffer, because
+ * concatenating strings would leave a second copy of several megabytes in memory.
  */
 export function scriptFrom(scriptPath: string, cachedData?: Buffer): Script {
   const fd = openSync(scriptPath, 'r');

@@ -14,7 +14,7 @@ export type ProgramName = (typeof programNames)[number];
 export interface Choice {
   readonly name: ProgramName;
   readonly args: readonly string[];
-  /** The executable's name, if that selected the program. */
+  /** The executable's name. Set only if the program was selected by that name. */
   readonly calledAs?: string;
 }
 

@@ -1,11 +1,12 @@
 /**
- * The LAB command of the control port. It makes the test kit's functions available to test suites
- * in any language. It is not in any server's command table, so a production server cannot have it.
+ * The LAB command, which `starling-lab` accepts on its control port. It lets test suites in any
+ * language inject faults into the nodes and control their clock. LAB is not in any server's command
+ * table, so a production server can never run it.
  */
 import type { RunningNode, RunningServer, Side, WaitOptions } from '../api/index.ts';
 import { addressOf, type Lab, type LabNode, primariesOf } from './lab-topology.ts';
 
-/** Undefined is sent as OK. */
+/** A subcommand's result. `undefined` is sent as `+OK`. */
 export type LabReply = undefined | string | number | readonly LabReply[];
 
 interface Subcommand {
@@ -130,7 +131,10 @@ export async function runLabCommand(
   return run(lab, args);
 }
 
-/** `primary`, `replica:1`, `sentinel:0`, `node:2`, `key:user:1`, a port, or `host:port`. */
+/**
+ * Finds a node by a name such as `primary`, `replica:1`, `sentinel:0` or `node:2`, by its port, or
+ * by `host:port`. `key:user:1` names the primary that serves the key `user:1`.
+ */
 function nodeNamed(lab: Lab, name: string): LabNode {
   const { group, nodes } = lab;
   if (name.startsWith('key:')) {
@@ -153,7 +157,7 @@ function nodeNamed(lab: Lab, name: string): LabNode {
   );
 }
 
-/** Names of nodes or `clients`, separated by commas. */
+/** Parses one side of a network partition: a comma-separated list of node names or `clients`. */
 function sideNamed(lab: Lab, names: string): Side {
   return names
     .split(',')

@@ -1,10 +1,12 @@
 /**
- * The control port of `starling-lab`. It speaks RESP, so a test suite can use its own Redis client.
+ * The control port of `starling-lab`, which accepts LAB commands that inject faults into the nodes.
+ * It speaks RESP, so a test suite can use its own Redis client.
  *
- * (1) It is separate from the nodes, so it replies while they are killed, paused or partitioned.
- * (2) It listens on loopback and accepts only RESP arrays. An HTTP request that a web page sends to
- *     it is a protocol error and closes the connection.
- * (3) A connection runs one command at a time, and is not read meanwhile.
+ * (1) The port is separate from the nodes, so it replies even while they are killed, paused or
+ *     partitioned.
+ * (2) The port listens on loopback and accepts only RESP arrays. An HTTP request that a web page
+ *     sends to it is a protocol error and closes the connection.
+ * (3) Each connection runs one command at a time. Its socket is not read while the command runs.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -25,7 +27,7 @@ export interface ControlPort {
   close(): void;
 }
 
-/** `port` 0 chooses a free one. */
+/** If `port` is 0, a free port is chosen. */
 export async function openControlPort(lab: Lab, port: number): Promise<ControlPort> {
   const sockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {

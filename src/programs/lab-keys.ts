@@ -2,13 +2,13 @@
 import type { RunningNode } from '../api/index.ts';
 import type { Lab } from './lab-topology.ts';
 
-/** The keys that select a node, in list order. */
+/** The keyboard keys that select a node, in the order in which the nodes are listed. */
 const names = '123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const ctrlC = '\x03';
 const lateMs = 200;
 
 interface Trouble {
-  /** The key's action in the current state. */
+  /** The help text for the key, which describes what pressing it does in the current state. */
   readonly label: string;
   readonly run: () => Promise<void>;
 }

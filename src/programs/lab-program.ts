@@ -46,7 +46,7 @@ All data is discarded on exit.
 
 /** Resolves to the exit code. */
 export async function main([kind = '', ...words]: readonly string[]): Promise<number> {
-  // What follows -- belongs to the command of `run`.
+  // The arguments after `--` belong to the command that `starling-lab run` executes.
   const own = [kind, ...(words.includes('--') ? words.slice(0, words.indexOf('--')) : words)];
   if (own.some((word) => word === '--help' || word === '-h')) return printed(usage);
   if (own.includes('--version')) return printed(`starling-lab ${starlingVersion}\n`);
@@ -64,7 +64,8 @@ export async function main([kind = '', ...words]: readonly string[]): Promise<nu
 }
 
 async function runInteractive(name: TopologyName, words: readonly string[]): Promise<void> {
-  // Installed first, so that a signal during start-up also removes the nodes' files.
+  // Install the signal handlers first, so that the nodes' files are removed even if a signal
+  // arrives during start-up.
   const signalled = new Promise<void>((end) => {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => end());
   });

@@ -29,7 +29,7 @@ const versionBytes = 2;
 const checksumBytes = 8;
 const footBytes = versionBytes + checksumBytes;
 const bytesFirst = 1024;
-/** A larger buffer is not reused. */
+/** A buffer that has grown beyond this size is discarded before the next payload is written. */
 const bytesKept = 1 << 20;
 const elementsAtOnce = 1024;
 
@@ -45,7 +45,7 @@ export class PayloadWriter {
   readonly #crc = new Crc64();
   readonly #version: RdbVersion;
 
-  /** `version` is the RDB version, which determines the servers that can read the payload. */
+  /** `version` is the RDB version, which determines which servers can read the payload. */
   constructor({ arena }: { readonly arena: View }, version: RdbVersion = rdbVersions.redis72) {
     this.#version = version;
     this.#view = arena;
@@ -59,8 +59,9 @@ export class PayloadWriter {
   }
 
   /**
-   * Encodes a record's value. `compresses` is `rdbcompression`. Unless `isPortable` is set, a
-   * stream with XNACK or IDMP state uses the format of Redis 8.8.
+   * Encodes the value of the record `ref`. A record is the block of memory that represents a key
+   * and its value. `compresses` is the `rdbcompression` setting. Unless `isPortable` is set, a
+   * stream with XNACK or idempotent producer (IDMP) state is written in the format of Redis 8.8.
    */
   write(ref: number, compresses = true, isPortable = false): void {
     const values = isPortable ? this.#values : this.#writerOf(ref);
@@ -115,7 +116,10 @@ function versionFor(type: RdbType): RdbVersion | undefined {
   return type === valueTypes.hashTimed ? rdbVersions.redis74 : undefined;
 }
 
-/** Returns true if the payload has a supported version and, with `checksSum`, a valid checksum. */
+/**
+ * Returns true if the payload has a supported version. If `checksSum` is set, the checksum must
+ * also be valid.
+ */
 export function isPayload(
   bytes: Uint8Array,
   start: number,
@@ -139,7 +143,7 @@ function versionOf(bytes: Uint8Array, end: number): number {
 
 /** Decodes payloads into records. */
 export class PayloadReader {
-  /** Log message for the last invalid payload. Empty if the payload was merely too short. */
+  /** The log message for the last invalid payload, or '' if that payload was merely too short. */
   complaint = '';
   readonly #input = new RdbInput();
   readonly #values: ValueReader;
@@ -158,8 +162,9 @@ export class PayloadReader {
   }
 
   /**
-   * Decodes the payload bytes[from, to) into a record for the key bytes[start, end). The record has
-   * no expiry and is not in a database. Returns 0 if the payload is invalid.
+   * Decodes the payload bytes[from, to) into a new record whose key is bytes[start, end). The
+   * record has no expiry and is not in a database. Returns the record, or 0 if the payload is
+   * invalid.
    */
   read(bytes: Uint8Array, start: number, end: number, from: number, to: number): number {
     const input = this.#input;

@@ -1,8 +1,9 @@
 /**
  * Reads a stream's idempotent producer (IDMP) state, which Redis 8.6 and later write after the
- * groups (docs/formats/rdb.md).
+ * consumer groups (docs/formats/rdb.md).
  *
- * (1) A unit is the header, a producer's name, one message, or the final counters.
+ * (1) Each call of `step` reads one unit of input. A unit is the header, a producer's name, one
+ *     message, or the final counters.
  * (2) No state is allocated for a stream that never had a producer and uses the default settings.
  */
 import { bigintOf } from '../../base/number.ts';
@@ -36,7 +37,10 @@ export class ProducersReader {
     this.#memory = 0;
   }
 
-  /** Reads one unit: `more`, `whole`, `missing` or `broken`. */
+  /**
+   * Reads one unit. Returns `more` (further units follow), `whole` (finished), `missing` (more
+   * input is needed) or `broken` (invalid input).
+   */
   step(): number {
     if (this.#producers < 0) return this.#head();
     if (this.#messages > 0) return this.#message();

@@ -19,7 +19,7 @@ export class ProducersWriter {
   readonly #messages: IdCursor;
   readonly #name = new Element();
   readonly #entry = new Id();
-  /** 0 for a stream that has never used IDMP. */
+  /** The stream's IDMP state, or 0 if the stream has never used IDMP. */
   #memory = 0;
   #producers = 0;
   #nextProducer = 0;

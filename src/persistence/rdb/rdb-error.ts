@@ -23,7 +23,7 @@ export function shortRead(position: number): RdbError {
   };
 }
 
-/** What was being read when corruption was detected. */
+/** Describes what was being read when the corruption was detected. */
 export interface RdbPosition {
   readonly position: number;
   /** The activity, as redis-check-rdb names it. */
@@ -34,7 +34,10 @@ export interface RdbPosition {
   readonly keysRead: number;
 }
 
-/** Includes the output of redis-check-rdb, which Redis runs automatically on a corrupt file. */
+/**
+ * Builds the error for a corrupt file. Its log lines include the output of redis-check-rdb, which
+ * Redis runs automatically on such a file.
+ */
 export function corrupt(reason: string, place: RdbPosition): RdbError {
   const told = report(place.position, reason);
   const lines = [

@@ -3,34 +3,35 @@
  *
  *   feed(chunk) ──▶ mark ──▶ read, read, … ──▶ mark again, or rewind if bytes are missing
  *
- * (1) The data between two marks is a unit. If a read returns `missing`, the reader rewinds to the
- *     mark and waits for `isFilled`. It waits for all bytes that are known to be missing, so a unit
- *     is retried only a few times, however small the chunks are.
- * (2) Chunks are read in place. Only a unit that spans chunks is copied to a buffer, which grows
- *     with the bytes received, never with an announced length.
- * (3) The input owns a chunk until the next `feed` or `release`.
+ * (1) `mark` saves the read position, and the data between two marks is called a unit. If a read
+ *     returns `missing`, the caller rewinds to the mark and retries the unit once `isFilled` is
+ *     true. `isFilled` requires all bytes that are known to be missing, so a unit is retried only a
+ *     few times, however small the chunks are.
+ * (2) Chunks are read in place. Only a unit that spans chunks is copied to a buffer. That buffer
+ *     grows as bytes arrive, and is never sized from a length that the data declares.
+ * (3) The caller must not modify a chunk until the next call of `feed` or `release`.
  */
 import { lzfDecompress } from '../../base/lzf.ts';
 import { integerBytesMax, writeInteger } from '../../base/number.ts';
 import { length32, length64, lengthForms, stringEncodings } from './types.ts';
 
-/** Results of a read: the bytes have not arrived yet, or they are invalid. */
+/** Results of a read: `missing` if the bytes have not arrived yet, `broken` if they are invalid. */
 export const missing = -1;
 export const broken = -2;
 
-/** Maximum length of a string, which is the limit for a value. */
+/** Maximum length of a string. It equals the size limit of a value. */
 const stringBytesMax = 2 ** 31 - 2 ** 21;
-/** The error for a longer string. Redis never writes one. */
+/** The error for a string longer than `stringBytesMax`. Redis never writes such a string. */
 export const tooLong = 'A string is too long';
 /** Maximum expansion ratio of LZF. */
 const expansionMax = 88;
 /**
- * A collection is preallocated for at most 64 elements, plus one for every 2 unread bytes that have
- * arrived, however many elements it announces.
+ * Limits the preallocation for a collection, whatever element count the data declares. The limit is
+ * 64 elements, plus one element for every 2 bytes that have arrived but are still unread.
  */
 const elementsPreallocated = 64;
 const elementBytesMin = 2;
-/** A larger buffer is not reused. */
+/** A buffer that has grown beyond this size is not kept for reuse. */
 const bytesKept = 1 << 20;
 const bytesFirst = 4096;
 
@@ -59,7 +60,7 @@ export class RdbString {
     this.end = length;
   }
 
-  /** Keeps a copy of a range. */
+  /** Sets the string to a copy of bytes[start, end). */
   copy(bytes: Uint8Array, start: number, end: number): void {
     this.own(end - start);
     for (let i = start, to = 0; i < end; i++, to++) this.bytes[to] = bytes[i];
@@ -76,12 +77,14 @@ export class RdbInput {
   /** The unread input is bytes[at, end). */
   at = 0;
   end = 0;
-  /** True if the last length read was actually a string encoding number. */
+  /**
+   * True if the last call of `length` found the number of a string encoding instead of a length.
+   */
   isEncoded = false;
-  /** The halves of the length that `unsigned` read. */
+  /** The low and high 32 bits of the length that `unsigned` read. */
   low = 0;
   high = 0;
-  /** The error message after `broken`. */
+  /** The error message, after a read has returned `broken`. */
   reason = '';
   /** Offset of `bytes[0]` in the whole input. */
   #origin = 0;
@@ -102,7 +105,7 @@ export class RdbInput {
     return this.end - this.#mark >= Math.max(this.#wanted, 1);
   }
 
-  /** Supplies the next chunk. All complete units must have been read. */
+  /** Supplies the next chunk. All complete units in the previous chunks must have been read. */
   feed(bytes: Uint8Array, start: number, end: number): void {
     const left = this.end - this.at;
     const position = this.position;
@@ -118,7 +121,7 @@ export class RdbInput {
     this.#mark = this.at;
   }
 
-  /** Appends the chunk to the unread rest of the previous ones. */
+  /** Joins the unread rest of the previous chunks and the new chunk in `#gathered`. */
   #gather(left: number, bytes: Uint8Array, start: number, end: number): void {
     const needed = left + end - start;
     const old = this.bytes;
@@ -135,7 +138,7 @@ export class RdbInput {
     this.end = needed;
   }
 
-  /** Resets the input to a complete buffer. */
+  /** Starts over with bytes[start, end) as the entire input. */
   begin(bytes: Uint8Array, start: number, end: number): void {
     this.forget();
     this.#origin = 0;
@@ -177,7 +180,7 @@ export class RdbInput {
     return false;
   }
 
-  /** Limits an announced element count to what is plausible for the bytes received. */
+  /** Limits an element count that the data declares to what is plausible for the bytes received. */
   plausibleCount(count: number): number {
     const likely = elementsPreallocated + Math.floor((this.end - this.at) / elementBytesMin);
     return Math.min(count, likely);
@@ -190,7 +193,7 @@ export class RdbInput {
 
   // Numbers.
 
-  /** A byte, or `missing`. */
+  /** Reads a byte, or returns `missing`. */
   byte(): number {
     return this.has(1) ? this.bytes[this.at++] : missing;
   }
@@ -218,9 +221,9 @@ export class RdbInput {
   }
 
   /**
-   * Reads a length, which is rounded beyond 2^53. If the bytes hold a string encoding number
-   * instead, returns that number and sets `isEncoded`. As in Redis, callers that expect no encoding
-   * treat the number as a length.
+   * Reads a length. A length above 2^53 is rounded. If the bytes hold the number of a string
+   * encoding instead, returns that number and sets `isEncoded`. As in Redis, callers that expect no
+   * encoding treat the number as a length.
    */
   length(): number {
     this.isEncoded = false;
@@ -269,7 +272,7 @@ export class RdbInput {
     return 0;
   }
 
-  /** A double of eight bytes; check `has(8)` before. */
+  /** Reads an 8-byte double. The caller must check `has(8)` first. */
   double(): number {
     const low = this.int32(0);
     const high = this.int32(4);
@@ -281,7 +284,7 @@ export class RdbInput {
 
   // Strings.
 
-  /** Reads a string: 0, `missing` or `broken`. */
+  /** Reads a string into `target`. Returns 0, `missing` or `broken`. */
   string(target: RdbString): number {
     const length = this.length();
     if (length < 0) return length;

@@ -21,9 +21,9 @@ import {
 const bufferBytes = 65_536;
 /** Room for a header of any kind. */
 const headBytes = 32;
-/** Compression must save at least this much to pay for the extra length headers. */
+/** Compression must save at least this many bytes to make up for the extra length headers. */
 const savedBytesMin = 4;
-/** A larger scratch buffer is not reused. */
+/** A scratch buffer that has grown beyond this size is not kept for reuse. */
 const scratchBytesKept = 1 << 20;
 
 export interface OutputOptions {
@@ -35,7 +35,7 @@ export interface OutputOptions {
 }
 
 export class RdbOutput {
-  /** Bytes written, those in the buffer included. */
+  /** The number of bytes written, including those that are still in the buffer. */
   get written(): number {
     return this.#flushed + this.#at;
   }
@@ -84,12 +84,12 @@ export class RdbOutput {
     this.#buffer[this.#at++] = value;
   }
 
-  /** One character per byte. */
+  /** Writes each character of `text` as one byte. */
   text(text: string): void {
     for (let i = 0; i < text.length; i++) this.byte(text.charCodeAt(i));
   }
 
-  /** 64 bits in two halves, little-endian. */
+  /** Writes a little-endian 64-bit integer, given as its low and high 32 bits. */
   int64(lo: number, hi: number): void {
     this.#room(8);
     this.#view.setInt32(this.#at, lo, true);
@@ -115,7 +115,7 @@ export class RdbOutput {
 
   // Lengths and strings.
 
-  /** A length or count: a safe integer that is not negative. */
+  /** Writes a length or count, which must be a non-negative safe integer. */
   length(value: number): void {
     this.#room(headBytes);
     const buffer = this.#buffer;
@@ -136,7 +136,7 @@ export class RdbOutput {
     }
   }
 
-  /** A length of 64 bits, given as halves. */
+  /** Writes a 64-bit length, given as its low and high 32 bits. */
   unsigned(lo: number, hi: number): void {
     if (hi === 0) {
       this.length(lo >>> 0);
@@ -172,7 +172,7 @@ export class RdbOutput {
     this.plainString(bytes, start, end);
   }
 
-  /** Writes an integer, given as halves, as a string. */
+  /** Writes a 64-bit integer, given as its low and high 32 bits, as an RDB string. */
   integerString(lo: number, hi: number): void {
     if (this.#integer(lo, hi)) return;
     this.plainString(this.#digits, 0, writeInt64(lo, hi, this.#digits, 0));
@@ -204,7 +204,10 @@ export class RdbOutput {
     return true;
   }
 
-  /** Writes the string compressed. Returns false, writing nothing, if that is not shorter. */
+  /**
+   * Writes the string compressed. If compression saves too little, writes nothing and returns
+   * false.
+   */
   #compress(bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     const most = length - savedBytesMin;

@@ -1,6 +1,6 @@
 /**
  * Loads RDB data into a keyspace. This state machine is fed bytes as they arrive from a file or
- * socket, and works in slices.
+ * socket. Each call of `step` does a limited amount of work and returns one of these results:
  *
  *   step(bytes)  'hungry'   call feed(chunk), or end() at the end of the input
  *                'more'     call step again
@@ -9,10 +9,13 @@
  *
  *   header ──▶ opcode ──▶ value, element by element ──▶ opcode ──▶ ... ──▶ checksum
  *
+ * The input is read in units, such as one opcode with its operands or one element of a collection.
+ * If a unit is incomplete, it is read again from its start when more bytes have arrived.
+ *
  * (1) For any input, the reader ends with a valid keyspace or an error, using time and memory
  *     linear in the input. Keys read before an error stay in the keyspace.
  * (2) Keys are inserted in batches (key-batch.ts). The batch is flushed before `step` returns.
- * (3) Loading triggers no keyspace events, watchers or statistics.
+ * (3) Loading triggers no keyspace events, notifies no watchers and updates no statistics.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';
@@ -44,7 +47,7 @@ import {
 import { empty, more, whole } from './value-builder.ts';
 import { ValueReader } from './value-reader.ts';
 
-/** The destination: a keyspace, or staging databases that will be swapped into one. */
+/** The destination: a keyspace, or staging databases that will later be swapped into a keyspace. */
 export type LoadTarget = Pick<
   Keyspace,
   'arena' | 'clockOfNewKeys' | 'databases' | 'hasher' | 'records' | 'settings' | 'tables' | 'values'
@@ -68,15 +71,15 @@ export interface RdbReaderOptions {
   readonly replaces: boolean;
   /** The file size, if known. It bounds the number of keys to preallocate for. */
   readonly fileBytes?: number;
-  /** An aux field; one character per byte. */
+  /** Called for each aux field. Both strings have one character per byte. */
   readonly aux?: (name: string, value: string) => void;
   /** Loads a function library and returns any error message. If absent, libraries are skipped. */
   readonly library?: (code: string) => string | undefined;
   /** Called for each expired key that is skipped. */
   readonly dropped?: (database: number, key: Uint8Array, start: number, end: number) => void;
-  /** A line for the log, at notice level. */
+  /** Logs a line at notice level. */
   readonly notice?: (line: string) => void;
-  /** A line for the log, at warning level; by default `notice`. */
+  /** Logs a line at warning level. If absent, `notice` is used. */
   readonly warning?: (line: string) => void;
 }
 
@@ -88,7 +91,7 @@ type State = 'header' | 'opcode' | 'value' | 'auxiliary' | 'checksum' | 'done' |
 const loggedKeyBytesMax = 128;
 /** Maximum number of empty keys that are logged. */
 const loggedEmptyKeysMax = 10;
-/** A unit that consumes no input counts as this many bytes towards the limit of a step. */
+/** A unit that consumes no input counts as this many bytes towards the byte limit of `step`. */
 const idleUnitBytes = 256;
 const unitsAtOnce = 256;
 const arenaFullLine = 'Out of memory loading DB: the data set has reached the limit of 56 GiB';
@@ -101,7 +104,7 @@ export class RdbReader {
   keysLoaded = 0;
   keysExpired = 0;
   emptyKeysSkipped = 0;
-  /** The file's version, 0 before it was read. */
+  /** The file's RDB version, or 0 until the header has been read. */
   version = 0;
   error: RdbError | undefined;
   #isValkey = false;
@@ -116,7 +119,7 @@ export class RdbReader {
   /** The key of the collection that is being read. */
   readonly #collectionKey = new RdbString();
   #state: State = 'header';
-  /** Bytes that this step may still read. */
+  /** The number of bytes left in the budget of the current `step` call. */
   #left = 0;
   /** The checksum covers the input up to this position. */
   #summedAt = 0;
@@ -161,13 +164,13 @@ export class RdbReader {
     return this.#input.end;
   }
 
-  /** Supplies the next chunk after 'hungry'. It must stay unchanged until the next 'hungry'. */
+  /** Supplies the next chunk after 'hungry'. Do not modify the chunk until the next 'hungry'. */
   feed(bytes: Uint8Array, start: number, end: number): void {
     this.#input.feed(bytes, start, end);
     this.#summedAt = this.#input.at;
   }
 
-  /** Signals the end of the input. An unfinished reader fails. */
+  /** Signals the end of the input. Loading fails if the RDB data is not complete yet. */
   end(): void {
     if (this.#state === 'done' || this.#state === 'failed') return;
     this.#fail(shortRead(this.#input.position));
@@ -196,9 +199,9 @@ export class RdbReader {
   }
 
   /**
-   * Reads a batch of units. Batches let V8 optimize this frequently called function with complete
-   * type feedback. A single long loop would be recompiled repeatedly, because V8 would have no
-   * feedback for the code after the loop.
+   * Reads up to `unitsAtOnce` units. Because of that limit the function is called often, so V8
+   * optimizes it with complete type feedback. A single long loop would be recompiled repeatedly,
+   * because V8 would have no feedback for the code after the loop.
    */
   #units(): number {
     const input = this.#input;
@@ -216,7 +219,7 @@ export class RdbReader {
     return this.#state !== 'done' && this.#state !== 'failed';
   }
 
-  /** Reads one unit: `more`, `missing` or `broken`. */
+  /** Reads one unit. Returns `more`, `missing` (incomplete input) or `broken` (invalid input). */
   #unit(): number {
     switch (this.#state) {
       case 'header':
@@ -300,7 +303,7 @@ export class RdbReader {
     return more;
   }
 
-  /** Presizes the tables. Growing them incrementally would move each record about twice. */
+  /** Presizes the hash tables. Growing them incrementally would move each key about twice. */
   #resizeDb(): number {
     const input = this.#input;
     const keys = input.length();
@@ -314,7 +317,7 @@ export class RdbReader {
     return more;
   }
 
-  /** Skips three lengths that are only hints. */
+  /** Skips the three lengths of a slot info opcode, which are only hints. */
   #slotInfo(): number {
     for (let i = 0; i < 3; i++) {
       const length = this.#input.length();
@@ -486,7 +489,7 @@ export class RdbReader {
     return more;
   }
 
-  /** Whether the next key has expired and is to be dropped. */
+  /** Returns true if the key being read has expired and must be skipped. */
   #isOver(): boolean {
     return this.#metadata.expiresBefore(this.#options.nowMs) && this.#options.dropsExpired;
   }
@@ -554,7 +557,7 @@ export class RdbReader {
     return more;
   }
 
-  /** The lines in `before` are logged first. */
+  /** Fails with a corruption error. The lines in `before` are logged first. */
   #corrupt(reason: string, ...before: string[]): void {
     const { bytes, end, start } = this.#collectionKey;
     const isInValue = this.#state === 'value';

@@ -1,13 +1,15 @@
 /**
- * Writes a complete RDB file incrementally from a View and its database roots. They must not change
- * until it finishes. The View is therefore either a snapshot, or the live arena if the whole file
- * is written within one event.
+ * Writes a complete RDB file incrementally. It reads the data set through a View, the interface to
+ * either the live memory (the arena) or a snapshot of it. `DatabaseRoots` locate each database in
+ * that memory. The data must not change until the file is complete. The View must therefore be a
+ * snapshot, unless the whole file is written without returning to the event loop.
  *
  *   begin(databases) ──▶ step(units) until it returns true
  *
  *   header ──▶ aux fields ──▶ databases, key by key ──▶ end, checksum
  *
- * A unit is one key, or `elementsPerUnit` elements of a large value, and takes about a microsecond.
+ * A unit of work is one key, or `elementsPerUnit` elements of a large value, and takes about a
+ * microsecond.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { idleSeconds, lfuCounter, lruClock } from '../../keyspace/access.ts';
@@ -45,17 +47,24 @@ const elementsPerUnit = 64;
 /** `compresses` is `rdbcompression`, `sums` is `rdbchecksum`. */
 export interface RdbWriterOptions extends OutputOptions {
   readonly version: RdbVersion;
-  /** Which access clocks are saved, as `maxmemory-policy` says. */
+  /**
+   * The access data to save with each key (LRU idle time or LFU counter), per `maxmemory-policy`.
+   */
   readonly clocks: 'none' | 'lru' | 'lfu';
-  /** Time of the snapshot in Unix milliseconds, to which access clocks are relative. */
+  /** Time of the snapshot in Unix milliseconds. Idle times and LFU decay are computed from it. */
   readonly nowMs: number;
   /** `lfu-decay-time`. */
   readonly lfuDecayMinutes: number;
-  /** Names and values, one character per byte, in this order. */
+  /**
+   * The aux fields, in the order in which they are written. Strings have one character per byte.
+   */
   readonly aux: readonly (readonly [name: string, value: string])[];
   /** Source code of the function libraries, one character per byte. */
   readonly libraries?: readonly string[];
-  /** State that is not stored in keys, from `encodeAuxiliary`. It is written before them. */
+  /**
+   * Auxiliary state, which is not stored in keys (search index definitions, for example), as
+   * encoded by `encodeAuxiliary`. It is written before the keys.
+   */
   readonly auxiliary?: string;
 }
 
@@ -74,8 +83,8 @@ export class RdbWriter {
   #next = 0;
   #isInDatabase = false;
   /**
-   * The record of the stream being written, if its RDB type cannot hold idempotent producer (IDMP)
-   * state. Otherwise 0.
+   * While a stream is written with an RDB type that cannot hold idempotent producer (IDMP) state,
+   * this is the reference to that stream's key. Otherwise it is 0.
    */
   #stream = 0;
   #isInValue = false;
@@ -164,8 +173,8 @@ export class RdbWriter {
   #record(ref: number): void {
     const view = this.#view;
     const output = this.#output;
-    // Read the key first. A snapshot view then fetches the whole record at once, instead of
-    // fetching the words below one by one.
+    // Read the key name first. A snapshot View then fetches the key's whole record (header and
+    // name) at once, instead of fetching the header fields below one by one.
     readKey(view, ref, this.#key);
     if (expires(view, ref)) {
       output.byte(opcodes.expiryMs);

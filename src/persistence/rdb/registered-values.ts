@@ -1,6 +1,7 @@
 /**
- * Reads and writes values of the types in src/types. For a module value, it also handles the module
- * ID before the value and the end tag after it.
+ * Reads and writes values of the registered types, which are the types in src/types (arrays, JSON,
+ * Bloom filters and others). For a value that is stored in the format of a Redis module, this file
+ * also handles the module ID before the value and the end tag after it.
  */
 import type { View } from '../../memory/view.ts';
 import { rootOf, type TypeTag } from '../../values/value.ts';
@@ -25,8 +26,8 @@ export class RegisteredReader {
   readonly #readers = new Map<TypeCodec, TypeReader>();
   #reader: TypeReader | undefined;
   /**
-   * `more` while the value is being read. Then the value's result, `whole` or `empty`, which is
-   * returned after the end tag has been read.
+   * This is `more` while the value is being read. Afterwards it holds the value's result (`whole`
+   * or `empty`), which `step` returns once the end tag has been read.
    */
   #result = more;
 
@@ -40,7 +41,10 @@ export class RegisteredReader {
     this.#result = more;
   }
 
-  /** Reads one unit: `more`, `whole`, `empty`, `missing` or `broken`. */
+  /**
+   * Reads the next part of the value. Returns `more` (further parts follow), `whole` (finished),
+   * `empty` (no elements), `missing` (more input is needed) or `broken` (invalid input).
+   */
   step(type: number): number {
     if (this.#reader === undefined) return this.#open(type);
     if (this.#result !== more) {
@@ -102,7 +106,7 @@ export class RegisteredWriter {
     this.#writer.begin(root);
   }
 
-  /** True once the value is complete. */
+  /** Writes about `elements` more elements. Returns true once the value is complete. */
   step(elements: number): boolean {
     if (this.#writer?.step(elements) === false) return false;
     if (this.#needsEndTag) this.#output.end();

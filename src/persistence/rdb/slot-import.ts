@@ -1,4 +1,7 @@
-/** Valkey's record of a slot import that was in progress when the data set was saved. */
+/**
+ * Reads the RDB opcode with which Valkey records a slot import that was in progress when the data
+ * set was saved.
+ */
 import { latin1 } from '../../base/bytes.ts';
 import { slotCount } from '../../base/crc16.ts';
 import type { RdbInput, RdbString } from './rdb-input.ts';
@@ -7,7 +10,10 @@ import { more } from './value-builder.ts';
 
 const wrongRange = 'Invalid slot import range in RDB';
 
-/** Reads the record and passes it on as the equivalent aux field: `name first-last …`. */
+/**
+ * Reads the opcode's data and passes it to `aux` as the equivalent aux field, whose value has the
+ * form `name first-last …`.
+ */
 export function takeSlotImport(
   input: RdbInput,
   name: RdbString,

@@ -2,8 +2,9 @@
  * Reads all members of a small set directly into a listpack, instead of adding them one by one. RDB
  * version 10 and earlier store small sets as individual members.
  *
- * This handles only short strings. On an integer or a longer member it rewinds, and the caller
- * determines the encoding member by member.
+ * Only members that are short strings are supported. If a member is an integer or a longer string,
+ * the reader rewinds the input. The caller then adds the members one by one and chooses the
+ * encoding as it goes.
  */
 import { copyBytes } from '../../base/bytes.ts';
 import { isInt64 } from '../../base/number.ts';
@@ -11,11 +12,11 @@ import { emptyBytes, headerBytes } from '../../structures/listpack.ts';
 import { readInt32, string6Bytes, terminator } from '../../structures/listpack-entry.ts';
 import { type RdbInput, RdbString } from './rdb-input.ts';
 
-/** A larger set is not read as one unit. */
+/** A set with more members than this is read member by member. */
 export const smallSetMax = 128;
 /** Listpack overhead per entry. */
 const entryOverheadBytes = 2;
-/** Up to this many members are screened for duplicates by their fingerprints (`markOf`). */
+/** Sets with up to this many members are screened for duplicates by fingerprint (`markOf`). */
 const comparedMax = 32;
 const bytesMax = emptyBytes + smallSetMax * (string6Bytes + entryOverheadBytes);
 
@@ -31,8 +32,9 @@ export class SmallSetReader {
   }
 
   /**
-   * Reads `count` members of at most `memberBytesMax` bytes into `listpack`. Returns its length,
-   * `missing` or `broken`. Returns 0 and rewinds the input if a member does not qualify.
+   * Reads `count` members of at most `memberBytesMax` bytes each into `listpack`. Returns the
+   * listpack's length in bytes, `missing` (more input is needed) or `broken` (invalid input). If a
+   * member is an integer or is too long, rewinds the input and returns 0.
    */
   read(count: number, memberBytesMax: number, listpack: RdbString): number {
     const input = this.#input;
@@ -72,7 +74,10 @@ export class SmallSetReader {
   }
 }
 
-/** Returns a fingerprint of some of the bytes. It takes 10 ns, against 60 ns for a keyed hash. */
+/**
+ * Returns a fingerprint of a member, computed from at most 8 of its bytes. This takes 10 ns,
+ * compared with 60 ns for a keyed hash.
+ */
 function markOf(bytes: Uint8Array, start: number, length: number): number {
   let mark = length;
   if (length < 8) {

@@ -1,9 +1,10 @@
 /**
- * Reads a stream: nodes, metadata and groups. All RDB stream types are supported; older ones lack
- * some metadata (docs/formats/rdb.md).
+ * Reads a stream: its listpack nodes, metadata and consumer groups. All RDB stream types are
+ * supported; older ones lack some metadata (docs/formats/rdb.md).
  *
- * (1) A unit is a node, the metadata, a group header, a pending ID, a consumer, or one of a
- *     consumer's IDs. Nothing is added until the unit is complete.
+ * (1) Each call of `step` reads one unit of input. A unit is a node, the metadata, a group header,
+ *     a group's pending ID, a consumer, or a consumer's pending ID. Nothing is added to the stream
+ *     until the unit is complete.
  */
 import { unreachable } from '../../base/assert.ts';
 import { bigintOf } from '../../base/number.ts';
@@ -72,7 +73,10 @@ export class StreamReader {
     this.#part = 'begin';
   }
 
-  /** Reads one unit: `more`, `whole`, `missing` or `broken`. */
+  /**
+   * Reads one unit. Returns `more` (further units follow), `whole` (finished), `missing` (more
+   * input is needed) or `broken` (invalid input).
+   */
   step(type: RdbType): number {
     const left = this.#left;
     switch (this.#part) {
@@ -121,7 +125,7 @@ export class StreamReader {
     return this.#goTo(part);
   }
 
-  /** Counts one item of `part` and converts the loader's error, if any, to `broken`. */
+  /** Counts one item of `part` as read. Returns `broken` if the loader reported a `problem`. */
   #added(problem: string | undefined, part: CountedPart): number {
     this.#left[part]--;
     return problem === undefined ? more : this.#input.fail(problem);
@@ -163,7 +167,7 @@ export class StreamReader {
     return problem === undefined ? this.#goTo('groups') : input.fail(problem);
   }
 
-  /** Reads an ID stored as two lengths. */
+  /** Reads a stream ID, whose two halves are each encoded as an RDB length. */
   #readId(id: Id): number {
     const input = this.#input;
     const first = input.unsigned();

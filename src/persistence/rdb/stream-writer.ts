@@ -1,6 +1,6 @@
 /**
- * Writes a stream incrementally: its nodes as they are in memory, its metadata, then each group.
- * docs/formats/rdb.md describes the layout.
+ * Writes a stream incrementally: its listpack nodes as they are in memory, its metadata, then each
+ * consumer group. docs/formats/rdb.md describes the layout.
  */
 import { unreachable } from '../../base/assert.ts';
 import type { View } from '../../memory/view.ts';
@@ -22,10 +22,16 @@ import { ProducersWriter } from './producers-writer.ts';
 import type { RdbOutput } from './rdb-output.ts';
 import { type RdbType, type RdbVersion, rdbVersions, valueTypes } from './types.ts';
 
-/** The part to write next. `owned` is a consumer's pending IDs. */
+/**
+ * The part to write next. `owned` is a consumer's pending IDs, and `released` is the IDs released
+ * by XNACK.
+ */
 type Part = 'nodes' | 'groups' | 'pending' | 'consumers' | 'owned' | 'released' | 'producers';
 
-/** Whether a stream has XNACK or IDMP state, which only the format of Redis 8.8 can hold. */
+/**
+ * Returns true if a stream has XNACK or idempotent producer (IDMP) state, which only the format of
+ * Redis 8.8 can hold.
+ */
 export function needsRedis88(view: View, root: number): boolean {
   if (view.i32(root, streamWords.producers) !== 0) return true;
   const groups = view.i32(root, streamWords.groups);
@@ -46,7 +52,7 @@ export class StreamWriter {
   readonly #name = new Element();
   #part: Part = 'nodes';
   #root = 0;
-  /** True if `#ids` is on an ID that has not been written. */
+  /** True if the cursor `#ids` points to an ID that has not been written yet. */
   #isMore = false;
   /** The current group, and the indexes of the next group and the next consumer. */
   #group = 0;
@@ -55,9 +61,9 @@ export class StreamWriter {
   /** Whether the stream is written in Redis 8.8's format, which holds XNACK and IDMP state. */
   #isNative = false;
   /**
-   * The hidden consumer that holds the entries released by XNACK (the keeper, see
-   * stream-groups.ts). It is 0 unless `#isNative` is set, because older formats store the keeper as
-   * an ordinary consumer.
+   * The keeper is the hidden consumer that holds the entries released by XNACK (stream-groups.ts).
+   * This field is 0 unless `#isNative` is set, because older formats store the keeper as an
+   * ordinary consumer.
    */
   #keeper = 0;
   /** Released entries that are still to be written, in reverse order. */
@@ -97,7 +103,7 @@ export class StreamWriter {
     return false;
   }
 
-  /** Writes one unit. Returns false if nothing is left. */
+  /** Writes one node, group, consumer or ID. Returns false if nothing is left. */
   #one(): boolean {
     switch (this.#part) {
       case 'nodes':
@@ -244,7 +250,7 @@ export class StreamWriter {
     this.#output.string(name.bytes, name.start, name.end);
   }
 
-  /** Writes an ID as two lengths. */
+  /** Writes a stream ID, encoding each of its two halves as an RDB length. */
   #idOf(ref: number, word: number): void {
     const view = this.#view;
     this.#output.unsigned(view.i32(ref, word + 1), view.i32(ref, word));

@@ -108,7 +108,7 @@ function addKey(
     }
     default: {
       ref = db.addCollection(key, 0, key.length, types.hash, encodings.listpack, hashes.create());
-      // Hashes with the same fields share their names (values/form.ts).
+      // Hashes with the same fields share one copy of the field names (values/form.ts).
       const isAlike = random.below(2) === 0;
       for (let i = 0; i < count; i++) {
         const field = isAlike ? latin1Bytes(`field:${i}`) : someText(random, 80);
@@ -123,7 +123,7 @@ function addKey(
   if (random.below(4) === 0) db.setExpiry(ref, testNowMs + random.below(1_000_000_000));
 }
 
-/** Adds entries, deletes some, and lets groups read them. */
+/** Adds entries to a stream, assigns some to consumers as pending, and deletes some. */
 function fillStream(keyspace: Keyspace, ref: number, random: Prng, count: number): void {
   const { streams } = keyspace.values;
   const { groups } = streams;
@@ -186,7 +186,7 @@ export const testWriterOptions: RdbWriterOptions = {
   aux: [['redis-ver', '7.2.6']],
 };
 
-/** Saves the keyspace to bytes, in steps of `units` units. */
+/** Saves the keyspace to bytes. `units` is the amount of work per `RdbWriter.step` call. */
 export function saved(
   keyspace: Keyspace,
   options: Partial<RdbWriterOptions> = {},
@@ -227,7 +227,10 @@ export function testReader(
 
 const overwritten = 0xa5;
 
-/** Feeds the file in chunks that end at the offsets `ends`, in steps of `slice` bytes. */
+/**
+ * Feeds the file to the reader in chunks that end at the offsets `ends`. Each `step` call processes
+ * about `slice` bytes.
+ */
 export function feedAll(
   reader: RdbReader,
   file: Uint8Array,
@@ -241,7 +244,7 @@ export function feedAll(
     const progress = reader.step(slice);
     if (progress === 'done' || progress === 'failed') return reader;
     if (progress === 'more') continue;
-    // After 'hungry', the reader must no longer use the chunk.
+    // Overwrite the chunk, which the reader must not use after it has asked for more ('hungry').
     piece.fill(overwritten);
     if (at === file.length) {
       reader.end();

@@ -1,7 +1,8 @@
 /**
  * Reads hashes with field TTLs, in every RDB layout (docs/formats/rdb.md).
  *
- * (1) A unit is the header, one field with its value and expiry time, or a whole listpack.
+ * (1) Each call of `step` reads one unit of input. A unit is the header, one field with its value
+ *     and expiry time, or a whole listpack.
  */
 import { unreachable } from '../../base/assert.ts';
 import { joinInt64 } from '../../base/number.ts';
@@ -36,7 +37,7 @@ export class TimedHashReader {
   readonly #valueEntry = new Element();
   /** Remaining fields; -1 before the count is read. */
   #left = -1;
-  /** The earliest expiry time. In `hashTimed`, the times of the fields are relative to it. */
+  /** The earliest expiry time. In the `hashTimed` layout, field expiry times are relative to it. */
   #firstMs = 0;
 
   constructor(builder: ValueBuilder, input: RdbInput) {
@@ -48,7 +49,10 @@ export class TimedHashReader {
     this.#left = -1;
   }
 
-  /** Reads one unit: `more`, `whole`, `empty`, `missing` or `broken`. */
+  /**
+   * Reads one unit. Returns `more` (further units follow), `whole` (finished), `empty` (no fields),
+   * `missing` (more input is needed) or `broken` (invalid input).
+   */
   step(type: TimedHashType): number {
     switch (type) {
       case valueTypes.hashTimed:

@@ -5,7 +5,7 @@
 
 /**
  * The RDB versions that Starling writes. Field TTLs need the version of Redis 7.4, and arrays need
- * that of Redis 8.8. Valkey's version is sent only to Valkey replicas.
+ * that of Redis 8.8. Valkey's RDB version is used only for data that is sent to Valkey replicas.
  */
 export const rdbVersions = {
   valkey90: 80,
@@ -18,14 +18,14 @@ export type RdbVersion = (typeof rdbVersions)[keyof typeof rdbVersions];
 
 /** The highest Redis RDB version that can be read. */
 export const readableVersionMax = rdbVersions.redis88;
-/** Valkey numbers its versions independently, starting with this one in Valkey 9.0. */
+/** Valkey numbers its RDB versions independently of Redis, starting with this one in Valkey 9.0. */
 export const valkeyVersion = rdbVersions.valkey90;
 /** From this version on a file ends with a checksum. */
 export const checksumVersionMin = 5;
 
 export const signature = 'REDIS';
 export const valkeySignature = 'VALKEY';
-/** A signature and the digits of the version. */
+/** The length of the file header, which consists of a signature and the digits of the version. */
 export const headerBytes = 9;
 
 /**
@@ -78,11 +78,11 @@ export const valueTypes = {
   hashListpackTimedEarly: 23,
   hashTimed: 24,
   hashListpackTimed: 25,
-  /** Version 4 adds IDMP state, and version 5 adds entries released by XNACK. */
+  /** Stream type 4 adds idempotent producer (IDMP) state. Type 5 adds entries released by XNACK. */
   streamListpacks4: 26,
   streamListpacks5: 27,
   array: 28,
-  /** Type 22 in a Valkey file, where it has a different layout. */
+  /** An internal number for type 22 in a Valkey file, whose layout differs from Redis's type 22. */
   hashTimedValkey: 0x116,
 } as const;
 export type RdbType = (typeof valueTypes)[keyof typeof valueTypes];
@@ -125,7 +125,7 @@ export function typeIn(isValkey: boolean, type: number): number {
   return isValkey && type === valueTypes.hashTimedEarly ? valueTypes.hashTimedValkey : type;
 }
 
-/** As redis-check-rdb names the types, by number. */
+/** The names that redis-check-rdb uses for the types, indexed by type number. */
 export const rdbTypeNames: Readonly<Record<number, string>> = {
   [valueTypes.string]: 'string',
   [valueTypes.list]: 'list-linked',
@@ -173,5 +173,5 @@ export const encodedBits = 0xc0;
 
 /** Strings up to this many bytes may be stored as integers. */
 export const integerTextBytesMax = 11;
-/** Longer strings are compressed if compression is enabled. */
+/** Strings longer than this are compressed if compression is enabled. */
 export const uncompressedBytesMax = 20;

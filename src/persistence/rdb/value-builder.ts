@@ -1,12 +1,16 @@
 /**
- * Holds the record that is being built from external data. The builder owns the record until
- * `take`, and `abandon` frees a partial one.
+ * Holds the record that is being built from an RDB file or a DUMP payload. A record is the block of
+ * memory that represents a key and its value. The builder owns the record until `take` is called.
+ * `abandon` frees a partly built record.
  */
 import { type Encoding, expiryWords, type ValueType } from '../../values/value.ts';
 import type { ValueHost } from '../../values/value-host.ts';
 import type { Values } from '../../values/values.ts';
 
-/** Results of a reader's step, in addition to `missing` and `broken` (rdb-input.ts). */
+/**
+ * Results of a reader's `step` method, in addition to `missing` and `broken` (rdb-input.ts). `more`
+ * means that the value continues, and `whole` that it is complete.
+ */
 export const more = 0;
 export const whole = 1;
 /** The value has no elements and must not be stored. */
@@ -18,7 +22,7 @@ export interface ValueBuilderHost extends ValueHost {
 
 export class ValueBuilder {
   readonly host: ValueBuilderHost;
-  /** The record, 0 before there is one. */
+  /** The record, or 0 if none has been created yet. */
   ref = 0;
   #key: Uint8Array = new Uint8Array(0);
   #start = 0;

@@ -1,15 +1,17 @@
 /**
- * Builds one value from an RDB file or a DUMP payload, incrementally as the bytes arrive.
+ * Builds one value from an RDB file or a DUMP payload, incrementally as the bytes arrive. The
+ * result is a record: the block of memory that represents a key and its value.
  *
  *   begin(type, key) ──▶ step(), unit by unit, until it returns `whole` ──▶ take()
  *
- * (1) A unit is one string, one pair or one list node. Nothing is built until the unit is complete,
- *     so it can be retried (rdb-input.ts).
+ * (1) A unit is one string, one pair or one list node. Nothing is built until the whole unit has
+ *     arrived, so an incomplete unit can be read again later (rdb-input.ts).
  * (2) For any input, the result is a valid value: lengths, counts and uniqueness are verified. If
  *     `sanitize-dump-payload` is off, a listpack is not checked for duplicates or sort order,
  *     because such errors are harmless.
- * (3) The encoding follows the current limits, as when Redis 7.2 loads a file.
- * (4) The reader owns the record until `take`.
+ * (3) The value's encoding is chosen by the currently configured size limits, as when Redis 7.2
+ *     loads a file.
+ * (4) The reader owns the record until `take` is called.
  */
 import { unreachable } from '../../base/assert.ts';
 import { isInt64, parseDoubleLoosely } from '../../base/number.ts';
@@ -39,7 +41,7 @@ const duplicateMembers = 'Duplicate set members detected';
 const entryOverheadBytes = 2;
 /** Maximum preallocation for a set's listpack. */
 const listpackRoomMax = 8192;
-/** Number of sorted set members inserted into the tree per unit. */
+/** Number of sorted set members that one `step` call inserts into the tree. */
 const orderedAtOnce = 84;
 
 /** Length bytes that stand for special scores in the text encoding. */
@@ -61,8 +63,9 @@ export class ValueReader {
   readonly #smallSets: SmallSetReader;
   readonly #zsetLoader: ZsetLoader;
   /**
-   * A large sorted set is loaded in two phases. `#isLoading` is true if its members go through
-   * `#zsetLoader`, and `#isOrdering` is true while its tree is built afterwards.
+   * A large sorted set is loaded in two phases. `#isLoading` is true if the members are added
+   * through `#zsetLoader`. `#isOrdering` is true during the second phase, which builds the set's
+   * tree.
    */
   #isLoading = false;
   #isOrdering = false;
@@ -72,9 +75,9 @@ export class ValueReader {
    */
   #score = Number.NaN;
   #type: RdbType = valueTypes.string;
-  /** True while the only node of a list is unread. No record exists yet. */
+  /** True if the list has exactly one node, which has not been read yet. No record exists yet. */
   #mayBeSole = false;
-  /** True while a set may still be read as one unit. No record exists yet. */
+  /** True while it is still possible to read the whole set as one unit. No record exists yet. */
   #mayBeSmall = false;
   /** Remaining elements or nodes; -1 before the count is read. */
   #left = -1;
@@ -103,14 +106,14 @@ export class ValueReader {
     return this.#type;
   }
 
-  /** Number of values that were checked for duplicates. */
+  /** Number of values that were checked for duplicates. Each stream node counts as one value. */
   get sanitized(): number {
     return this.#packed.sanitized + (this.#packed.sanitizes ? this.#streams.nodes : 0);
   }
 
   /**
-   * Starts a value. The key's bytes must stay valid until it is complete. If `expires` is set, the
-   * record has expiry words, which the caller must fill.
+   * Starts a value. The key's bytes must stay valid until the value is complete. If `expires` is
+   * set, the record has room for an expiry time, which the caller must fill in.
    */
   begin(type: RdbType, key: Uint8Array, start: number, end: number, expires: boolean): void {
     this.#type = type;
@@ -135,7 +138,10 @@ export class ValueReader {
     this.#builder.abandon();
   }
 
-  /** Reads one unit: `more`, `whole`, `empty`, `missing` or `broken`. */
+  /**
+   * Reads one unit. Returns `more` (further units follow), `whole` (finished), `empty` (no
+   * elements), `missing` (more input is needed) or `broken` (invalid input).
+   */
   step(): number {
     const type = this.#type;
     switch (type) {
@@ -287,7 +293,8 @@ export class ValueReader {
   /** Reads all members at once, or falls back to reading them one by one. */
   #smallSet(): number {
     const { listpacks, sets } = this.#values;
-    // Reuse this buffer, because the arena caches views of only its last two copy sources.
+    // Reuse `#first` instead of a separate buffer. The arena (the data set's memory) caches a
+    // DataView for only the last two buffers that it copied from.
     const listpack = this.#first;
     const length = this.#smallSets.read(this.#left, sets.maxListpackValueBytes, listpack);
     if (length < 0) return length;
@@ -332,7 +339,7 @@ export class ValueReader {
     return sets.add(ref, bytes, start, end) ? more : this.#input.fail(duplicateMembers);
   }
 
-  /** Chooses the set's new encoding at the first non-integer member. */
+  /** Converts the intset to another encoding when the first non-integer member is read. */
   #leaveIntset(length: number): void {
     const { listpacks, sets } = this.#values;
     const { ref } = this.#builder;
@@ -418,7 +425,7 @@ export class ValueReader {
     return more;
   }
 
-  /** A node of a list. */
+  /** Reads one node of a list. */
   #node(container: number): number {
     if (container !== containerPacked && container !== containerPlain) {
       return this.#input.fail('Quicklist integrity check failed.');
@@ -452,7 +459,7 @@ export class ValueReader {
     return more;
   }
 
-  /** Builds a list from its only node, which is within every size limit. */
+  /** Builds a list from its only node, which is small enough for any configured node size limit. */
   #soleNode({ bytes, end, start }: RdbString): number {
     const { listpacks, lists } = this.#values;
     const elements = checkListpack(bytes, start, end);

@@ -1,6 +1,7 @@
 /**
- * Writes one value, in slices if it is large. It works on any View, which must not change until the
- * value is complete.
+ * Writes one value in RDB encoding, over several `step` calls if the value is large. The value is
+ * read through a View, the interface to either the live memory or a snapshot of it. The data in the
+ * View must not change until the value has been written completely.
  *
  *   begin(ref) ──▶ step(elements) until it returns true
  *
@@ -90,7 +91,7 @@ export class ValueWriter {
     this.#registered = new RegisteredWriter(view, output);
   }
 
-  /** Returns the RDB type of a record's value. */
+  /** Returns the RDB type for the value of the key that `ref` refers to. */
   typeOf(ref: number): RdbType {
     const view = this.#view;
     const encoding = encodingOf(view, ref);
@@ -252,7 +253,10 @@ export class ValueWriter {
     return this.#version === rdbVersions.valkey90;
   }
 
-  /** Expiry times are relative to the earliest one, except in Valkey's format. */
+  /**
+   * Starts a hash with field TTLs. The expiry times are written relative to the earliest one,
+   * except in Valkey's format.
+   */
   #beginTimed(ref: number): void {
     const view = this.#view;
     if (!this.#isValkey) {
@@ -329,7 +333,7 @@ export class ValueWriter {
     return this.#left === 0;
   }
 
-  /** Writes part of a block as a string. */
+  /** Writes `length` bytes of the memory block `ref`, starting at offset `at`, as a string. */
   #block(ref: number, at: number, length: number): void {
     const bytes = this.#view.bytes(ref);
     const start = this.#view.base(ref) + at;

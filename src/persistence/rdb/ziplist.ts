@@ -23,7 +23,7 @@ const zipmapLongLength = 0xfe;
 
 /** A reusable ziplist decoder. */
 export class ZiplistReader {
-  /** Entries that `toListpack` found. */
+  /** The number of entries that `toListpack` found. */
   count = 0;
   readonly #listpacks: Listpacks;
   // The entry that `#read` decoded: the range of its data, or its integer value.
@@ -37,7 +37,7 @@ export class ZiplistReader {
     this.#listpacks = listpacks;
   }
 
-  /** Converts a ziplist to a listpack that the caller owns. Returns 0 if it is invalid. */
+  /** Converts a ziplist to a listpack that the caller owns. Returns 0 if the ziplist is invalid. */
   toListpack(bytes: Uint8Array, start: number, end: number): number {
     const entries = this.#check(bytes, start, end);
     if (entries < 0) return 0;
@@ -138,7 +138,7 @@ function integerBytes(head: number): number {
   }
 }
 
-/** A little-endian integer of 1 to 4 bytes. */
+/** Reads a signed little-endian integer of 1 to 4 bytes. */
 function signedAt(bytes: Uint8Array, at: number, width: number): number {
   let value = 0;
   for (let i = 0; i < width; i++) value |= bytes[at + i] << (8 * i);
@@ -146,12 +146,12 @@ function signedAt(bytes: Uint8Array, at: number, width: number): number {
   return (value << shift) >> shift;
 }
 
-/** What `zipmapToListpack` found. */
+/** The result of `zipmapToListpack`. */
 export interface ZipmapFound {
-  /** The listpack, or 0. */
+  /** The listpack, or 0 if the zipmap is invalid. */
   readonly ref: number;
   readonly pairs: number;
-  /** The longest key or value. */
+  /** The length of the longest key or value. */
   readonly longest: number;
 }
 
