@@ -2,7 +2,8 @@
  * The engine runs sessions' commands against the keyspace. It holds everything that a command can
  * reach; context.ts is the subset meant for handlers.
  *
- * For each request, execute.ts looks up the command, checks the gates and calls the handler.
+ * For each request, execute.ts looks up the command, checks the gates and calls the handler. A gate
+ * is a check, such as ACL or `maxmemory`, that can refuse or queue a command before it runs.
  */
 import type { Database } from '../keyspace/database.ts';
 import { eventClasses, type KeyspaceListener } from '../keyspace/events.ts';
@@ -55,7 +56,7 @@ export type EngineLog = (
 const smallArguments = 16;
 const smallArgumentBytes = 4096;
 
-/** The errors with which the replication role rejects commands. */
+/** The errors with which commands are rejected because of the server's replication role. */
 export interface RoleGuard {
   /** The error for write commands. */
   readonly writeRefusal: string | undefined;
@@ -103,7 +104,7 @@ export class Engine implements KeyspaceListener {
   running: Session | undefined;
   /** Asks the server to call `expireWaits` at the time `atMs`. */
   deadlineSet: ((atMs: number) => void) | undefined;
-  /** Starts the background work of registered types without waiting for the next tick. */
+  /** Starts data types' background work, such as indexing, without waiting for the cron tick. */
   hasWork: (() => void) | undefined;
   /** Propagates changes to replicas and the AOF. Undefined if there are no consumers. */
   feed: Feed | undefined;
@@ -111,7 +112,7 @@ export class Engine implements KeyspaceListener {
   /** Notified of client writes, if set. */
   writeWatch: WriteWatch | undefined;
   /**
-   * Handles the message of a PING from the primary or from the AOF being loaded. Returns true if
+   * Handles metadata that the primary or the AOF sends as the argument of a PING. Returns true if
    * the PING should be propagated to this server's replicas and AOF.
    */
   onAnnotation: ((text: string) => boolean) | undefined;
@@ -120,7 +121,7 @@ export class Engine implements KeyspaceListener {
   /** The server-wide gates that are enabled. */
   readonly gates = new ServerGates();
   readonly moving = new MovingKeys(this.gates);
-  /** Called before and after a deliberate flush of all data. */
+  /** Notified before and after all data is deliberately deleted, as by FLUSHALL. */
   flushing: { begins(): void; ended(): void } | undefined;
   /** Bits of the `notify-keyspace-events` directive. */
   notifyFlags = 0;
@@ -202,12 +203,12 @@ export class Engine implements KeyspaceListener {
     this.sessions.delete(session.id);
   }
 
-  /** The line that CLIENT LIST and the log show. */
+  /** Returns the line that describes the session in CLIENT LIST and in the log. */
   describe(session: Session): string {
     return clientLine(this, session);
   }
 
-  /** Implements RESET: restores the initial session state, except for the library info. */
+  /** Implements RESET: restores the initial session state, but keeps the CLIENT SETINFO values. */
   sessionReset(session: Session): void {
     this.monitors.forget(session);
     this.tracking.end(session);
@@ -320,7 +321,7 @@ export class Engine implements KeyspaceListener {
 
   // Command execution.
 
-  /** Returns true if the command is small and does not need to be timed individually. */
+  /** Returns true if the command is cheap enough to share one clock reading with other commands. */
   isTimedInGroup(command: Command): boolean {
     if (!command.isSmall || !this.commandTiming.allowsGroups) return false;
     const { args } = this.context;
@@ -338,7 +339,7 @@ export class Engine implements KeyspaceListener {
   /** Records statistics for a finished command, whose arguments are in the context. */
   observe(session: Session, command: Command, durationUs: number): void {
     (session.isScript ? (this.running ?? session) : session).commandsRun++;
-    // Commands of a transaction are counted with their EXEC.
+    // The duration of a command in a transaction is already included in that of its EXEC.
     if (!session.deniesBlocking) this.stats.commandUs += durationUs;
     if (this.#tracksLatency) this.histograms.record(command.id, durationUs, 1);
     if (durationUs >= this.commandTiming.slowUs)
@@ -386,7 +387,7 @@ export class Engine implements KeyspaceListener {
     if (deadlineMs > 0) this.deadlineSet?.(deadlineMs);
   }
 
-  /** Ends the waits and the pause whose deadline has passed. */
+  /** Ends each blocked command and each client pause whose deadline has passed. */
   expireWaits(): void {
     const { nowMs } = this.keyspace;
     this.blocking.expire(nowMs, (session) => this.unblock(session, undefined));
@@ -418,7 +419,7 @@ export class Engine implements KeyspaceListener {
     this.#endHold();
   }
 
-  /** Holds all commands and keeps the data unchanged until `thaw`. */
+  /** Makes all commands wait, and keeps the data unchanged, until `thaw` is called. */
   freeze(): void {
     this.pause.freeze();
     this.#pauseChanged();
@@ -461,7 +462,10 @@ export class Engine implements KeyspaceListener {
     }
   }
 
-  /** Set `skipsSize` for strings, which update INFO keysizes themselves, and for streams. */
+  /**
+   * Signals a key change, without a keyspace event. `skipsSize` skips the update of INFO keysizes.
+   * Set it for strings, which update those statistics themselves, and for streams.
+   */
   changed(database: number, key: Uint8Array, start: number, end: number, skipsSize = false): void {
     if (!skipsSize) this.keyspace.databases[database].recount(key, start, end);
     this.watched.changed(database, key, start, end);
@@ -568,8 +572,8 @@ export class Engine implements KeyspaceListener {
   }
 
   /**
-   * Ends the group of changes that replicas and the AOF apply atomically (a unit, see feed.ts). The
-   * changes of a command that touches arbitrary keys, such as SCAN deleting expired keys, are not
+   * Ends the group of changes that replicas and the AOF apply atomically, called a unit. If the
+   * command touches arbitrary keys, as SCAN does when it deletes expired keys, its changes are not
    * wrapped in MULTI.
    */
   #unitEnds(feed: Feed): void {
@@ -578,7 +582,7 @@ export class Engine implements KeyspaceListener {
     if (hasFed) this.fed?.(session);
   }
 
-  /** Finishes a blocked command that was not executed again. */
+  /** Finishes a blocked command that ends without being executed again, as on a timeout. */
   #endWait(session: Session, queued: QueuedCommand, failed: boolean): void {
     const { commands } = this.stats;
     const { command } = queued;

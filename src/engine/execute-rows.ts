@@ -1,7 +1,7 @@
 /**
- * Executes consecutive requests of a batch that have the same small command. Such a sequence is
- * called a *row* here; it is unrelated to the rows that declare commands. The bookkeeping that
- * execute.ts does for each command is done once for the whole row.
+ * Executes consecutive pipelined requests that have the same cheap command, such as a series of
+ * GETs. Such a sequence is called a *row* here; it is unrelated to the rows of the command table.
+ * The bookkeeping that execute.ts does for each command is done once for the whole row.
  *
  * (1) This path is not used if a feature such as MONITOR must observe each command.
  * (2) The client gets the same replies as if the requests had run one by one.
@@ -13,20 +13,22 @@ import { ReplyError } from './reply-error.ts';
 import type { RequestBatch } from './request-batch.ts';
 import type { Session } from './session.ts';
 
-/** The maximum bytes of a row, so that all its commands are small enough to be timed as a group. */
+/**
+ * The maximum size of a row, which ensures that its commands are small enough to time as a group.
+ */
 const similarBytesMax = 65_536;
 
 /** Maximum number of commands per clock reading. */
 const sameMax = 16;
-/** The row ends once pending replies exceed this, so that the connection can check its output. */
+/** A row ends when unsent replies exceed this size, so that output limits can be checked. */
 const sameReplyBytesMax = 8192;
 
 const unfit = commandFlags.blocking | commandFlags.pubsub;
 
 /**
- * Runs the requests from `first` on that have the same command, key and argument count. They go
- * through the command's batch handler, if it has one and (1) allows it. Returns how many were run;
- * the rest are executed individually.
+ * Runs the consecutive requests that have the same command, key and argument count, starting at
+ * index `first`. They go through the command's batch handler, if it has one and (1) allows it.
+ * Returns how many were run; the rest are executed individually.
  */
 export function executeSimilar(
   engine: Engine,
@@ -111,13 +113,16 @@ export function executeSame(
   stats.commandsRun += count;
   stats.commands.calls[command.id] += count;
   if (stopwatch.ran(command, count)) engine.time.pass(stopwatch.lastUs);
-  // There is no feed, so this only clears the propagation state.
+  // There is no AOF or replica to propagate to, so this only clears the propagation state.
   engine.propagateWait();
   if (blocking.hasReady) blocking.serve();
   return count;
 }
 
-/** Returns true if the command has keys and is not a container, blocking or Pub/Sub command. */
+/**
+ * Returns true if the command has keys and no subcommands, and is neither a blocking command nor a
+ * Pub/Sub command.
+ */
 function isBatchable(command: Command): boolean {
   return (
     command.firstKey > 0 && command.subcommandNames === undefined && (command.flags & unfit) === 0
@@ -138,7 +143,10 @@ function runOne({ context, stats }: Engine, session: Session, command: Command):
   if (stats.errorReplies > errors) stats.commands.failed[command.id]++;
 }
 
-/** Returns true if each command must be observed individually, or a gate may stop it. */
+/**
+ * Returns true if each command must be observed individually, or if a gate (a check such as ACL or
+ * `maxmemory`) might stop the command.
+ */
 function needsIndividualExecution(engine: Engine, session: Session, command: Command): boolean {
   return (
     (command.gates & (engine.gates.bits | session.gates)) !== 0 ||

@@ -1,5 +1,7 @@
 /**
- * Command dispatch: takes a request from its arguments to its handler, and records statistics.
+ * Command dispatch: looks up a request's command, calls its handler and records statistics. Before
+ * the handler runs, the request must pass the gates: checks, such as ACL or `maxmemory`, that can
+ * refuse or queue a command.
  *
  *   request ──▶ look up ──▶ enabled gates ──▶ run ──▶ count, publish, serve blocked clients
  */
@@ -26,8 +28,9 @@ const errorCodeBytesMax = 30;
 const redirectCodes = new Set(['MOVED', 'ASK', 'TRYAGAIN', 'CROSSSLOT', 'CLUSTERDOWN']);
 
 /**
- * Runs one request of a session. The arguments are in `engine.context.args`. `known` is the command
- * or container named by the first argument, if it has already been looked up.
+ * Runs one request of a session. The arguments are in `engine.context.args`. If the caller has
+ * already looked up the first argument, `known` is the result. For a subcommand, that is the parent
+ * command, such as CONFIG.
  */
 export function execute(engine: Engine, session: Session, known: Command | undefined): void {
   const { args } = engine.context;
@@ -152,7 +155,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
   stats.commandsRun++;
   if (isAlone) {
     commands.usec[command.id] += durationUs + session.blockedUs;
-    // Commands called by a script run in a separate session and are charged to the script.
+    // A script's commands run in a separate session, and their cost is charged to the script.
     if (engine.commandTiming.isCollecting && (running === undefined || running === session)) {
       engine.commandTiming.collect(command, durationUs + session.blockedUs, replyBytes);
     }
@@ -162,7 +165,7 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
     session.commandsRun++;
     if (engine.stopwatch.ran(command, 1)) engine.time.pass(engine.stopwatch.lastUs);
   }
-  // SAVE lowers the dirty counter and must not count as a change.
+  // Only an increase counts as a change, because SAVE lowers the dirty counter.
   const isDirty = stats.dirty > dirtyBefore;
   engine.propagate(database, context.args, isDirty);
   if (isDirty && engine.writeWatch !== undefined && running === undefined) {
@@ -172,8 +175,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
 
 /**
  * Runs a command from the AOF without gates or statistics. Only errors are counted; they mean that
- * the log does not match its base file. Nothing is propagated, because connected replicas (DEBUG
- * LOADAOF) already have the data.
+ * the AOF's commands do not match its base file. Nothing is propagated, because any connected
+ * replicas already have the data. Replicas can be connected during DEBUG LOADAOF.
  */
 export function replay(engine: Engine, session: Session, command: Command): void {
   const { context, feed } = engine;

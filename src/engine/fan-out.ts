@@ -7,14 +7,16 @@ import type { ReplyWriter } from '../resp/reply-writer.ts';
 import type { User } from './acl/user.ts';
 import type { Context } from './context.ts';
 
-/** The keys for which a node computes its partial result, called a *part*. */
+/**
+ * The set of keys over which a node computes a partial result. Such a result is called a *part*.
+ */
 export interface KeyScope {
   readonly database: Database;
   /** The client's user, or undefined if it is unrestricted. */
   readonly user: User | undefined;
   /**
-   * Whether a key belongs to this part: it is in the part's slots and the user may read it.
-   * Undefined if all keys do.
+   * Returns true if a key belongs to this part: the key is in the part's slots and the user is
+   * allowed to read it. The function is undefined if every key belongs to the part.
    */
   readonly includes: ((key: Uint8Array, start: number, end: number) => boolean) | undefined;
   /**
@@ -25,9 +27,12 @@ export interface KeyScope {
 }
 
 /**
- * In a cluster the methods may be called after the handler has returned, and `collect` several
- * times, so they must not use the context. They may throw a reply error. An error with the code
- * TRYAGAIN from `collect` or `isReady` repeats the query after a short delay.
+ * A query that runs on every shard. In a cluster, its methods can be called after the command
+ * handler has returned, so they must not use the handler's context. `collect` can be called several
+ * times.
+ *
+ * The methods can throw a reply error. If `collect` or `isReady` throws an error with the code
+ * TRYAGAIN, the query is repeated after a short delay.
  */
 export interface FanOutQuery<Part> {
   /**

@@ -1,15 +1,17 @@
 /**
- * The change feed: propagates changes to the AOF and the replicas as RESP commands.
+ * The change feed: propagates changes to the AOF and the replicas as RESP commands. A *stream*
+ * (`FeedStream`) buffers these commands for one consumer, such as the AOF.
  *
  *   command ──▶ verbatim, or rewritten by its handler ──▶ encoded once ──▶ each stream
  *
  * A *unit* is the set of changes made by one command, transaction or script. Replicas and the AOF
- * apply it atomically:
+ * apply it atomically, so a unit of several commands is wrapped in MULTI and EXEC. Two examples:
  *
  *     SET k v                          MULTI ∙ SELECT 1 ∙ DEL k ∙ SET k v ∙ EXEC
  *
  * (1) A stream contains only complete units, except while a command runs.
- * (2) SELECT is emitted when a command's database differs from that of the stream's previous one.
+ * (2) SELECT is emitted when a command's database differs from that of the previous command in the
+ *     stream.
  */
 
 import { copyBytes, latin1Bytes, writeLatin1 } from '../base/bytes.ts';
@@ -36,15 +38,16 @@ export interface Feed {
    */
   unitEnds(isAtomic: boolean): boolean;
   /**
-   * Suspends the current unit so that other events can run, as during a busy script. Its commands
-   * are kept out of the streams until it has been resumed with `resumeUnit` and has ended.
+   * Suspends the current unit so that the server can do other work, as during a busy script. The
+   * unit's commands stay out of the streams until it has been resumed with `resumeUnit` and has
+   * ended.
    */
   holdUnit(): void;
   resumeUnit(): void;
   /**
-   * Returns a feed restricted to one target: the AOF or the replicas. The target `redis8` also
-   * means the replicas, but only if a Redis 8 server has ever been one of them. Returns undefined
-   * if no stream matches.
+   * Returns a feed restricted to one target: the AOF (`log`) or the replicas. The target `redis8`
+   * also means the replicas, but matches only if a Redis 8 server has ever connected as a replica.
+   * Returns undefined if no stream matches.
    */
   part(goesTo: FeedTarget): Feed | undefined;
 }
@@ -64,7 +67,10 @@ const multiRequest = latin1Bytes('*1\r\n$5\r\nMULTI\r\n');
 const execRequest = latin1Bytes('*1\r\n$4\r\nEXEC\r\n');
 const selectBytesMax = 40;
 const stampBytesMax = 60;
-/** Approximate interval between `#REPL:` lines that include the database and replication ID. */
+/**
+ * Approximate interval between full `#REPL:` lines. These AOF annotations give the database and the
+ * replication ID in addition to the replication offset.
+ */
 const fullAnnotationIntervalBytes = 1024 * 1024;
 
 /** Prefix of a PING argument that gives the time of the following writes, in Unix milliseconds. */
@@ -159,7 +165,7 @@ export interface StreamClock {
  * once, when the unit ends.
  */
 interface HeldUnit {
-  /** The bytes written before each suspension, one piece for each time slice of the script. */
+  /** The bytes written before each suspension. Each call to `holdUnit` adds at most one piece. */
   readonly pieces: Uint8Array[];
   commands: number;
   /** The database selected before the first piece, and the one selected after the last. */
@@ -203,7 +209,7 @@ export class FeedStream {
   /** The database that was selected before the unit. */
   #unitDatabase = noDatabase;
   #held: HeldUnit | undefined;
-  /** Whether the commands from `#unitAt` on continue the held unit. */
+  /** True if the commands from `#unitAt` on continue the suspended unit in `#held`. */
   #isResumed = false;
   #unitCommands = 0;
 
@@ -321,7 +327,7 @@ export class FeedStream {
     this.#database = held.to;
   }
 
-  /** Inserts the held commands before those written since the unit was last resumed. */
+  /** Inserts the commands of the suspended unit before those written since it was last resumed. */
   #insertHeld(): void {
     const { from, pieces } = this.#held as HeldUnit;
     this.#held = undefined;
@@ -361,8 +367,8 @@ export class FeedStream {
   }
 
   /**
-   * Writes an annotation that is skipped on loading. A reader may start right after it, so the next
-   * command repeats SELECT and the timestamp.
+   * Writes an annotation, which is skipped when the AOF is loaded. A reader might start right after
+   * the annotation, so SELECT and the timestamp are written again before the next command.
    */
   note(line: string): void {
     this.#reserve(line.length);
@@ -378,7 +384,7 @@ export class FeedStream {
     this.takenBytes += length;
     this.length = 0;
     if (2 * length < bytes.length) return bytes.slice(0, length);
-    // The next chunk is likely to be as large.
+    // Allocate a large buffer again, because the consumer will probably take as much next time.
     this.bytes = new Uint8Array(Math.min(bytes.length, bytesKept));
     return bytes.subarray(0, length);
   }
@@ -427,8 +433,9 @@ export class FeedStream {
 /**
  * Returns the offset of the first argument's header if the arguments are already in canonical RESP,
  * so that they can be copied in one piece. For a 64-byte SET this takes 20% less time than encoding
- * each argument. Returns -1 if they are not, or if an argument is over 99 bytes, because the gain
- * is then small. Line endings are checked here because the parser does not check all of them.
+ * each argument. Returns -1 if the arguments are not canonical. Also returns -1 if an argument is
+ * over 99 bytes, because copying in one piece gains little for long arguments. Line endings are
+ * checked here because the parser does not check all of them.
  */
 function encodedAt({ bounds, bytes, count }: Args): number {
   const first = bounds[0] - (bounds[1] - bounds[0] > 9 ? 5 : 4);

@@ -1,12 +1,13 @@
 /**
- * Frames for nested commands: those run by EXEC, a script or a replay. Each nested command takes
- * over the context in turn, and the frame restores it for the outer command.
+ * Runs nested commands: those run by EXEC, a script or a replay. Each nested command overwrites the
+ * shared command context. A *frame* saves the outer command's context and restores it afterwards.
  *
  * (1) Arguments, reply, session, database and command are restored even after an exception.
- * (2) Nested commands never block. One that would block replies as if it had timed out.
+ * (2) Nested commands never block. A command that would block replies as if it had timed out.
  * (3) Nested commands see the time at which the outer command started, and their changes are
- *     propagated as one unit. The outer command itself is not propagated.
- * (4) A nested SELECT persists in the session that runs it. EXEC uses the client's session.
+ *     propagated as one atomic group. The outer command itself is not propagated.
+ * (4) A nested SELECT stays in effect in the session that runs it. For EXEC, that is the client's
+ *     own session.
  */
 import { type Command, commandFlags } from './command.ts';
 import type { Engine } from './engine.ts';
@@ -42,7 +43,7 @@ export function frame(engine: Engine, inner: Session, work: () => void): void {
   }
 }
 
-/** Runs one command inside a frame, bypassing the gates. */
+/** Runs one command inside a frame, bypassing the gates (checks such as ACL and `maxmemory`). */
 export function callInside(
   engine: Engine,
   session: Session,
@@ -50,7 +51,7 @@ export function callInside(
   request: InnerRequest,
 ): void {
   engine.context.args.set(request.bytes, request.bounds, request.count);
-  // Earlier commands of the frame may have used up the arena.
+  // Earlier commands of the frame might have used up the arena, the memory that holds all data.
   const isFull =
     engine.keyspace.arena.isLowOnMemory && (command.flags & commandFlags.denyOom) !== 0;
   if (isFull) replyError(engine, session, replyErrors.arenaFull);

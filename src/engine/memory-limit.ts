@@ -1,14 +1,18 @@
 /**
- * Enforces `maxmemory`. Before a command that may allocate, keys are evicted until usage is within
- * the limit or the time budget runs out. Any remaining eviction continues between events.
+ * Enforces `maxmemory`. Before a command that might allocate, keys are evicted until usage is
+ * within the limit or the time budget runs out. Any remaining eviction continues in the background.
  *
- * Usage is the exact number of bytes allocated from the arena, plus the memory held by clients.
+ * Usage is the exact number of bytes allocated from the arena (the off-heap memory that holds all
+ * data), plus the memory used by clients.
  */
 import type { EvictionPolicy } from '../keyspace/eviction.ts';
 import type { Config } from './config/config.ts';
 import type { Engine } from './engine.ts';
 
-/** `runs`: over the limit, and eviction is in progress. `full`: nothing can be evicted. */
+/**
+ * `runs`: usage is over the limit, and eviction is in progress. `full`: usage is over the limit,
+ * and nothing can be evicted.
+ */
 export type MemoryState = 'fits' | 'runs' | 'full';
 
 /** Number of evictions between checks of the clock. */
@@ -106,7 +110,7 @@ export class MemoryLimit {
     return state;
   }
 
-  /** Microseconds spent over the limit, in total and in the current episode. */
+  /** Microseconds spent over the limit: in total, and since usage last rose above the limit. */
   get exceeded(): { readonly totalUs: number; readonly currentUs: number } {
     const since = this.#exceededSinceUs;
     const currentUs = since < 0 ? 0 : this.#engine.monotonicUs() - since;

@@ -16,8 +16,9 @@ export interface ListedModule {
 const rowsByModule = new Map<ListedModule, CommandRows[]>();
 
 /**
- * Adds a type's command rows to its module. Several types may belong to one module. The rows are
- * only stored here and not read, because a worker's bundle does not contain them.
+ * Adds a data type's command table rows to its module. Several types can belong to one module. This
+ * function stores the rows without reading them, because it also runs in worker threads, whose
+ * bundle omits the rows.
  */
 export function addModule(module: ListedModule, rows: CommandRows): void {
   rowsByModule.set(module, [...(rowsByModule.get(module) ?? []), rows]);

@@ -43,7 +43,7 @@ export class MovingKeys {
     if (!command.isWrite && !isScript) return false;
     const positions = this.#positions;
     findKeys(command, request, positions);
-    // A command without declared keys may write any key.
+    // A command that declares no keys might write any key.
     if (positions.count === 0) return true;
     const { bounds, bytes } = request;
     for (let i = 0; i < positions.count; i++) {

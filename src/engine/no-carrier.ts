@@ -1,4 +1,7 @@
-/** The carrier for sessions without a connection: AOF loading, scripts and tests. */
+/**
+ * A stub for `Carrier`, the engine's interface to a connection. It is used by sessions that have no
+ * connection: those for AOF loading, scripts and tests.
+ */
 import type { Carrier } from './session.ts';
 
 export const noCarrier: Carrier = {

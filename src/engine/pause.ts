@@ -2,8 +2,9 @@
  * Client pauses: which commands must wait, and until when. During a pause, expired keys are hidden
  * but not deleted, because deletion would change the data set.
  *
- * Pauses are requested by CLIENT PAUSE, by a shutdown and by a failover. Each reason has its own
- * pause, which the others cannot end. A command waits for every pause that applies to it.
+ * Pauses are requested by CLIENT PAUSE, by a shutdown and by a failover. Each of these reasons has
+ * its own pause, and ending one pause does not end the others. A command waits for every pause that
+ * applies to it.
  *
  * A server that is saving before shutdown is frozen: all commands wait, regardless of other pauses.
  */
@@ -20,7 +21,10 @@ interface Period {
 
 export class Pause {
   readonly #periods = new Map<PauseReason, Period>();
-  /** The latest end of any pause, and of any pause with scope `all`; 0 if there is none. */
+  /**
+   * `#untilMs` is when the last pause ends, and `#allUntilMs` is when the last pause with scope
+   * `all` ends. Each is 0 if there is no such pause.
+   */
   #untilMs = 0;
   #allUntilMs = 0;
   #isFrozen = false;

@@ -37,7 +37,7 @@ function newTopics(): Topics {
 
 export class PubSub {
   #topics = newTopics();
-  /** The session whose command runs; messages to it wait in `#late`. */
+  /** Returns the session whose command is running. Messages to that session wait in `#late`. */
   readonly #running: () => Session | undefined;
   readonly #late: (() => void)[] = [];
   readonly #heap: HeapUse;
@@ -66,7 +66,7 @@ export class PubSub {
     return this.#topics[kind].keys();
   }
 
-  /** Subscribes and confirms. */
+  /** Subscribes the session and sends it the confirmation. */
   subscribe(session: Session, kind: SubscriptionKind, name: string): void {
     session.subscriptions ??= {
       channels: new Set(),
@@ -93,7 +93,10 @@ export class PubSub {
     dropIfEmpty(session);
   }
 
-  /** Unsubscribes from all names of a kind. Confirms each, or once with null if there are none. */
+  /**
+   * Unsubscribes from all names of a kind and sends a confirmation for each. If the session has no
+   * such subscriptions, it gets one confirmation with a null name.
+   */
   unsubscribeAll(session: Session, kind: SubscriptionKind): void {
     const names = [...(session.subscriptions?.[kind] ?? [])];
     for (const name of names) {
@@ -172,7 +175,10 @@ export class PubSub {
     for (const deliver of this.#late.splice(0)) deliver();
   }
 
-  /** Looks up a topic. A client may publish to a name that is too long to subscribe to. */
+  /**
+   * Looks up the subscribers of a name. A name longer than `textBytesMax` has none, because clients
+   * can publish to such a name but cannot subscribe to it.
+   */
   #topic(kind: SubscriptionKind, name: Uint8Array, start: number, end: number): Topic | undefined {
     return end - start > textBytesMax
       ? undefined

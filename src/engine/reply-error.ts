@@ -1,14 +1,14 @@
 /**
  * Errors that a client can cause. Argument parsers and type checks throw them before anything is
- * modified, and execute.ts catches them. This is not an `Error`: without a stack trace, a throw
- * costs 0.1 to 0.5 µs instead of 5 µs.
+ * modified, and execute.ts catches them. The class does not extend `Error`, to avoid capturing a
+ * stack trace: a throw costs 0.1 to 0.5 µs instead of 5 µs.
  */
 
 export class ReplyError {
   /** The reply without its leading '-': a code, a space and a message. */
   readonly text: string;
 
-  /** Trims trailing line breaks that quoted client input may have added, as Redis does. */
+  /** Trims trailing line breaks, as Redis does. They can come from client input in the text. */
   constructor(text: string) {
     let end = text.length;
     while (end > 0 && isLineEnd(text.charCodeAt(end - 1))) end--;
@@ -20,7 +20,9 @@ function isLineEnd(code: number): boolean {
   return code === 13 || code === 10;
 }
 
-/** Error messages shared by several commands. Those that Redis also has match it exactly. */
+/**
+ * Error messages shared by several commands. If Redis has the same error, the text is identical.
+ */
 export const replyErrors = {
   wrongType: 'WRONGTYPE Operation against a key holding the wrong kind of value',
   syntax: 'ERR syntax error',
@@ -61,7 +63,7 @@ export function fail(text: string): never {
   throw new ReplyError(text);
 }
 
-/** The error for a wrong number of arguments; `name` as COMMAND INFO shows it (`config|set`). */
+/** Returns the wrong-arity error. `name` is written as in COMMAND INFO, such as `config|set`. */
 export function wrongArity(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }

@@ -1,7 +1,8 @@
 /**
- * A batch holds the complete requests of one read, parsed before any of them runs so that their
- * keys can be prefetched together. A key lookup is a chain of dependent loads that usually miss the
- * cache. The chains of different keys are independent, so the CPU can overlap them when they are
+ * A batch holds the complete requests from one socket read. They are parsed before any of them
+ * runs, so that their keys can be prefetched together. A key lookup is a chain of dependent memory
+ * loads that usually miss the CPU cache: first a hash table slot, then the record that holds the
+ * key. The chains of different keys are independent, so the CPU can overlap them when they are
  * interleaved (bench/request-batch.ts).
  *
  *   parse all ──▶ hash the keys, load each slot ──▶ probe, load each record
@@ -48,9 +49,9 @@ export class RequestBatch {
   readonly repeats = new Uint8Array(requestsMax);
   /** Index of the member or field argument to look up in the first key's value, or 0. */
   readonly sought = new Uint8Array(requestsMax);
-  /** The hash of that argument. */
+  /** The hash of the argument that `sought` refers to. */
   readonly memberHashes = new Int32Array(requestsMax);
-  /** Holds the roots of the tables to search, and later the candidate entries found in them. */
+  /** Holds the addresses of the hash tables to search, and later the candidate entries in them. */
   readonly #memberRefs = new Int32Array(requestsMax);
   /** For each request, the index of its first key in `#keyHashes`. */
   readonly #firstKeys = new Int32Array(requestsMax);
@@ -71,9 +72,9 @@ export class RequestBatch {
   }
 
   /**
-   * Parses as many requests from bytes[at, end) as fit. An inline request or one with many
-   * arguments stops the batch and stays in the parser, to be run alone; its argument count is
-   * returned. Otherwise returns 0.
+   * Parses as many requests from bytes[at, end) as fit in the batch. An inline request, or a
+   * request with more than `argumentsMax` arguments, ends the batch and stays in the parser to be
+   * run alone. Returns the argument count of that request, or 0 if there is no such request.
    */
   gather(
     engine: Engine,
@@ -138,7 +139,10 @@ export class RequestBatch {
     return this.alike === this.count - 1 && this.commands[0]?.runSimilar !== undefined;
   }
 
-  /** Adds the request in bytes[start, end). Returns false unless that is exactly one request. */
+  /**
+   * Adds the request in bytes[start, end). Returns false if the range does not hold exactly one
+   * request that can be batched.
+   */
   addOne(engine: Engine, parser: RequestParser, start: number, end: number): boolean {
     const { bytes } = this;
     const count = parser.next(bytes, start, end);
@@ -172,7 +176,7 @@ export class RequestBatch {
     return end - i;
   }
 
-  /** Prefetches the keys and members. This pays off only for more than one request. */
+  /** Prefetches the keys and members. This pays off only if the batch has several requests. */
   preload(engine: Engine, db: Database): void {
     if (this.#keys > 0) engine.stats.prefetchBatches++;
     engine.stats.prefetchedKeys += this.#keys;
@@ -195,7 +199,7 @@ export class RequestBatch {
       if (encoding !== encodings.table && encoding !== encodings.skiplist) continue;
       let table = rootOf(arena, ref);
       if (encoding === encodings.skiplist) {
-        // Matches ZADD key score member, but not ZRANGE key start stop.
+        // Find the member in ZADD key score member, and skip ZRANGE key start stop, which has none.
         if (command.isWrite && count === member + 2) member++;
         else if (count !== member + 1) continue;
         table = arena.i32(table, zsetRootWords.table);
@@ -236,7 +240,8 @@ export class RequestBatch {
     const boundsEnd = 2 * this.argumentCounts[latest];
     const start = this.starts[latest];
     const shift = at - start;
-    // An empty request in between would make the distance larger than the request's length.
+    // The new request must directly follow the previous one. With an empty request between them,
+    // `shift` would be larger than the previous request's length.
     if (bounds[boundsEnd - 1] + 2 !== at || at + shift > end) return false;
     let from = start;
     for (let i = 2; i < boundsEnd; i += 2) {
@@ -247,7 +252,7 @@ export class RequestBatch {
     return boundsEnd > 2;
   }
 
-  /** Adds a request whose argument bounds are `from` moved by `shift` bytes. */
+  /** Adds a request. Its argument bounds are the offsets in `from`, each increased by `shift`. */
   #add(
     engine: Engine,
     command: Command | undefined,
@@ -293,9 +298,9 @@ export class RequestBatch {
   }
 
   /**
-   * Adds the requests from `at` onward that equal the latest one except for the content of the last
-   * argument. Returns the offset of the first request that does not. The compared prefix includes
-   * the last argument's length header, so all bounds shift by the same amount.
+   * Adds the requests from `at` onward that equal the last request of the batch, except for the
+   * content of their last argument. Returns the offset of the first request that was not added. The
+   * comparison includes the last argument's length header, so all bounds shift by the same amount.
    */
   #addCopies(at: number, end: number): number {
     const { bytes } = this;
@@ -343,7 +348,10 @@ export class RequestBatch {
   }
 }
 
-/** Returns true if [start, end), at least four bytes, is repeated `shift` bytes later. */
+/**
+ * Returns true if the bytes in [start, end) are repeated `shift` bytes later. The range must be at
+ * least four bytes long.
+ */
 function repeatsWords(view: DataView, start: number, end: number, shift: number): boolean {
   const last = end - 4;
   for (let at = start; at < last; at += 4) {

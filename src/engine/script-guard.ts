@@ -1,7 +1,6 @@
 /**
- * The flags that a script declares determine how the command that runs it is treated, for example
- * as a write. The code for queueing in MULTI and for client pauses gets these effective flags
- * through this interface.
+ * The flags that a script declares determine how its EVAL or FCALL is treated, for example as a
+ * write command. MULTI queueing and client pauses use this interface to get those effective flags.
  */
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';
@@ -10,6 +9,6 @@ import type { Session } from './session.ts';
 export interface ScriptGuard {
   /** Returns the error reply if the script cannot run, or undefined. */
   refusal(session: Session, command: Command, args: Args): string | undefined;
-  /** Bits of `commandFlags`. */
+  /** Returns the command's effective flags, as bits of `commandFlags`. */
   flagsOf(command: Command, args: Args): number;
 }

@@ -2,6 +2,9 @@
  * A session is the engine's view of one client, independent of the transport. State for a
  * transaction, subscriptions or a blocked command is kept in separate objects that exist only while
  * needed.
+ *
+ * A *gate* is a check, such as authentication or ACL, that can refuse or queue a command before it
+ * runs. The session's state enables some of the gates.
  */
 import type { HeapUse, HeapUser } from '../keyspace/heap-use.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
@@ -19,11 +22,11 @@ export interface Carrier {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly isUnixSocket: boolean;
-  /** Over the loopback interface or a unix socket. */
+  /** True if the client is connected over the loopback interface or a unix socket. */
   readonly isLocal: boolean;
   /** File descriptor for CLIENT LIST, or -1 if unknown. */
   readonly descriptor: number;
-  /** The I/O thread that serves it, 0 for the main thread. Undefined without I/O threads. */
+  /** The connection's I/O thread, or 0 for the main thread. Undefined if I/O threads are off. */
   readonly thread?: number | undefined;
   /** Schedules pending output to be sent at the end of the current event. */
   wake(): void;
@@ -33,7 +36,10 @@ export interface Carrier {
   readonly isDestroyed: boolean;
   /** The client is not reading its replies as fast as they are produced. */
   readonly isDraining: boolean;
-  /** Bytes of unfinished requests, including the running one, and the free space after them. */
+  /**
+   * `queryBytes` is the size of the unfinished requests, including the running one.
+   * `queryFreeBytes` is the free space in the query buffer.
+   */
   readonly queryBytes: number;
   readonly queryFreeBytes: number;
   /** The part of `queryBytes` taken by the complete arguments of a partial request. */
@@ -42,10 +48,13 @@ export interface Carrier {
   readonly heldBytes: number;
   /** Bytes of unsent replies. */
   readonly outputBytes: number;
-  /** This session's share of the common reply buffers, and its peak usage. */
+  /**
+   * The part of the pooled reply buffers that is charged to this session, and the session's recent
+   * peak usage. CLIENT LIST shows them as `rbs` and `rbp`.
+   */
   readonly replyShareBytes: number;
   readonly replyPeakBytes: number;
-  /** No request of this session runs while it is held. */
+  /** Suspends or resumes the session's requests. While the session is held, none of them runs. */
   setHeld(held: boolean): void;
   /** Redirects input to `inflow` while the session is held. Pass undefined to stop. */
   divert?(inflow: Inflow | undefined): void;
@@ -98,7 +107,8 @@ export class Session implements HeapUser {
   /** ASKING was sent: the next request may access a slot that is being imported. */
   isAsking = false;
   /**
-   * The running request was preceded by ASKING. This also covers commands that its script calls.
+   * The running request was preceded by ASKING. If the request runs a script, this also applies to
+   * the commands that the script calls.
    */
   hasAsked = false;
   /**
@@ -124,8 +134,9 @@ export class Session implements HeapUser {
   /** Set in nested calls such as EXEC: a blocking command replies as if it had timed out. */
   deniesBlocking = false;
   /**
-   * The end of the session's latest write in the replication stream and in the AOF, or -1 if none
-   * of its writes was propagated.
+   * The offsets at which the session's latest write ends in the replication stream
+   * (`writtenOffset`) and in the AOF (`loggedAt`). Both are -1 if none of its writes was
+   * propagated.
    */
   writtenOffset = -1;
   loggedAt = -1;
@@ -133,7 +144,7 @@ export class Session implements HeapUser {
   commandsRun = 0;
   bytesRead = 0;
   bytesWritten = 0;
-  /** When the soft output limit was first exceeded; 0 when it is not. */
+  /** When the client's output first exceeded the soft limit, or 0 if it is within that limit. */
   overSoftLimitSinceMs = 0;
 
   constructor(id: number, reply: ReplyWriter, carrier: Carrier, nowMs: number) {
@@ -144,7 +155,7 @@ export class Session implements HeapUser {
     this.lastInteractionMs = nowMs;
   }
 
-  /** CLIENT NO-TOUCH: its commands do not update the LRU/LFU data of keys. */
+  /** CLIENT NO-TOUCH: the session's commands do not update the LRU/LFU data of keys. */
   get noTouch(): boolean {
     return this.#noTouch;
   }
@@ -219,7 +230,7 @@ export class Session implements HeapUser {
     this.#gate(gateBits.replica, is || this.#isMonitor);
   }
 
-  /** The client follows a replica's redirects to the primary. */
+  /** The client accepts a redirect from a replica to its primary (CLIENT CAPA redirect). */
   get takesRedirects(): boolean {
     return (this.gates & gateBits.redirect) !== 0;
   }
@@ -256,7 +267,7 @@ export class Session implements HeapUser {
     this.readsReplicas = false;
   }
 
-  /** Sets the client's name or library info and charges its length to the session. */
+  /** Sets the client's name or library info, and counts its length in the session's heap usage. */
   setClientInfo(heap: HeapUse, about: 'name' | 'libName' | 'libVersion', word: string): void {
     heap.drop(this, 0, this[about].length);
     this[about] = word;

@@ -15,15 +15,15 @@ export interface Primary {
   /** HOST:PORT, for messages. */
   readonly address: string;
   readonly ownsSlots: boolean;
-  /** Calls `answered` once. Any failure becomes an error reply. */
+  /** Sends a command and calls `answered` exactly once. A failure is passed as an error reply. */
   send(command: ShardCommand, answered: (reply: Reply) => void): void;
 }
 
 export interface Shards {
   /**
-   * Returns this node's role in the session's command: `alone` if the node has all keys. Otherwise
-   * it is `coordinator` if a client sent the command, or `shard` if another node sent it as the
-   * coordinator.
+   * Returns this node's role in the session's command. The role is `shard` if a coordinating node
+   * sent the command. If a client sent it, the role is `alone` when this node has all the keys of
+   * the cluster, and `coordinator` otherwise.
    */
   roleOf(session: Session): 'alone' | 'coordinator' | 'shard';
   /** The lowest slot that this node owns, if it owns any. */
@@ -31,10 +31,10 @@ export interface Shards {
   /** All primaries, including this node, except those that have failed and own no slots. */
   primaries(): readonly Primary[];
   /**
-   * Blocks the running command and returns a function that unblocks it. Call that function in a
-   * later event with the reply: an error, an integer or OK.
+   * Blocks the running command and returns a function that unblocks it. Call that function
+   * asynchronously, with the command's reply: an error, an integer or OK.
    */
   hold(ctx: Context): (outcome: Reply) => void;
-  /** Runs `work` in a later event. */
+  /** Runs `work` asynchronously after `ms` milliseconds. */
   after(ms: number, work: () => void): void;
 }

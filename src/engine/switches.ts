@@ -4,7 +4,7 @@ export class Switches {
   skipsChecksums = false;
   /** Lets scripts call `noscript` commands. */
   allowsDeniedInScripts = false;
-  /** The tick does no work. */
+  /** Disables the periodic work that corresponds to Redis's `serverCron`. */
   pausesCron = false;
   /** Microseconds to wait before each write to the append-only file. */
   flushDelayUs = 0;

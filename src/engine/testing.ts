@@ -8,9 +8,11 @@
  *
  * Keyspace events and propagated commands are recorded.
  *
- * (1) A request's bytes are overwritten after it runs, which exposes handlers that keep them.
+ * (1) A request's bytes are overwritten after it runs, which exposes handlers that keep a reference
+ *     to them.
  * (2) Time is frozen until a test sets `nowMs`.
- * (3) The arena is poisoned, so a handler that misuses memory fails its test.
+ * (3) The allocator (the arena) poisons new and freed blocks and checks accesses, so a handler that
+ *     misuses memory fails its test.
  */
 import { assert } from '../base/assert.ts';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
@@ -175,7 +177,7 @@ export class TestEngine {
     this.#first = this.session();
   }
 
-  /** `run` and `wire` of a session that speaks RESP2. */
+  /** The `run` and `wire` functions of the default test client, which uses RESP2. */
   get run(): (...parts: Part[]) => Plain {
     return this.#first.run;
   }
@@ -192,12 +194,14 @@ export class TestEngine {
     return session;
   }
 
-  /** Keyspace events since the last call, as `set key`. */
+  /**
+   * Returns the keyspace events since the last call, each as an event name and a key: `set key`.
+   */
   events(): string[] {
     return this.engine.events.splice(0);
   }
 
-  /** What was propagated since the last call. */
+  /** Returns the commands that were propagated since the last call. */
   feed(): string[] {
     return this.propagated.splice(0);
   }

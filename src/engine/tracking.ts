@@ -1,16 +1,18 @@
 /**
- * Client-side caching: tracks which clients have read which keys, and sends invalidations.
+ * Client-side caching: tracks which clients have read which keys, and sends invalidations. There
+ * are two modes:
  *
  *   default     a client is notified once when a key that it has read changes
  *   broadcast   a client is notified of every change to a key with one of its prefixes
  *
- * (1) An invalidation is a push message to the client or to its redirect target. The target may use
- *     RESP2 if it is subscribed.
+ * (1) An invalidation is a push message to the client or to its redirect target. The target can use
+ *     RESP2 if it has a Pub/Sub subscription.
  * (2) Invalidations are deferred until the running command ends, so that they do not split a reply.
- * (3) A key leaves the table when it is invalidated. The table holds at most
+ * (3) A key leaves the tracking table when it is invalidated. The table holds at most
  *     `tracking-table-max-keys` keys; excess keys are invalidated as if they had changed.
- * (4) A broadcast names only keys that the tracking client's user may read. In the default mode the
- *     client has named each key itself, so it is notified even after losing the permission.
+ * (4) A broadcast names only keys that the tracking client's user is allowed to read. In the
+ *     default mode the client has named each key itself, so it is notified even after losing the
+ *     permission.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { User } from './acl/user.ts';
@@ -22,8 +24,9 @@ import { findKeys, KeyPositions } from './registry/key-specs.ts';
 import type { Session } from './session.ts';
 
 /**
- * Reads are tracked for commands that are `readonly` but not `no_mandatory_keys`. This excludes
- * scripts, for which the keys that they read are tracked instead of those that they declare.
+ * Reads are tracked for commands that have the `readonly` flag but not `no_mandatory_keys`. This
+ * excludes the commands that run scripts. For a script, the keys that it actually reads are tracked
+ * instead of the keys that it declares.
  */
 const readingFlags = commandFlags.readonly | commandFlags.noMandatoryKeys;
 
@@ -50,7 +53,7 @@ export interface SessionTracking extends TrackingOptions {
   isAfterClientCaching: boolean;
 }
 
-/** The changes to one key name during an event. */
+/** The changes to one key name during the current event, such as one read from a socket. */
 interface Change {
   /** The client that made the last change. */
   author: Session | undefined;
@@ -147,7 +150,10 @@ export class Tracking {
     if (!this.isOn) this.#forgetKeys();
   }
 
-  /** Call after each command, including nested ones. CLIENT CACHING lasts for one command. */
+  /**
+   * Tracks the keys that a command has read. Call it after each command, including nested ones. It
+   * also ends the effect of CLIENT CACHING, which lasts for one top-level command or transaction.
+   */
   ran(session: Session, command: Command, args: Args, isWhole: boolean): void {
     this.#remember(session, command, args);
     const { tracking, transaction } = session;
@@ -317,7 +323,7 @@ function notifyBrokenRedirect({ carrier, protocol, reply }: Session, redirect: n
   carrier.wake();
 }
 
-/** Whether the keys that the session's current command reads enter the table. */
+/** Returns true if the keys that the session's current command reads should be tracked. */
 function tracksReads({ tracking }: Session): boolean {
   if (tracking === undefined) return false;
   const { isAfterClientCaching, mode } = tracking;

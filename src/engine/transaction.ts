@@ -17,12 +17,18 @@ export class Transaction {
   readonly queue: QueuedCommand[] = [];
   /** A command was rejected while queueing, so EXEC will fail. */
   isAborted = false;
-  /** The flags that at least one queued command has, and the flags that at least one lacks. */
+  /**
+   * `flags` has each command flag that at least one queued command has. `lacking` has each flag
+   * that at least one queued command lacks.
+   */
   flags = 0;
   lacking = 0;
   /** Size of the queue in bytes, which counts toward `client-query-buffer-limit`. */
   bytesUsed = 0;
-  /** In a cluster, the slot of its keys, including those accessed by scripts; -1 if none yet. */
+  /**
+   * In a cluster, the slot of the transaction's keys, including keys that its scripts access. It is
+   * -1 until the first key is seen.
+   */
   slot = -1;
 
   /** `flags` are the command's flags or, for a script, the script's effective flags. */

@@ -1,6 +1,7 @@
 /**
- * Runs changes that will be rolled back, hiding them from replicas, the AOF, WATCH, client-side
- * caches and subscribers. Expired keys are not deleted, because that would need propagation.
+ * Runs `work`, whose changes will be rolled back, and hides those changes from replicas, the AOF,
+ * WATCH, client-side caches and subscribers. Expired keys are not deleted meanwhile, because their
+ * deletion would have to be propagated.
  */
 import type { Engine } from './engine.ts';
 

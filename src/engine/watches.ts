@@ -1,11 +1,11 @@
-/** Hooks for components that need to know that a write happened, but not its content. */
+/** Hooks for components that need to know that a write happened, but not what was written. */
 import type { Session } from './session.ts';
 
-/** A listener that is notified of each reply that belongs to a write. */
+/** A listener that is notified of each client write and of the position of its reply. */
 export interface WriteWatch {
   /**
-   * A command or transaction changed data. `mark` is the start of its reply, or -1 if the reply is
-   * suppressed.
+   * Called after a command or transaction has changed data. `mark` is the offset of its reply in
+   * the session's output, or -1 if the reply is suppressed.
    */
   wrote(session: Session, mark: number): void;
 }

@@ -1,6 +1,6 @@
 /**
- * Access control: the users, permission checks and the handling of denials. The `acl` gate is
- * enabled only for sessions whose user is restricted.
+ * Access control: the users, permission checks and the handling of denials. The permission check
+ * before each command (the `acl` gate) is enabled only for sessions whose user is restricted.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
@@ -23,7 +23,7 @@ const objectBytesMax = 1024;
 /** All sessions of the server, by ID. */
 type Sessions = ReadonlyMap<number, Session>;
 
-/** A request that a user may not run. */
+/** The reason why a user is not allowed to run a request. */
 export interface Denied {
   readonly reason: Exclude<DenialReason, 'auth' | 'tls-cert'>;
   /** The command, key, channel or database. */
@@ -69,7 +69,7 @@ export class Acl implements UserDefaults {
     return this.#databases;
   }
 
-  /** Returns why the user may not run the request in this database, or undefined if allowed. */
+  /** Returns the reason for denying the request in this database, or undefined if it is allowed. */
   denied(user: User, command: Command, request: Request, database: number): Denied | undefined {
     const denial = user.check(command, request, this.placeIn(database));
     switch (denial) {
@@ -111,8 +111,9 @@ export class Acl implements UserDefaults {
   // Changing users.
 
   /**
-   * Creates or replaces a user. Closes sessions that are subscribed to channels the user may no
-   * longer access; `self` is closed after its reply.
+   * Creates or replaces a user. Closes the user's sessions that are subscribed to a channel that
+   * the new rules forbid. If the calling session, `self`, is among them, it is closed after its
+   * reply.
    */
   put(sessions: Sessions, like: User, self: Session): void {
     const present = this.users.get(like.name);
@@ -125,8 +126,9 @@ export class Acl implements UserDefaults {
   }
 
   /**
-   * Replaces all users. Closes the sessions of deleted users and those subscribed to channels that
-   * their user may no longer access; `self` is closed after its reply.
+   * Replaces all users. Closes the sessions of deleted users, and the sessions that are subscribed
+   * to a channel that their user's new rules forbid. If the calling session, `self`, is among them,
+   * it is closed after its reply.
    */
   replaceAll(sessions: Sessions, next: ReadonlyMap<string, User>, self: Session): void {
     for (const former of this.users.replaceAll(next)) {
@@ -152,7 +154,10 @@ export class Acl implements UserDefaults {
     }
   }
 
-  /** Closes the sessions of a deleted user; `self` is closed after its reply. */
+  /**
+   * Closes the sessions of a deleted user. If the calling session, `self`, is among them, it is
+   * closed after its reply.
+   */
   expel(sessions: Sessions, user: User, self: Session | undefined): void {
     for (const session of sessions.values()) {
       if (session.user !== user) continue;

@@ -2,7 +2,7 @@
 import type { Command } from '../command.ts';
 
 export interface Channels {
-  /** All arguments, or the first only. */
+  /** True if every argument is a channel, false if only the first is. */
   readonly areAll: boolean;
   readonly arePatterns: boolean;
 }

@@ -1,8 +1,8 @@
 /**
- * The commands that a selector allows: a bit per command and subcommand, plus the ordered rules
- * from which the bits can be rebuilt.
+ * The commands that an ACL selector allows. They are stored as one bit for each command and
+ * subcommand, plus the ordered list of rules from which the bits can be rebuilt.
  *
- * (1) Applying the rules after `+@all` or `-@all` gives the same bits.
+ * (1) Applying `+@all` or `-@all`, and then the stored rules in order, reproduces the bits.
  * (2) A rule for a whole command replaces earlier rules for it and its subcommands.
  */
 import { asciiLower } from '../../base/ascii.ts';
@@ -13,9 +13,9 @@ import type { RuleError } from './rule-errors.ts';
 
 export class CommandRules {
   readonly #registry: Registry;
-  /** By command id. */
+  /** 1 if the command is allowed, indexed by command ID. */
   readonly #allowed: Uint8Array;
-  /** By command id, the first arguments with which an otherwise denied command is allowed. */
+  /** Maps the ID of a denied command to the first arguments that still allow it (`+select|0`). */
   readonly #firstArguments = new Map<number, string[]>();
   #rules: string[] = [];
   /** True if the rules are applied after `+@all`, false if after `-@all`. */
@@ -73,7 +73,7 @@ export class CommandRules {
     return undefined;
   }
 
-  /** `+command`, `+command|subcommand`, `+command|first-argument` and `-command`. */
+  /** Applies `+command`, `+command|subcommand`, `+command|first-argument` or `-command`. */
   setCommand(name: string, isAllowed: boolean): RuleError | undefined {
     const bar = name.lastIndexOf('|');
     if (bar < 0 || !isAllowed) {

@@ -1,13 +1,13 @@
 /**
- * Database permissions, as in Valkey 9.1. A command needs access to the databases that it names,
- * and to the current database if it may use keys. A few commands, such as FLUSHALL, need access to
- * all databases.
+ * Database permissions, as in Valkey 9.1. A command needs access to the databases that it names. A
+ * command that can use keys also needs access to the current database. A few commands, such as
+ * FLUSHALL, need access to all databases.
  */
 import { parseSafeInteger } from '../../base/number.ts';
 import { aclCategories, type Command } from '../command.ts';
 import { argumentIs, mayHaveKeys, type Request } from '../registry/key-specs.ts';
 
-/** The database context of a check. The object is reused. */
+/** The database information that a permission check needs. One object is reused for all checks. */
 export interface DatabaseContext {
   /** The session's selected database. */
   current: number;
@@ -23,7 +23,10 @@ const needAll: ReadonlySet<string> = new Set([
   'cluster|cancelslotmigrations',
 ]);
 
-/** Returns the index of the denied argument, 0 if the command is denied, or -1 if allowed. */
+/**
+ * Returns the index of the argument that names a forbidden database. Returns 0 if the command as a
+ * whole is denied, and -1 if it is allowed.
+ */
 export function deniedDatabaseAt(
   allowed: ReadonlySet<number>,
   command: Command,
@@ -39,7 +42,7 @@ export function deniedDatabaseAt(
     const database = databaseAt(request, at);
     return database >= 0 && database < count;
   });
-  // The command itself rejects invalid database numbers.
+  // Invalid database numbers are not denied here, because the command itself rejects them.
   const denied = areGood ? named.find((at) => !allowed.has(databaseAt(request, at))) : undefined;
   if (denied !== undefined) return denied;
   const usesCurrent =

@@ -1,6 +1,6 @@
 /**
- * An ACL selector: a set of commands, and the keys and channels that they may access. A user may
- * run a request if any single selector allows all of it.
+ * An ACL selector: a set of commands, and the keys and channels that they are allowed to access. A
+ * user can run a request if one selector allows the command and all of its keys and channels.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
@@ -167,7 +167,7 @@ export class Selector {
 
   // Description.
 
-  /** Whether it allows everything. */
+  /** True if the selector allows every command, key, channel and database. */
   get isFree(): boolean {
     const isOpen = this.#hasAllKeys && this.#hasAllChannels && this.#databases === undefined;
     return this.commands.allowsAll && isOpen;
@@ -191,7 +191,10 @@ export class Selector {
     return this.#channels.map((bytes) => `&${latin1(bytes, 0, bytes.length)}`).join(' ');
   }
 
-  /** Empty if all databases are allowed, so that versions without database rules can read it. */
+  /**
+   * The database rule. It is empty if all databases are allowed, so that server versions without
+   * database rules can still parse the selector.
+   */
   get databasesText(): string {
     if (this.#databases === undefined) return '';
     return this.#databases.size === 0 ? 'resetdbs' : `db=${[...this.#databases].join(',')}`;
@@ -230,7 +233,7 @@ export class Selector {
     return denials.channel;
   }
 
-  /** Returns true if it grants the `wanted` access to all keys. */
+  /** Returns true if the selector grants the `wanted` access to all keys. */
   hasFullAccess(wanted: number): boolean {
     if (this.#hasAllKeys) return true;
     return this.#patterns.some(({ access, text }) => text === '*' && (access & wanted) === wanted);
@@ -241,18 +244,18 @@ export class Selector {
     return this.#databases?.has(database) !== false;
   }
 
-  /** Whether it grants read access to a key in a database, regardless of command rules. */
+  /** Returns true if the selector grants read access to the key. Command rules are ignored. */
   mayRead(key: Uint8Array, database: number): boolean {
     return this.mayAccess(key, database, access.read);
   }
 
-  /** Like `mayRead`, for any bits of `access`. */
+  /** Like `mayRead`, but checks for the `access` bits in `wanted`. */
   mayAccess(key: Uint8Array, database: number, wanted: number): boolean {
     if (!this.allowsDatabase(database)) return false;
     return this.#hasAllKeys || this.#allowsKey(key, 0, key.length, wanted);
   }
 
-  /** Applies only the command rules. */
+  /** Returns true if the command rules allow the request. Keys and channels are not checked. */
   allowsCommand(command: Command, request: Request): boolean {
     const isAllowed = this.commands.allows(command) || (command.flags & commandFlags.noAuth) !== 0;
     return isAllowed || this.#allowsFirst(command, request);
@@ -310,7 +313,10 @@ function accessOf(flags: number): number {
   );
 }
 
-/** A PSUBSCRIBE pattern must equal an allowed pattern; a channel only has to match one. */
+/**
+ * Returns true if a channel or a PSUBSCRIBE pattern is allowed. A channel must match one of the
+ * allowed glob patterns. A PSUBSCRIBE pattern must be identical to one of them.
+ */
 export function allowsChannel(
   allowed: readonly Uint8Array[],
   bytes: Uint8Array,

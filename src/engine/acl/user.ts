@@ -21,7 +21,7 @@ export interface UserDefaults {
   readonly hasAllChannels: boolean;
 }
 
-/** Scratch space shared by all checks, which never overlap. */
+/** Scratch space for key positions. All checks can share it, because only one runs at a time. */
 const keys = new KeyPositions();
 
 export class User {
@@ -30,7 +30,9 @@ export class User {
   readonly #defaults: UserDefaults;
   isEnabled = false;
   needsNoPassword = false;
-  /** The `skip-sanitize-payload` flag. It is only reported; payloads are always validated. */
+  /**
+   * The `skip-sanitize-payload` flag. It is shown but has no effect: payloads are always checked.
+   */
   #skipsSanitizing = false;
   passwords: string[] = [];
   selectors: [Selector, ...Selector[]];
@@ -192,7 +194,10 @@ export class User {
     return this.selectors.some((one) => one.allowsDatabase(database) && one.hasFullAccess(wanted));
   }
 
-  /** Returns true if the user may run a request that also accesses keys not known in advance. */
+  /**
+   * Returns true if one selector both allows the request and grants the `wanted` access to all
+   * keys. This is for requests that access keys that are not known in advance.
+   */
   hasFullAccess(
     command: Command,
     request: Request,

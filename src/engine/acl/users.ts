@@ -1,8 +1,9 @@
 /**
  * All users of a server, by name. The `default` user always exists, and new connections use it
- * until they authenticate as another.
+ * until they authenticate as another user.
  *
- * (1) Rules are applied to a copy first, so one invalid rule leaves the user unchanged.
+ * (1) Rules are applied to a copy of the user first, so the user is unchanged if any rule is
+ *     invalid.
  */
 import { trimEnds } from '../../base/ascii.ts';
 import { untilNul } from '../config/c-text.ts';
@@ -12,7 +13,7 @@ import { User, type UserDefaults } from './user.ts';
 
 export const defaultName = 'default';
 
-/** Prefixes of rules that contain a password or digest, which messages must redact. */
+/** Prefixes of rules that contain a password or digest. Error messages must redact these rules. */
 const secretRulePrefixes = new Set(['>', '#', '<', '!']);
 
 export class Users {
@@ -42,7 +43,7 @@ export class Users {
     return this.#users.get(name);
   }
 
-  /** Sorted by the bytes of their names. */
+  /** Returns all users, sorted by name in byte order. */
   all(): User[] {
     return [...this.#users.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
@@ -118,7 +119,7 @@ export class Users {
     return undefined;
   }
 
-  /** Each user's name followed by its rules. */
+  /** One line for each user, with the user's name followed by its rules. */
   get lines(): string[] {
     return this.all().map(({ name, text }) => `${name} ${text}`);
   }

@@ -1,9 +1,10 @@
 /**
- * Running totals of client memory. After each event, the connections that were read or written are
- * recounted. The tick visits all connections in turn and picks up other changes.
+ * Running totals of client memory. After each event, such as a socket read, the memory of the
+ * connections that had input or output is recounted. The periodic tick (Redis's `serverCron`)
+ * visits all connections in rotation and picks up other changes.
  *
  * (1) `bytes` and `evictableBytes` are the sums of `Counted` over all open connections.
- * (2) Nothing is counted unless a limit needs the totals (`isOn`).
+ * (2) Nothing is counted unless a memory limit needs the totals (`isOn`).
  */
 import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Session } from '../session.ts';
@@ -60,7 +61,10 @@ export class ClientMemory {
   }
 }
 
-/** Replicas and the primary are exempt, and a closing client will free its memory soon. */
+/**
+ * Returns true if `maxmemory-clients` applies to the session. Replicas and the primary are exempt.
+ * A closing client is also exempt, because it will free its memory soon.
+ */
 export function isLimited({ isClosing, isPrimary, isReplica }: Session): boolean {
   return !isClosing && !isPrimary && !isReplica;
 }

@@ -1,25 +1,31 @@
 /**
- * A connection's query buffer holds incomplete requests, and requests that wait while the session
- * is held. Complete requests run directly from the shared receive buffer and never come here.
+ * A connection's query buffer holds incomplete requests, and requests that must wait, for example
+ * because the client is blocked. All other requests run directly from the receive buffer that the
+ * connections share, and are never copied here.
  *
  *    bytes  [ done |  pending  |   free   ]
  *                  ^ start     ^ end
  *
- * A client that sends large values needs a large buffer repeatedly, so an empty buffer is kept and
- * the tick shrinks it to its recent peak. The session is charged for this buffer (`size`). While
- * its client is sending requests, the charge is at least its share of the receive buffer.
+ * A client that sends large values needs a large buffer repeatedly, so the buffer is not released
+ * when it becomes empty. Instead, the periodic tick (Redis's `serverCron`) shrinks it to its recent
+ * peak usage. The buffer counts toward the session's memory (`size`). While the client is sending
+ * requests, at least `readShareBytes` is counted, as its share of the receive buffer.
  *
- * A string over 32 MiB is not copied twice: its request is stored in shared memory, which the arena
- * can adopt as the string's block (`blockAt`).
+ * A request with a string value over 32 MiB is buffered in shared memory. The arena, which is the
+ * allocator for all stored data, can then adopt the buffer as the string's block (`blockAt`). This
+ * avoids a second copy of the string.
  *
  * (1) 0 <= start <= end <= bytes.length; an empty buffer has start = end = 0.
- * (2) A declared length is preallocated up to `trustedBytes`, and beyond that as data arrives.
+ * (2) Space for the length that a request declares is preallocated up to `trustedBytes`. Space
+ *     beyond that is allocated as the data arrives.
  */
 import { assert } from '../../base/assert.ts';
 import { copyShared } from '../../base/shared-copy.ts';
 import { ownChunkBytes } from '../../memory/arena.ts';
 
-/** The minimum size that is charged to an active session: that of Redis's initial query buffer. */
+/**
+ * The minimum `size` of an active session's buffer. It equals Redis's initial query buffer size.
+ */
 export const readShareBytes = 16 * 1024;
 
 /** A buffer above this size shrinks if its recent peak is under half of its size. */
@@ -27,15 +33,15 @@ const shrinkBytesMin = 32 * 1024;
 /** A buffer that is idle for longer than this shrinks to its contents. */
 const idleSecondsMax = 2;
 /**
- * Maximum preallocation for declared data that has not arrived. It fits a 1 MiB value with its
- * preceding arguments, so most values are copied once, but is too small for a client to exhaust
- * memory just by declaring lengths.
+ * The most space that is preallocated for data that a request has declared but not yet sent. It is
+ * enough for a 1 MiB value and the arguments before it, so most values are copied only once. It is
+ * also small enough that a client cannot exhaust memory just by declaring lengths.
  */
 const trustedBytes = 1024 * 1024 + 4 * 1024;
 /**
- * The buffer for a declared value grows to at most this multiple of the bytes received. A 512 MiB
- * value is therefore moved once, after its first MiB, and not at every doubling. Pages that have
- * not been written use no physical memory.
+ * The buffer for a value of declared length grows to at most this multiple of the bytes received. A
+ * 512 MiB value is therefore moved only once, after its first MiB, instead of each time that the
+ * buffer would double. Pages that have not been written use no physical memory.
  */
 const growthFactorMax = 1024;
 /** Free space up to this size is not worth reclaiming. */
@@ -46,7 +52,7 @@ const pageBytes = 4096;
 const unitBytes = 16;
 /**
  * The largest `blockAt` for which shared memory is used. The bytes before the string are wasted
- * when the arena adopts the buffer, and the arena accepts at most twice this much waste.
+ * when the arena adopts the buffer. The arena itself accepts up to twice this many wasted bytes.
  */
 const blockAtMax = 32 * 1024;
 /** Extra space for the following requests, which may arrive in the same read. */
@@ -60,7 +66,7 @@ export class QueryBuffer {
   #peak = 0;
   #shareBytes = 0;
   #isShared = false;
-  /** Offset in the pending request at which an arena block may start, or 0. */
+  /** Offset in the pending request at which a large string's arena block would start, or 0. */
   blockAt = 0;
 
   /** True if the buffer is shared memory that the arena can adopt. */
@@ -136,7 +142,8 @@ export class QueryBuffer {
       this.blockAt = 0;
       if (this.#bytes.length - length > spareBytesMax) this.#resize(length);
     } else if (this.#isShared) {
-      // A shared buffer has the size that it needs and is released when its request is done.
+      // A buffer in shared memory is not shrunk. It is sized for its request, and is released when
+      // that request is done.
     } else if (this.#bytes.length > shrinkBytesMin && this.#bytes.length > 2 * this.#peak) {
       const needed = Math.max(length, this.#peak, pending);
       if (needed < this.#bytes.length) this.#resize(needed);

@@ -1,11 +1,12 @@
 /**
- * The share of the common reply buffers that is charged to one session. Buffers are borrowed from a
- * pool only while there is output, so no session owns one. The server must still have room for the
- * replies of all sessions at once, so each is charged for its recent usage.
+ * The share of the common reply buffers that counts toward one session's memory. Buffers are
+ * borrowed from a pool only while there is output, so no session owns a buffer. The server must
+ * still have room for the replies of all sessions at once, so each session is charged for its
+ * recent usage.
  *
- * The share starts at the size of a small buffer. It shrinks, down to 1 KiB, while replies use less
- * than half of it, and doubles when they fill it. The peak is reset every few seconds, so that an
- * idle session's share decreases.
+ * The share starts at the size of a small reply buffer. It shrinks, down to 1 KiB, while replies
+ * use less than half of it, and doubles when they fill it. Both decisions use the peak usage, which
+ * is reset every few seconds so that an idle session's share decreases.
  */
 import { replyBufferBytes } from '../../resp/limits.ts';
 
@@ -43,7 +44,7 @@ export class ReplyShare {
     if (used > this.#peak) this.#peak = used;
   }
 
-  /** Called by the tick. */
+  /** Adjusts the share to the peak usage. Called by the server's periodic tick. */
   resize(rules: ShareRules, pendingBytes: number, nowMs: number): void {
     if (!rules.resizesReplyBuffers) return;
     const half = Math.floor(this.#bytes / 2);

@@ -14,10 +14,10 @@ import { asciiLower } from '../../base/ascii.ts';
 import { quote, splitArgs } from './split-args.ts';
 
 export interface CommandLine {
-  /** As written; empty when there is none. */
+  /** The path of the configuration file as it was written, or an empty string if there is none. */
   readonly configFile: string;
   readonly readsStandardInput: boolean;
-  /** Lines of a configuration file. */
+  /** The remaining arguments, converted to lines of a configuration file. */
   readonly options: string;
 }
 
@@ -51,7 +51,10 @@ class OptionReader {
     if (!this.#isComplete) this.#standAlone(asciiLower(arg), next);
   }
 
-  /** Two directives need no value: an empty `save`, and `sentinel`, which selects a mode. */
+  /**
+   * Handles the two directives that need no value: `--save`, which then gets an empty value, and
+   * `--sentinel`, which selects Sentinel mode.
+   */
   #standAlone(directive: string, next: string | undefined): void {
     if (directive !== '--save' && directive !== '--sentinel') return;
     const isLast = next === undefined;

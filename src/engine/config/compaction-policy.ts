@@ -6,7 +6,7 @@
  */
 import { asciiLower } from '../../base/ascii.ts';
 
-/** In the order of their numbers in RDB files, which start at 1. */
+/** The aggregators, in the order of their numeric codes in RDB files. The first code is 1. */
 export const aggregatorNames = [
   'min',
   'max',
@@ -37,7 +37,7 @@ export interface PolicyRule {
   readonly alignmentMs: number;
 }
 
-/** From the largest to the smallest. `M` is minutes and `m` is milliseconds. */
+/** Duration units, from the largest to the smallest. `M` is minutes and `m` is milliseconds. */
 const unitsMs: Readonly<Record<string, number>> = {
   d: 86_400_000,
   h: 3_600_000,

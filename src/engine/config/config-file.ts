@@ -55,7 +55,7 @@ export interface SentinelLine {
   readonly line: string;
 }
 
-/** The lines that are not table directives, in order. */
+/** The lines that the directive table does not cover, collected in order for the caller. */
 export interface LoadedLines {
   readonly renames: Rename[];
   /** Name and rules of each user. */
@@ -77,11 +77,11 @@ export interface FatalText {
 export type LoadResult = LoadedLines | LoadFailure;
 
 export interface StartupTexts {
-  /** Empty when there is none. */
+  /** The path of the configuration file, or an empty string if there is none. */
   readonly configFile: string;
-  /** Undefined unless the command line asks for it. */
+  /** The contents of standard input, or undefined if the command line does not ask to read it. */
   readonly standardInput: string | undefined;
-  /** `readCommandLine(…).options`. */
+  /** The command-line options as configuration lines, from `readCommandLine`. */
   readonly options: string;
 }
 
@@ -119,7 +119,7 @@ type LineOutcome = undefined | string | LoadFailure;
 interface Line {
   readonly number: number;
   readonly text: string;
-  /** Lower case. */
+  /** The first word of the line, in lower case. */
   readonly name: string;
   readonly args: readonly string[];
 }
@@ -147,7 +147,7 @@ class Loader {
     this.#options = options;
   }
 
-  /** Reads a file, or concatenates all matching files without a separator. */
+  /** Reads a file. If the path has a wildcard, joins all matching files without a separator. */
   fileText(path: string): { readonly text: string } | { readonly log: string } {
     const { hasBackslashes, listDirectory, readFile } = this.#options;
     const pattern = hasBackslashes === true ? path.replaceAll('\\', '/') : path;
@@ -280,7 +280,10 @@ class Loader {
     return undefined;
   }
 
-  /** A bare `--sentinel` selects the mode, which is detected before any file is read. */
+  /**
+   * Collects a `sentinel` line. A line without arguments is ignored: it comes from `--sentinel`,
+   * which has already selected Sentinel mode before any file is read.
+   */
   #sentinel({ args, number, text }: Line): string | undefined {
     if (args.length === 0) return undefined;
     if (!this.#config.isSentinel) return 'sentinel directive while not in sentinel mode';
@@ -288,7 +291,10 @@ class Loader {
     return undefined;
   }
 
-  /** Checks the constraints that do not depend on line order, after a text has been read. */
+  /**
+   * Checks the constraints that do not depend on line order. It runs after each included file, and
+   * after the whole configuration.
+   */
   #checkAll(): string | undefined {
     const config = this.#config;
     const logFile = config.text('logfile');

@@ -1,5 +1,6 @@
 /**
- * CONFIG SET: sets several directives atomically.
+ * CONFIG SET: sets several directives atomically. A *hook* is a callback that applies a directive's
+ * new value to the running server.
  *
  *   look up all ──▶ store all ──▶ run the hooks of changed values ──▶ done
  *       │               │                    │
@@ -8,8 +9,8 @@
  * (1) A failed CONFIG SET leaves every value unchanged.
  * (2) Each hook runs once, however many of its directives changed. Hooks run in the order of the
  *     directives that first triggered them.
- * (3) After a failure all planned hooks run again, including those that had not run yet. A hook
- *     applies the current values, not a difference.
+ * (3) If a hook fails, the values are rolled back and all triggered hooks run, including those that
+ *     had not run yet. This is safe because a hook applies the current values, not a difference.
  */
 import { untilNul } from './c-text.ts';
 import type { Config, Entry } from './config.ts';
@@ -74,7 +75,7 @@ function entriesOf(config: Config, pairs: Pairs, caller: Caller): Entry[] | stri
     }
     const refused = refusal(config, entry, caller);
     if (refused !== undefined) return refused === loadingError ? refused : failed(name, refused);
-    // A directive and its alias may appear in one call; the later one wins.
+    // Only a repeated name is an error. If a directive and its alias both appear, the later wins.
     if (entries.includes(entry)) return failed(name, 'duplicate parameter');
     entries.push(entry);
   }

@@ -1,16 +1,18 @@
 /**
- * A server's configuration: one slot per directive, read through typed getters and CONFIG GET, and
- * changed by CONFIG SET. The class is pure: the logger and the function that `dir` uses to change
- * the working directory are passed to the constructor.
+ * A server's configuration. Each directive is declared by a *row* of the directive table, and its
+ * current value is held by an object called a *slot*. Values are read through typed getters and
+ * CONFIG GET, and changed by CONFIG SET. The class does no I/O itself: the logger and the function
+ * that `dir` uses to change the working directory are passed to the constructor.
  *
  *   defaults ──▶ file, standard input, command line (config-file.ts) ──▶ CONFIG SET (config-set.ts)
  *                                                                  └──▶ CONFIG REWRITE (rewrite.ts)
  *
  * (1) A directive's name, legacy alias and Valkey name refer to the same slot. Lookup ignores case.
- * (2) Each getter does a lookup by name. Code that needs a value for every command caches it and
- *     updates it through `watch`.
- * (3) Hooks run once each, after CONFIG SET has stored all new values. Loading the file runs no
- *     hooks, because the server is built from the loaded configuration.
+ * (2) Each getter does a lookup by name. Code that needs a value for every command should cache the
+ *     value and update it through `watch`.
+ * (3) Hooks are callbacks that apply changed values. They run once each, after CONFIG SET has
+ *     stored all new values. Loading the file runs no hooks, because the server is built from the
+ *     loaded configuration.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { assert, unreachable } from '../../base/assert.ts';
@@ -100,7 +102,7 @@ export class Config implements CheckContext {
     percentilesGrammar,
   );
 
-  /** In the order of the table, an alias after its directive. */
+  /** Entries by name, in table order. Each alias directly follows its directive. */
   readonly #entries = new Map<string, Entry>();
   readonly #valkeyNames = new Map<string, Entry>();
   readonly #hooks = new Map<Slot, Hook[]>();
@@ -128,14 +130,18 @@ export class Config implements CheckContext {
     return slot.value;
   }
 
-  /** Rounded beyond 2^53. A percentage n% is returned as -n. */
+  /**
+   * Returns an integer directive, rounded if it exceeds 2^53. A percentage n% is returned as -n.
+   */
   integer(name: IntegerName): number {
     const slot = this.#integers.get(name);
     assert(slot !== undefined, 'config: every directive of the table has its slot');
     return slot.value;
   }
 
-  /** Returns true if the directive was set explicitly. Some behave differently while unset. */
+  /**
+   * Returns true if the directive was set explicitly. Some directives behave differently if not.
+   */
   isGiven(name: IntegerName): boolean {
     return this.#integers.get(name)?.isGiven === true;
   }
@@ -236,7 +242,7 @@ export class Config implements CheckContext {
     return entry.slot.get();
   }
 
-  /** Called for each pair of a successful CONFIG SET. */
+  /** Called for each name and value of a successful CONFIG SET. */
   wasSet: ((name: string, value: string) => void) | undefined;
 
   /**
@@ -311,7 +317,7 @@ export class Config implements CheckContext {
   }
 
   /**
-   * Sets a directive on the server's own behalf, without running hooks. Examples are lowering
+   * Sets a directive that the server itself changes, without running hooks. Examples are lowering
    * `maxclients` to fit the file descriptor limit, and updating `replicaof` after REPLICAOF.
    */
   decide(name: DirectiveName, ...args: readonly string[]): void {

@@ -1,9 +1,10 @@
 /**
- * The types of the rows in the directive tables. The rows are in `directives/`, one file per topic.
- * At run time each row's value is held by a slot (`slots/`).
+ * The types of the rows in the directive tables. Each row declares one configuration directive. The
+ * rows are in `directives/`, one file per topic. At run time each directive's value is held by an
+ * object called a slot (`slots/`).
  *
- * A row gives its kind, default and bounds in the terms of redis.conf. Integer bounds default to 0
- * and 2^31 - 1, and an integer is a plain decimal unless the row has a unit.
+ * A row gives the directive's kind, default and bounds, in the units that redis.conf uses. Integer
+ * bounds default to 0 and 2^31 - 1, and an integer is a plain decimal unless the row has a unit.
  */
 
 /**
@@ -28,7 +29,7 @@ export type DirectiveFlag =
   | 'volatile'
   | 'multi';
 
-/** What a check can read: the other directives, formatted as by CONFIG GET. */
+/** Gives a validation function (`Check`) the other directives, formatted as by CONFIG GET. */
 export interface CheckContext {
   textOf(directive: string): string;
   readonly isSentinel: boolean;
@@ -70,9 +71,9 @@ export interface IntegerRow extends RowBase {
   readonly clampedTo?: readonly [min: number, max: number];
   readonly check?: Check<number>;
   readonly unit?: IntegerUnit;
-  /** Compared as an unsigned 64-bit number, so that all 64 bits may be used. */
+  /** The value is treated as an unsigned 64-bit number, so that all 64 bits can be used. */
   readonly isUnsigned?: true;
-  /** A value out of range is refused with the message of Redis's probabilistic module. */
+  /** An out-of-range value gets the error message of Redis's module for probabilistic types. */
   readonly isModuleSetting?: true;
 }
 

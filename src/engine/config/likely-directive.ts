@@ -15,13 +15,13 @@ export const obsoleteDirectives: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Directives of the Windows ports of Redis 2.8 to 5.0. They configure the heap with which those
- * ports emulate `fork`, and running as a Windows service. `persistence-available` is not listed,
- * because it has an effect and is handled in config-file.ts.
+ * Directives of the Windows ports of Redis 2.8 to 5.0. They configure the Windows service, and the
+ * heap that those ports use to emulate `fork`. `persistence-available` is not listed, because it
+ * has an effect in Starling and is handled in config-file.ts.
  */
 export const portDirectives: ReadonlySet<string> = new Set(['heapdir', 'maxheap', 'service-name']);
 
-/** Common guesses, and the directives that they stand for. */
+/** Words that users commonly try as directive names, and the directives that they mean. */
 const otherWords: Readonly<Record<string, string>> = {
   address: 'bind',
   aof: 'appendonly',
