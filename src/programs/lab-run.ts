@@ -1,9 +1,11 @@
 /**
- * `starling-lab run`: starts a topology, runs a command with its addresses in the environment, and
- * stops the topology when the command exits.
+ * `starling-lab run`: starts a topology (a primary with any replicas, a Sentinel group or a
+ * cluster) and runs a command with the servers' addresses in its environment. The servers are
+ * stopped when the command exits.
  *
- * (1) The exit status is the command's, or 128 plus the number of the signal that ended it.
- * (2) Nothing is written to standard output, which belongs to the command.
+ * (1) The lab exits with the command's exit status. If a signal killed the command, the status is
+ *     128 plus the signal number.
+ * (2) The lab writes nothing to standard output, so only the command's output appears there.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -30,8 +32,8 @@ export async function runCommand(words: readonly string[]): Promise<number> {
     else child.kill(signal);
   };
   for (const signal of forwardedSignals) process.on(signal, forward);
-  // The child process keeps this process alive, so `keepsProcess` is not needed. It would also stop
-  // the servers from recording commands.
+  // The child process keeps this process alive, so `keepsProcess` is not needed. Setting that
+  // option would also stop the servers from recording the commands that clients send.
   const defaults = {
     keepsProcess: false,
     ...(name === 'replicas' ? { replicas: 0 } : {}),
@@ -58,7 +60,10 @@ function topologyOf(words: readonly string[]): { name: TopologyName; options: re
   return { name, options: words.filter((word) => word !== '--cluster' && word !== '--sentinel') };
 }
 
-/** A variable that does not apply is undefined, which removes an inherited value. */
+/**
+ * Returns the environment variables for the command. A variable that does not apply to the topology
+ * is set to undefined, so that the command does not inherit a value for it.
+ */
 function variablesOf(lab: Lab, control: ControlPort): NodeJS.ProcessEnv {
   const { group } = lab;
   const [primary] = primariesOf(lab);
@@ -95,7 +100,8 @@ function exitStatus(child: ChildProcess, program: string): Promise<number> {
       resolve(signal === null ? (code ?? 1) : statusAfter(signal)),
     );
     child.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-      // A signal that could not be delivered is reported here too, while the command still runs.
+      // This event also fires if a signal could not be delivered to a command that is still
+      // running.
       if (child.pid !== undefined) return;
       const isMissing = code === 'ENOENT';
       process.stderr.write(

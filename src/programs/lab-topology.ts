@@ -1,4 +1,7 @@
-/** Starts the topologies of `starling-lab` from its command-line arguments. */
+/**
+ * Starts the topology that the arguments of `starling-lab` describe: a primary with replicas, a
+ * Sentinel group or a cluster.
+ */
 import type {
   RunningCluster,
   RunningNode,
@@ -11,7 +14,7 @@ import { startCluster, startReplicas, startSentinel } from '../api/index.ts';
 import { checkNumber, portMax } from '../api/topology.ts';
 import { optionsOf } from './program-options.ts';
 
-/** A group with all of its nodes, in the order in which they are shown. */
+/** A running topology. `nodes` lists its servers and then its Sentinels, in display order. */
 export interface Lab {
   readonly group: RunningReplicas | RunningSentinelGroup | RunningCluster;
   readonly nodes: readonly LabNode[];

@@ -1,6 +1,7 @@
 /**
- * The package's main script: the API, and the programs that need nearly all of its code. They share
- * one bundle and its V8 code cache; see `code-cache.ts`.
+ * The package's main script. It exports the API and the entry points of the programs that need
+ * nearly all of the package's code. They share one bundle and its V8 code cache; see
+ * `code-cache.ts`.
  */
 
 import {
@@ -47,7 +48,7 @@ export {
   timeSeries,
 };
 
-/** Runs a server on the real platform. */
+/** Runs a server on the real platform (Node.js), as opposed to the simulated one. */
 export function runServer(): void {
   disableInspectorSignal();
   inlineMore();

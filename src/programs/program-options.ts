@@ -1,4 +1,7 @@
-/** Parses the arguments of programs that start groups of nodes: numbers, flags and directives. */
+/**
+ * Parses the command line of programs that start several nodes. An option takes a number, is a
+ * flag, or is a configuration directive for the servers.
+ */
 
 import type { StartServerOptions } from '../api/index.ts';
 import { likelyName } from '../base/likely-name.ts';

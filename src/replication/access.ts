@@ -1,4 +1,7 @@
-/** Which commands a server refuses because of its replication role and the state of its link. */
+/**
+ * Builds the guard that tells a server which commands to refuse, and with which errors. The guard
+ * depends on the server's replication role and, on a replica, on the link to its primary.
+ */
 import type { Config } from '../engine/config/config.ts';
 import type { RoleGuard } from '../engine/engine.ts';
 import type { LinkState } from './link-state-machine.ts';
@@ -35,7 +38,7 @@ export function replicaGuard(
   const writeRefusal = config.bool('replica-read-only') ? readOnly : undefined;
   const refusesReads = link.state !== 'connected' && !config.bool('replica-serve-stale-data');
   const readRefusal = refusesReads ? noPrimary : undefined;
-  // In a cluster, MOVED redirects the client.
+  // In cluster mode the guard names no primary to redirect to, because MOVED already does that.
   const primary = config.bool('cluster-enabled') ? undefined : `${link.host}:${link.port}`;
   const isFree = [primary, readRefusal, writeRefusal].every((each) => each === undefined);
   return isFree ? undefined : { primary, readRefusal, writeRefusal };

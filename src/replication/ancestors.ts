@@ -1,9 +1,9 @@
 /**
- * The replication IDs that a data set descends from, each with the offset up to which the data
- * includes that stream. `History` keeps only one former ID. Keeping more lets a server that returns
- * after several failovers still find the writes that only it has.
+ * The replication IDs that a data set descends from. Each ID is stored with the offset up to which
+ * the data includes that replication stream. `History` keeps only one former ID. With more IDs, a
+ * server that returns after several failovers can still find the writes that no other server has.
  *
- * (1) The latest `streamsMax` are kept.
+ * (1) Only the `streamsMax` most recently added IDs are kept.
  */
 import { idLength } from './history.ts';
 import type { StreamPosition } from './lost-writes.ts';
@@ -14,7 +14,7 @@ const linePattern = /^([0-9a-f]{40}) (\d{1,16})$/;
 export class Ancestors {
   readonly #offsets = new Map<string, number>();
 
-  /** Records that the data includes this stream up to `offset`. */
+  /** Records that the data includes the stream with replication ID `id` up to `offset`. */
   add(id: string, offset: number): void {
     const known = this.#offsets.get(id) ?? 0;
     this.#offsets.delete(id);
@@ -42,7 +42,7 @@ export class Ancestors {
     if (found !== null) this.add(found[1], Number(found[2]));
   }
 
-  /** The INFO format, which `readAncestors` parses. */
+  /** The IDs and offsets as INFO reports them. `readAncestors` parses this format. */
   get text(): string {
     return [...this.#offsets].map(([id, offset]) => `${id}:${offset}`).join(',');
   }

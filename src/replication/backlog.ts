@@ -1,19 +1,22 @@
 /**
- * The replication backlog: the latest bytes of the stream, in blocks shared by all replicas.
+ * The replication backlog: the latest bytes of the replication stream, in blocks shared by all
+ * replicas.
  *
  *     [ block ][ block ][ block   |  free ]
  *     ^ start              sent ^   ^ end            offsets: bytes since the history began
  *
- * For a lagging or reconnecting replica, only its offset into the backlog needs to be known.
+ * A lagging or reconnecting replica needs no buffer of its own, only an offset into the backlog.
  *
- * (1) The backlog holds `end - start` bytes, and at least `bytesWanted` once that many have been
- *     appended.
- * (2) Written bytes never change while their block is in the backlog, so they are sent in place.
- * (3) Only whole blocks are dropped, from the front, and never one that a replica still needs. The
- *     last dropped block is reused, because at full speed hundreds are filled per second.
+ * (1) The backlog holds `end - start` bytes. Once `bytesWanted` bytes have been appended, it always
+ *     holds at least that many.
+ * (2) Written bytes never change while their block is in the backlog, so they are sent without
+ *     being copied.
+ * (3) Only whole blocks are dropped, oldest first, and a block that a replica still needs is never
+ *     dropped. The last dropped block is reused, because a busy server fills hundreds of blocks per
+ *     second.
  * (4) Blocks that pile up for a slow replica are cut from large buffers, called regions. A region's
- *     memory returns to the operating system when it is garbage collected. `resp/reply-regions.ts`
- *     explains why the memory of small blocks does not.
+ *     memory returns to the operating system when the region is garbage collected, which is not
+ *     true of small, separately allocated blocks. `resp/reply-regions.ts` explains why.
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
@@ -28,7 +31,7 @@ const regionBytes = 32 * 1024 * 1024 + blockBytesMax;
 
 export interface BacklogBlock {
   readonly bytes: Uint8Array;
-  /** Offset of its first byte. */
+  /** The stream offset of the block's first byte. */
   readonly start: number;
   /** The number of bytes written. */
   length: number;
@@ -94,8 +97,9 @@ export class Backlog {
   }
 
   /**
-   * Drops blocks beyond `bytesWanted`, but nothing at or after `keptFrom`, which a replica still
-   * needs. Returns the number of region bytes that became garbage.
+   * Drops old blocks that are not needed to hold `bytesWanted` bytes. Bytes at or after offset
+   * `keptFrom` are never dropped, because a replica still needs them. Returns the total size of the
+   * dropped blocks that had been cut from regions.
    */
   trim(keptFrom: number): number {
     const blocks = this.#blocks;
@@ -110,7 +114,8 @@ export class Backlog {
       else droppedBytes += bytes.length;
       this.#start = next;
     }
-    // A replica that was far behind has gone, so shrink as much as possible.
+    // Dropping this many blocks means that a replica no longer lags far behind. Free the spare
+    // block too.
     if (before - blocks.length > blocksWanted) this.#spare = undefined;
     if (this.#excessBytes < excessBytesMin / 2) this.#region = undefined;
     return droppedBytes;

@@ -1,10 +1,11 @@
 /**
- * Tracks which keys may have changed since replication histories diverged. Each promotion starts a
- * *record*: a bitmap in which every later change sets one bit, chosen by the hash of the key.
+ * Tracks which keys may have changed since two replication histories diverged. Each promotion of a
+ * replica starts a *record*: a bitmap in which every later change sets one bit, chosen by the hash
+ * of the key. The numbers in the diagram are replication offsets.
  *
  *     promotion at 700            promotion at 1500
  *     ├── record since 700 ───────┼── record since 1500 ──────▶
- *     changed since 700: in one of the two        changed since 600: unknown
+ *     changed since 700: in either record         changed since 600: unknown
  *
  * (1) There are no false negatives. The false positive rate is 2% with 100,000 changed keys and 21%
  *     with a million.
@@ -24,7 +25,7 @@ const radix = 36;
 const listedMax = 100_000;
 
 interface ChangeRecord {
-  /** The start position, under the replication ID from before the promotion. */
+  /** The position at which the record starts, with the replication ID from before the promotion. */
   readonly since: StreamPosition;
   readonly bits: Uint8Array;
   /** Any key may have changed: a database was flushed or swapped, or a command named no keys. */
@@ -78,7 +79,9 @@ export class ChangedKeys implements KeyObserver {
     return this.#firstOf(position) >= 0;
   }
 
-  /** Returns true if the key may have changed after `position`, which the records must cover. */
+  /**
+   * Returns true if the key may have changed after `position`. Requires `reachesBack(position)`.
+   */
   mayHaveChanged(position: StreamPosition, database: number, key: Uint8Array): boolean {
     const bit = bitOf(database, key, 0, key.length);
     return this.#records

@@ -28,7 +28,7 @@ export type RoleReply =
       readonly host: string;
       readonly port: number;
       readonly state: string;
-      /** -1 while the primary is not connected. */
+      /** -1 while the replica is not connected to its primary. */
       readonly offset: number;
     };
 
@@ -41,7 +41,9 @@ export interface DiskRequirement {
 /** The server operations that these commands need. */
 export interface ReplicationMachine {
   role(): RoleReply;
-  /** Becomes a replica of `host:port`. Returns false if it already is one. */
+  /**
+   * Makes this server a replica of `host:port`. Returns false if it already replicates from there.
+   */
   replicateFrom(session: Session, host: string, port: number): boolean;
   /** Becomes a primary. */
   promote(session: Session): void;
@@ -50,13 +52,18 @@ export interface ReplicationMachine {
   /** Returns false if no failover is in progress. */
   abortFailover(): boolean;
   readonly isFailingOver: boolean;
-  /** Handles PSYNC FAILOVER from our primary with replication ID `id`. Returns any error reply. */
+  /**
+   * Handles PSYNC FAILOVER, with which our primary asks us to take over. `id` is the replication ID
+   * in the request. Returns an error reply if we refuse.
+   */
   takeOver(session: Session, id: string): string | undefined;
   /** Returns an error reply if replicas cannot sync with this server at present. */
   syncRefusal(): string | undefined;
   /** Returns true if a partial resync of stream `id` from `offset` (1-based) is possible. */
   canPartialResync(id: string, offset: number): boolean;
-  /** Makes the session a replica. `wanted` is undefined for SYNC. */
+  /**
+   * Makes the session a replica. `wanted` holds the arguments of PSYNC, and is undefined for SYNC.
+   */
   sync(
     session: Session,
     wanted: { readonly id: string; readonly offset: number } | undefined,
@@ -69,8 +76,8 @@ export interface ReplicationMachine {
   /** Handles REPLCONF GETACK from our primary. */
   acknowledge(): void;
   /**
-   * Replies with the number of replicas that have the session's writes, once it reaches `replicas`
-   * or the timeout expires (0 means no timeout).
+   * Replies with the number of replicas that have acknowledged the session's writes. The reply is
+   * sent when that number reaches `replicas` or the timeout expires (0 means no timeout).
    */
   waitFor(session: Session, replicas: number, timeoutMs: number): void;
   /** True if `appendonly` is enabled. */
@@ -145,8 +152,8 @@ function readFailover(args: Args, isForSentinel: boolean): FailoverPlan {
 function replicaOf({ args, reply, session }: Context, machine: ReplicationMachine): void {
   if (machine.isCluster) fail('ERR REPLICAOF not allowed in cluster mode.');
   if (machine.isFailingOver) {
-    // A Sentinel's REPLICAOF aborts our failover, because the Sentinels have already chosen a
-    // primary and the target of our failover may be hung.
+    // REPLICAOF from a Sentinel aborts our failover. The Sentinels have already chosen a primary,
+    // and the replica that we are failing over to might be hung.
     const isForSentinel = session.name.startsWith(sentinelPrefix);
     if (!isForSentinel) fail('ERR REPLICAOF not allowed while failing over.');
     machine.abortFailover();
@@ -169,7 +176,7 @@ function psync({ args, session }: Context, machine: ReplicationMachine): void {
     const refusal = machine.takeOver(session, args.text(1));
     if (refusal !== undefined) fail(refusal);
   }
-  // Keep one character more than an ID, so that an overlong one still fails to match.
+  // Truncate to one character more than a valid ID, so that an overlong ID still fails to match.
   const id = args.text(1).slice(0, idLength + 1);
   const offset = parseInt64(args.bytes, args.start(2), args.end(2));
   // A partial resync is allowed while earlier replies are still unsent, but a full sync is not.
@@ -197,7 +204,8 @@ function refuseSync(machine: ReplicationMachine, session: Session, isTooEarly: b
   const refusal = machine.syncRefusal();
   if (refusal !== undefined) fail(refusal);
   if (isTooEarly) fail('ERR SYNC and PSYNC are invalid with pending output');
-  // A payload without keys must be diskless. As a file it would replace the complete RDB file.
+  // A payload without keys must be sent diskless, which requires the EOF capability. Writing it to
+  // disk would overwrite the RDB file that holds the complete data set.
   const { takesMarkedEnd, wantsNoKeys } = machine.preferences(session);
   if (wantsNoKeys && !takesMarkedEnd) fail('ERR Filtered replica requires EOF capability');
 }
@@ -222,7 +230,10 @@ function replconf(ctx: Context, machine: ReplicationMachine): void {
   reply.ok();
 }
 
-/** The node need not be known yet: gossip about a new replica may arrive after its handshake. */
+/**
+ * Records the replica's cluster node ID. An ID that we do not know yet is accepted, because gossip
+ * about a new replica can arrive after its replication handshake.
+ */
 function setNodeId({ args, session }: Context, at: number, machine: ReplicationMachine): void {
   if (!machine.isCluster) fail('ERR This instance has cluster support disabled');
   if (args.length(at) !== idLength) fail(`ERR Unknown node ${args.text(at).slice(0, idLength)}`);
@@ -235,7 +246,7 @@ function expectNodeId(args: Args, at: number, { nodeId }: ReplicationMachine): v
   fail(`WRONGNODE This server is ${self}, not the replica's master`);
 }
 
-/** An invalid offset is ignored, because an ACK never gets a reply. */
+/** Handles REPLCONF ACK. An invalid offset is silently ignored, because ACK never gets a reply. */
 function acknowledged({ args, session }: Context, at: number, machine: ReplicationMachine): void {
   if (!session.isReplica) return;
   const offset = Number(args.text(at + 1));

@@ -1,11 +1,11 @@
 /**
- * State that is needed to safely replay lost writes, which are writes that a server discarded
- * because its history had diverged from its new primary's. It records which writes were replayed,
- * which keys have changed since the divergence, and which streams the data descends from. It
- * belongs to the data set and is saved and replicated with it:
+ * The state needed to replay lost writes safely. Lost writes are writes that a server discarded
+ * because its history had diverged from its new primary's. The state records which writes were
+ * replayed, which keys have changed since the divergence, and which replication streams the data
+ * descends from. It belongs to the data set, and is saved and replicated with the data:
  *
- *   RDB files, full syncs     aux fields
- *   stream, AOF               PING with an argument, which other servers treat as a plain PING
+ *   in RDB files and full syncs    as aux fields
+ *   in the stream and the AOF      as arguments of PING, which Redis and Valkey ignore
  */
 import { latin1 } from '../base/bytes.ts';
 import type { KeyObservers } from '../keyspace/observers.ts';
@@ -14,7 +14,7 @@ import { ChangedKeys } from './changed-keys.ts';
 import { replayMark, type StreamPosition } from './lost-writes.ts';
 import { ReplayedWrites } from './replayed-writes.ts';
 
-/** The name and Latin-1 value of an aux field. */
+/** An RDB aux field: its name and its value, as Latin-1 text. */
 export type Memo = readonly [name: string, text: string];
 
 interface ReplayedValue {
@@ -32,11 +32,14 @@ export class DivergenceState {
   readonly replayed = new ReplayedWrites();
   readonly changed = new ChangedKeys();
   readonly ancestors = new Ancestors();
-  /** Values produced by replays, by database and key, for keys that were safe to replay. */
+  /**
+   * Digests of the values that replays produced, indexed by database and key. Only keys that were
+   * safe to replay are included.
+   */
   readonly #made = new Map<string, ReplayedValue>();
   readonly #observers: KeyObservers;
 
-  /** `observers` is used to track changed keys, starting at the first promotion. */
+  /** Changed keys are tracked through `observers`. Tracking starts at the first promotion. */
   constructor(observers: KeyObservers) {
     this.#observers = observers;
   }
@@ -47,8 +50,8 @@ export class DivergenceState {
   }
 
   /**
-   * Records a value produced by a replay. While the key keeps this value, a later replay of the
-   * same stream does not treat the key as changed.
+   * Records a value produced by a replay. As long as the key keeps this value, a later replay of
+   * writes with the same replication ID does not treat the key as changed.
    */
   made(database: number, key: Uint8Array, value: ReplayedValue): void {
     const name = `${database}:${latin1(key, 0, key.length)}`;
@@ -110,7 +113,7 @@ export class DivergenceState {
     return this.ancestors.lines.map((line) => ancestorMark + line);
   }
 
-  /** Replaces the state with the memos of a newly loaded data set. */
+  /** Replaces the state with the one in `memos`, the aux fields of a newly loaded data set. */
   become(memos: readonly Memo[]): void {
     this.replayed.clear();
     this.changed.clear();

@@ -18,17 +18,18 @@ export interface FailoverTarget {
 }
 
 export interface FailoverPlan {
-  /** Undefined selects the first replica that catches up. */
+  /** The replica to promote. If undefined, the first replica that catches up is chosen. */
   readonly target: FailoverTarget | undefined;
   /** 0 means no timeout. */
   readonly timeoutMs: number;
   /** On timeout, the target takes over even if it has not caught up. */
   readonly isForced: boolean;
   /**
-   * Requested by a Sentinel, which then disconnects the clients so that they find the new primary.
+   * True if a Sentinel requested the failover. The Sentinel disconnects the clients afterwards, so
+   * that they look up the new primary.
    */
   readonly isForSentinel: boolean;
-  /** A deadline in Unix milliseconds. A request that arrives later is refused. */
+  /** A deadline in Unix milliseconds. A FAILOVER request that arrives after it is refused. */
   readonly beforeMs?: number | undefined;
 }
 
@@ -86,7 +87,9 @@ export class Failover {
     this.#state = { is: 'waiting', plan, untilMs };
   }
 
-  /** Returns the next step, if any. A replica that has reached `wantedOffset` has all data. */
+  /**
+   * Returns the next step, if any. A replica has caught up once it has acknowledged `wantedOffset`.
+   */
   advance(
     successors: readonly Successor[],
     wantedOffset: number,

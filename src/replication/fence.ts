@@ -1,4 +1,7 @@
-/** A fenced replica temporarily acknowledges no writes, while a new primary is being elected. */
+/**
+ * Tracks whether a replica is fenced. A fenced replica temporarily stops acknowledging its
+ * primary's writes, while a new primary is being elected.
+ */
 import type { StreamPosition } from './lost-writes.ts';
 
 export class Fence {
@@ -10,7 +13,7 @@ export class Fence {
     return this.#position !== undefined;
   }
 
-  /** Raises or extends the fence. Extending it keeps the original position. */
+  /** Fences the replica until `untilUs`. If it is already fenced, only the deadline changes. */
   raise({ id, offset }: StreamPosition, untilUs: number): void {
     this.#position ??= { id, offset };
     this.#untilUs = untilUs;
@@ -25,8 +28,9 @@ export class Fence {
   }
 
   /**
-   * Returns the offset beyond which nothing was acknowledged, or undefined if not fenced. The
-   * argument is the current position, whose offset is used if the replication ID has changed.
+   * Returns the offset at which the replica stopped acknowledging writes, or undefined if it is not
+   * fenced. The argument is the replica's current position. If the replication ID has changed since
+   * the replica was fenced, the current offset is returned instead.
    */
   offsetIn({ id, offset }: StreamPosition): number | undefined {
     if (this.#position === undefined) return undefined;

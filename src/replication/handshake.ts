@@ -1,6 +1,6 @@
 /**
- * The replica's handshake with its primary. It takes reply lines and returns requests to send and,
- * finally, an outcome.
+ * The state machine of the replica's handshake with its primary. It takes the primary's reply lines
+ * as input. It returns the requests to send and, at the end, the outcome.
  *
  *   PING ──▶ AUTH, REPLCONF listening-port, ip-address, capa, version, INFO ──▶ PSYNC id offset
  *
@@ -8,18 +8,19 @@
  *           ├──▶ +FULLRESYNC id offset
  *           └──▶ an error: fall back to SYNC, or retry later
  *
- * INFO reveals where the primary's history diverged from ours. If a full sync follows, this tells
- * us which of our writes it discards.
+ * The reply to INFO shows where the primary's history diverged from the replica's. The replica can
+ * therefore tell which of its writes a full sync would discard.
  *
  * In a cluster the replica also sends its own node ID, and the ID that it expects the primary to
- * have. After a restart another node may have the primary's address, and that node's data must not
- * replace ours.
+ * have. After a restart another node might have the primary's address, and that node's data must
+ * not replace the replica's.
  *
  * A replica that reconnects for a partial resync pipelines the whole handshake into one round trip.
- * A primary may refuse a PSYNC while its earlier replies are still unsent. Redis always does so,
- * and Starling does if a full sync is needed. The replica then repeats the PSYNC.
+ * A primary can refuse a PSYNC that arrives while its earlier replies are still unsent. Redis
+ * always refuses such a PSYNC; Starling refuses it only if a full sync is needed. After a refusal,
+ * the replica sends the PSYNC again.
  *
- * Empty lines keep the connection alive while the primary prepares its reply.
+ * The primary sends empty lines to keep the connection alive while it prepares its reply.
  */
 import { idLength } from './history.ts';
 import { type Lineage, LineageReader } from './lineage.ts';
@@ -35,7 +36,7 @@ export interface HandshakePlan {
   readonly known: { readonly id: string; readonly offset: number } | undefined;
   /** This server was the primary and asks the peer to take over (FAILOVER). */
   readonly handsOver: boolean;
-  /** Ask where the histories diverged, because we have data that could be lost. */
+  /** Send INFO to learn where the histories diverged. Set if we have data that could be lost. */
   readonly asksLineage: boolean;
   readonly makesBackups: boolean;
   /** In cluster mode: our node ID and that of our primary. */
@@ -49,7 +50,7 @@ export type HandshakeOutcome =
   | { readonly is: 'continue'; readonly id: string }
   /** `offset` is -1 if unknown, which rules out a later partial resync. */
   | { readonly is: 'full'; readonly id: string; readonly offset: number }
-  /** The peer refused to take over. `leads` is true if it is already a primary. */
+  /** The peer refused to take over in a FAILOVER. `leads` is true if it is already a primary. */
   | { readonly is: 'refused'; readonly leads: boolean }
   | { readonly is: 'failed' };
 
@@ -65,9 +66,9 @@ type ReplconfStep = 'port' | 'address' | 'capabilities' | 'version' | 'ownId' | 
 type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'psync';
 
 /**
- * The newest Valkey version whose RDB files and stream we can read. A Valkey primary uses the
- * format of the version that its replica announces. By default it uses the format of Redis 7.2,
- * which cannot store the expiry times of hash fields.
+ * The newest Valkey version whose RDB files and replication stream we can read. A Valkey primary
+ * uses the format of the version that its replica announces. If no version is announced, the
+ * primary uses the format of Redis 7.2, which cannot store the expiry times of hash fields.
  */
 export const valkeyVersionRead = '9.1.0';
 /** Each REPLCONF option, as named in the log. */
@@ -81,7 +82,10 @@ const replconfLogNames: Readonly<Record<ReplconfStep, string>> = {
 };
 const nothing: HandshakeStep = { sends: [], logs: [] };
 const pendingOutputError = '-ERR SYNC and PSYNC are invalid with pending output';
-/** Transient errors. MASTERDOWN comes from a replica that lost its primary after our PING. */
+/**
+ * Transient errors in reply to PSYNC. We get MASTERDOWN if our primary is itself a replica, and
+ * lost its own primary after it answered our PING.
+ */
 const laterErrors = ['-NOMASTERLINK', '-LOADING', '-MASTERDOWN'];
 const authErrors = ['-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
 
@@ -102,12 +106,14 @@ export class Handshake {
     return this.#plan.isPipelined && !this.#isAhead;
   }
 
-  /** The history that the primary reported, if it was requested. */
+  /** The replication IDs and offsets that the primary reported, if we sent INFO. */
   get lineage(): Lineage | undefined {
     return this.#lineage.lineage;
   }
 
-  /** The primary can replay lost writes. */
+  /**
+   * True if the primary supports replaying lost writes, which are writes that a full sync discards.
+   */
   get canReplay(): boolean {
     return this.#lineage.canReplay;
   }

@@ -1,13 +1,17 @@
 /**
- * Files of lost writes (ledger-file.ts) that are held in memory because the directory is not
- * writable. This is no less durable than the data set, which could not be saved there either. The
- * files are written to disk as soon as that is possible.
+ * Holds files of lost writes in memory while their directory is not writable. Lost writes are
+ * writes that a server discarded because its new primary did not have them (ledger-file.ts). Memory
+ * is acceptable here because the data set cannot be saved to that directory either. The files are
+ * written to disk as soon as the directory becomes writable.
  */
 import type { Disk } from '../platform/disk.ts';
 import type { Failure } from '../platform/failure.ts';
 
 const bytesMax = 64 * 1024 * 1024;
-/** Errors of a deliberately read-only directory. A full disk, in contrast, may recover. */
+/**
+ * The error codes of a deliberately read-only directory. A full disk is not included, because that
+ * condition can be temporary.
+ */
 const unwritable: readonly string[] = ['EACCES', 'EPERM', 'EROFS'];
 
 export function isUnwritable({ code }: Failure): boolean {

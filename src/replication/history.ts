@@ -1,7 +1,8 @@
 /**
- * The replication history of a data set: which stream produced it, and up to which offset.
+ * The replication history of a data set: which replication stream produced it, and up to which
+ * offset.
  *
- *   id        the replication ID; only one server ever appends under it
+ *   id        the replication ID; only one server ever appends to the stream with this ID
  *   offset    the number of stream bytes that the data set includes
  *   secondId  the previous replication ID, valid up to secondOffset
  *
@@ -10,7 +11,7 @@
  *
  * (1) A server takes a new ID before it appends to a stream that another server wrote.
  * (2) Without a backlog the offset does not advance, and no partial resync is possible.
- * (3) PSYNC names the first byte that it wants, counted from 1: `offset + 1`.
+ * (3) A replica's PSYNC gives the first byte that the replica needs, counted from 1: `offset + 1`.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { assert } from '../base/assert.ts';
@@ -57,7 +58,10 @@ export class History {
     this.backlog ??= new Backlog(this.#offset, backlogBytes);
   }
 
-  /** Drops the backlog and replaces the ID, because the old ID is not valid without a backlog. */
+  /**
+   * Drops the backlog and switches to a new ID. The offset stops advancing (2), so the old ID and
+   * offset would not describe the data after further writes.
+   */
   end(id: string): void {
     this.closeBacklog();
     this.id = id;
@@ -92,8 +96,8 @@ export class History {
   }
 
   /**
-   * Restores the position after a restart as a primary. Former replicas can resync partially from
-   * exactly this offset, since the backlog starts empty.
+   * Restores the position after a restart as a primary. The backlog starts empty, so a former
+   * replica can resync partially only if it is at exactly this offset.
    */
   resume(id: string, offset: number, backlogBytes: number): void {
     this.#offset = offset;

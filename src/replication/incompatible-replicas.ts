@@ -1,10 +1,10 @@
 /**
- * Finds data that not every replica can load, and remembers the replicas that disconnected without
- * an ACK after receiving it. Such a replica is most likely an older Redis that failed to load the
- * data. It would immediately request another full sync, which would fail too.
+ * Detects data that not every replica can load, and remembers the replicas that received such data
+ * and then disconnected without an ACK. Such a replica is most likely an older Redis that failed to
+ * load the data. If allowed to, it would immediately start another full sync, which would fail too.
  *
- * (1) A replica may retry after a minute, since it may have been upgraded. The delay doubles with
- *     each failure.
+ * (1) Such a replica is allowed to retry after a minute, in case it has been upgraded. The delay
+ *     doubles with each failure.
  */
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { storedTypes } from '../values/type-registry.ts';
@@ -40,7 +40,10 @@ function stateCapabilitiesIn({ auxiliary }: Keyspace): RequiredCapability[] {
   }));
 }
 
-/** Returns a sentence about stored types that not every server supports, or an empty string. */
+/**
+ * Returns a sentence for an error message, listing the data types in the keyspace that not every
+ * server supports. Returns an empty string if there are none.
+ */
 export function newerTypesIn(keyspace: Keyspace): string {
   const clauses = typeCapabilitiesIn(keyspace).map(
     ({ needs, why }) => `${why}, which need Starling or ${needs}`,
@@ -91,7 +94,7 @@ export class IncompatibleReplicas {
   }
 
   /**
-   * Records that the replica cannot load streams in the RDB format of Redis 8.8, and needs the
+   * Records that the replica cannot load stream keys in the RDB format of Redis 8.8, and needs the
    * older format.
    */
   addBefore88(name: string): void {
@@ -100,8 +103,9 @@ export class IncompatibleReplicas {
   }
 
   /**
-   * Returns true if `addBefore88` has recorded the replica, and removes the record. The next full
-   * sync therefore tries the 8.8 format again, in case the replica has been upgraded.
+   * Returns true if `addBefore88` has recorded the replica, and removes the record. The older
+   * format is thus used for one full sync only. The following one tries the 8.8 format again, in
+   * case the replica has been upgraded.
    */
   takeBefore88(name: string): boolean {
     return this.#before88.delete(name);

@@ -32,10 +32,10 @@ export interface Resync {
   /** The peer, as named in the log. */
   readonly peer: string;
   readonly reason: ResyncReason;
-  /** The requested ID and first offset (1-based). The offset is -1 for a full sync. */
+  /** The requested ID and first offset (1-based). The offset is -1 if a full sync was requested. */
   readonly askedId: string;
   readonly askedOffset: number;
-  /** How many bytes the requested offset is out of range, or 0 if not applicable. */
+  /** The number of bytes by which the requested offset is out of range, or 0 if not applicable. */
   readonly missingBytes: number;
   /** The primary's replication ID and offset at the time. */
   readonly id: string;
@@ -68,13 +68,16 @@ export class ResyncJournal {
   }
 }
 
-/** Treats a request for the first byte of a stream as a first sync, whatever its ID. */
+/**
+ * Returns the reason to record. A request for the first byte of a stream counts as a first sync,
+ * even if it names a replication ID that the primary does not know.
+ */
 export function reasonOf(answer: ResyncReason, askedOffset: number): ResyncReason {
   const isFirst = (answer === 'unknownId' || answer === 'refused') && askedOffset <= 1;
   return isFirst ? 'askedForAll' : answer;
 }
 
-/** Returns how many bytes the requested offset is out of range. */
+/** Returns the number of bytes by which the requested offset is out of range. */
 export function missingBytes(history: History, answer: Continuation, wanted: number): number {
   const { backlog, secondOffset } = history;
   if (answer === 'behindSecondId') return wanted - secondOffset;

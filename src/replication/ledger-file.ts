@@ -1,7 +1,8 @@
 /**
  * A ledger file holds the writes that a server lost when its history diverged from its new
- * primary's. They are stored as requests, as a client would send them. The first request gives the
- * stream position of every write. It is a PING, so any server accepts it (docs/formats/ledger.md).
+ * primary's. They are stored as requests, as a client would send them. The first request lists the
+ * position (replication ID and offset) of every write. That request is a PING, so that any server
+ * accepts it (docs/formats/ledger.md).
  *
  *     PING "starling:lost aaaa…:700 aaaa…:jq,1f" ∙ SELECT 0 ∙ SET a 1 ∙ MULTI ∙ INCR b ∙ EXEC
  *
@@ -31,8 +32,8 @@ export interface LostUnit {
   /** The unit's end position in its original stream, or undefined if unknown. */
   readonly position: StreamPosition | undefined;
   /**
-   * Set if this unit replayed lost writes and was then lost itself. Lists those writes in the line
-   * format of `ReplayedWrites`.
+   * Empty unless this unit was a replay of earlier lost writes and was then lost itself. Lists
+   * those earlier writes, in the format of `ReplayedWrites.lines`.
    */
   readonly repeats: readonly string[];
 }

@@ -1,7 +1,8 @@
 /**
- * Slots that other cluster nodes have taken over from this one. This node then deletes their keys,
- * and those deletions are in its replication stream. They must not be saved as lost writes, because
- * replaying them would delete the new owner's keys.
+ * Slots that other cluster nodes have taken over from this node. This node deletes its keys in
+ * those slots, and the deletions appear in its replication stream. If a full sync later discards
+ * that part of the stream, the deletions must not be saved for replay as lost writes. Replaying
+ * them would delete the new owner's keys.
  */
 import { keySlot } from '../base/crc16.ts';
 import type { KeptRequest } from '../engine/args.ts';
@@ -23,7 +24,10 @@ export class LeftSlots {
     this.#offsets.clear();
   }
 
-  /** Returns true if the command, ending at offset `end`, only cleans up a lost slot. */
+  /**
+   * Returns true if the command deletes keys of a slot that had already been taken over. `end` is
+   * the command's end offset in the stream.
+   */
   isCleaning(command: Command, request: KeptRequest, end: number): boolean {
     if (this.#offsets.size === 0 || !deletions.includes(command.name)) return false;
     const leftAt = this.#offsets.get(this.slotOf(command, request));

@@ -1,18 +1,18 @@
 /**
- * Finds where two replication histories diverged. Each server has a current ID, and a previous one
- * that is valid up to an offset:
+ * Finds where two replication histories diverged. Each server has a current replication ID, and a
+ * previous ID that is valid up to an offset:
  *
  *     ours    aaaa ───────────────┬──────▶ 900
- *     theirs  bbbb, before aaaa   └ 700 ──▶        only we have our last 200 bytes
+ *     theirs  bbbb, formerly aaaa └ 700 ──▶        only we have our last 200 bytes
  *
- * Every Redis since 4.0 reports these IDs in INFO. The handshake sends INFO before PSYNC, so the
- * primary's IDs may have changed by the time it replies to PSYNC.
+ * Every Redis since 4.0 reports these IDs in INFO. The replica's handshake sends INFO before PSYNC,
+ * so the primary's IDs might have changed by the time it replies to PSYNC.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { readAncestors } from './ancestors.ts';
 import { type History, noId } from './history.ts';
 
-/** The replication IDs of a stream. */
+/** A server's current and former replication IDs, with their offsets. */
 export interface Lineage {
   readonly id: string;
   readonly offset: number;
@@ -53,10 +53,13 @@ const lineEndBytes = 2;
 /** Parses the reply to INFO replication, line by line. */
 export class LineageReader {
   readonly #fields = new Map<string, string>();
-  /** The remaining bytes of the reply, including its final CRLF; negative before the header. */
+  /**
+   * The number of bytes left in the reply, including the final CRLF. Negative until the header is
+   * read.
+   */
   #leftBytes = -1;
 
-  /** Takes a line without its terminator. Returns true if it was the last one. */
+  /** Consumes a line without its terminator. Returns true if it was the last line of the reply. */
   take(line: string): boolean {
     if (this.#leftBytes < 0) {
       const length = Number(line.slice(1));
@@ -70,7 +73,7 @@ export class LineageReader {
     return this.#leftBytes <= 0;
   }
 
-  /** True if the server can replay lost writes. */
+  /** True if the server supports REPLICATION REPLAY, which reapplies writes lost in a failover. */
   get canReplay(): boolean {
     return this.#fields.has('former_replids');
   }

@@ -1,4 +1,7 @@
-/** The `Carrier` of the primary's session. It sends no replies, but it can be closed. */
+/**
+ * A `Carrier` is the engine's interface to a session's connection. This one belongs to the session
+ * in which a replica runs its primary's commands. It sends no replies, but it can be closed.
+ */
 import type { Carrier } from '../engine/session.ts';
 import type { Address, Connection } from '../platform/network.ts';
 

@@ -1,15 +1,16 @@
 /**
- * The state machine of a replica's link: it decides when to connect, wait or disconnect. It takes
- * events and returns effects.
+ * The state machine of a replica's link to its primary. It decides when to connect, wait or
+ * disconnect. It takes events and returns effects, which are actions for the caller to carry out.
  *
  *   connect ──▶ connecting ──▶ handshake ──▶ transfer ──▶ loading ──▶ connected
  *      ▲                           └── partial resync ────────────────────▲
  *      └──── any failure, in any state ◀──────────────────────────────────┘
  *
  *   link lost               reconnect immediately, up to `fastRetriesMax` times a second
- *   transfer interrupted    the same, but once a second; likewise after a protocol error
+ *   transfer interrupted    reconnect immediately, at most once a second
+ *   protocol error          reconnect immediately, at most once a second
  *   primary unreachable     retry 10 times a second, logging only at debug level
- *   payload unusable        retry with exponential backoff (`sync-failures.ts`)
+ *   RDB payload unusable    retry with exponential backoff (`sync-failures.ts`)
  */
 
 import type { StreamRefusal } from './stream.ts';
@@ -27,7 +28,10 @@ export type LinkEffect =
   | { readonly do: 'connect'; readonly isQuiet: boolean }
   /** Close the connection and discard any partial payload. */
   | { readonly do: 'disconnect' }
-  /** A transaction was only partly applied, so the data matches no state of the primary. */
+  /**
+   * Invalidate the replication history. A transaction was only partly applied, so the data matches
+   * no state that the primary ever had.
+   */
   | { readonly do: 'forget' }
   | { readonly do: 'log'; readonly level: 'debug' | 'notice' | 'warning'; readonly text: string };
 
@@ -42,9 +46,12 @@ const disconnect = { do: 'disconnect' } as const;
 export class LinkStateMachine {
   readonly syncFailures = new SyncFailures();
   state: LinkState = 'connect';
-  /** True if a primary may know our history, so that a partial resync can be attempted. */
+  /** True if a primary might know our replication ID, so that a partial resync is worth trying. */
   known: boolean;
-  /** When data last arrived, and when the link went down (0 if it is up or has never been up). */
+  /**
+   * The time at which data last arrived, and the time at which the link went down. `downSinceMs` is
+   * 0 if the link is up or has never been up.
+   */
   lastIoMs = 0;
   downSinceMs = 0;
   readonly #address: string;
@@ -52,7 +59,10 @@ export class LinkStateMachine {
   #fastRetries = 0;
   /** The last attempt found the primary unreachable. */
   #isAbsent = false;
-  /** This attempt is a fast retry, which is logged only at debug level. */
+  /**
+   * True if this attempt is one of the frequent retries to an unreachable primary. Those are logged
+   * only at debug level.
+   */
   #isQuiet = false;
 
   constructor(address: string, knows: boolean) {
@@ -107,7 +117,7 @@ export class LinkStateMachine {
     return `Reconnecting to MASTER ${this.#address}`;
   }
 
-  /** The server has closed the connection, as `disconnect` requested. */
+  /** Called after this server has closed the connection, as the `disconnect` effect requested. */
   disconnected(nowMs: number): void {
     if (this.state === 'connected') this.downSinceMs = nowMs;
     this.state = 'connect';
@@ -125,7 +135,10 @@ export class LinkStateMachine {
     return [disconnect, log('warning', `${why}. Retrying the full sync in ${seconds} seconds.`)];
   }
 
-  /** A full sync would discard lost writes that cannot be saved. */
+  /**
+   * Called if a full sync would discard writes that the primary lacks (lost writes), and saving
+   * those writes to a file has failed.
+   */
   unsaved(reason: string, nowMs: number): LinkEffect[] {
     this.syncFailures.fullSyncFailed(reason, nowMs);
     const seconds = Math.max(1, this.syncFailures.waitMs(nowMs) / secondMs);
@@ -142,7 +155,7 @@ export class LinkStateMachine {
     return this.lost('');
   }
 
-  /** The stream contains a command that cannot be run. Replication stops before it. */
+  /** The stream contains a command that cannot be run. Replication stops before that command. */
   refused({ isTorn, text }: StreamRefusal, offset: number): LinkEffect[] {
     const line = log('warning', this.syncFailures.stop(text, offset));
     return isTorn ? [{ do: 'forget' }, disconnect, line] : [disconnect, line];
@@ -158,7 +171,7 @@ export class LinkStateMachine {
 
   // Timers.
 
-  /** Called on every tick. */
+  /** Called on every tick of the server's periodic timer. Retries an unreachable primary. */
   soon(nowMs: number): LinkEffect[] {
     const isDue = nowMs - this.lastIoMs >= seekPeriodMs;
     const seeks = this.#isAbsent && this.state === 'connect' && isDue;
@@ -196,7 +209,7 @@ export class LinkStateMachine {
     return this.syncFailures.waitMs(nowMs) === 0 ? [{ do: 'connect', isQuiet: false }] : [];
   }
 
-  /** Reconnects immediately, at most `most` times a second; after that the timer does it. */
+  /** Reconnects immediately, at most `most` times a second. Further attempts wait for `second`. */
   #retryNow(why: string, most: number): LinkEffect[] {
     if (this.#fastRetries >= most) return [];
     this.#fastRetries++;

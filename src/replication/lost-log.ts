@@ -1,6 +1,7 @@
 /**
- * Finds the writes of a restarted server that its new primary does not have. The server's backlog
- * is gone, but the AOF has the same commands, with annotations that record stream positions.
+ * Finds the writes that a restarted server has and its new primary lacks. The server's backlog was
+ * lost in the restart, but its AOF has the same commands. Annotations in the AOF record their
+ * positions in the replication stream.
  *
  *     *3 … SET a 1 ∙ #REPL:1000:aaaa… ∙ *3 … SET b 2 ∙ *1 … MULTI … EXEC ∙ *3 … SET c 3
  *                                                ^ 1031            ^ 1112        ^ 1143
@@ -23,10 +24,16 @@ import {
   type StreamPosition,
 } from './lost-writes.ts';
 
-/** The short form is `#REPL:1000`. The occasional full form is `#REPL:1000:0:aaaa…`. */
+/**
+ * An annotation usually has only the offset: `#REPL:1000`. Occasionally the full form is written,
+ * which adds the database and the replication ID: `#REPL:1000:0:aaaa…`.
+ */
 const offsetAnnotationPattern = /^#REPL:(\d+)(?::(-?\d+):([0-9a-f]{40}))?\r\n$/;
 const fullAnnotationPattern = /\n(?=#REPL:\d+:-?\d+:[0-9a-f]{40}\r\n)/g;
-/** A value can look like an annotation, so up to this many starting points are tried. */
+/**
+ * Parsing starts at an annotation, but bytes within a stored value can look like one. At most this
+ * many candidates are tried.
+ */
 const beginningsMax = 64;
 
 /** A command or a transaction, with its end position in the stream. */
@@ -35,15 +42,15 @@ interface Unit {
   position: StreamPosition;
 }
 
-/** The end of an AOF. `isWhole` is true if it is the entire file. */
+/** The last part of an AOF. `isWhole` is true if `bytes` holds the entire file. */
 export interface LogTail {
   readonly bytes: Uint8Array;
   readonly isWhole: boolean;
 }
 
 /**
- * Returns the AOF's writes after the last position shared with `theirs`, or undefined if the
- * histories have nothing in common.
+ * Returns the AOF's writes after the last position shared with `theirs`, the new primary's history.
+ * Returns undefined if the histories have nothing in common.
  */
 export function lostInLog(
   registry: Registry,
@@ -81,7 +88,9 @@ function lengthOf(requests: readonly PositionedRequest[]): number {
   return requests.reduce((sum, { end, start }) => sum + end - start, 0);
 }
 
-/** Parses the tail. A partial file is read from its first full annotation. */
+/**
+ * Parses the tail. Unless it is the whole file, parsing starts at its first full-form annotation.
+ */
 function readTail({ bytes, isWhole }: LogTail): { database: number; units: Unit[] } {
   if (isWhole) return { database: 0, units: unitsOf(readRequests(bytes)) };
   const text = latin1(bytes, 0, bytes.length);

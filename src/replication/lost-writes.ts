@@ -1,6 +1,6 @@
 /**
- * Extracts the writes at the end of the backlog, from a given offset. A server loses them when it
- * syncs with a primary whose history diverged at that offset.
+ * Extracts the writes in the backlog from a given offset to the end. These are the *lost writes*: a
+ * server discards them when it syncs with a primary whose history diverged at that offset.
  *
  *     backlog   …│ SET a 1 │ PING │ SELECT 3 │ SET b 2 │
  *                ^ landmark: database 0        ^ end
@@ -9,8 +9,8 @@
  * Parsing therefore starts at a *landmark*: an offset at which a unit (a command or a transaction)
  * begins and the database is known.
  *
- * (1) Landmarks are sorted by offset and at least `bytesBetween` apart, unless the database
- *     changes.
+ * (1) Landmarks are sorted by offset. Consecutive landmarks with the same database are at least
+ *     `bytesBetween` bytes apart.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { latin1 } from '../base/bytes.ts';
@@ -22,7 +22,7 @@ import { type Backlog, bytesFrom } from './backlog.ts';
 
 interface Checkpoint {
   readonly offset: number;
-  /** Negative if the next command is a SELECT. */
+  /** The database selected at `offset`. Negative if the next command is a SELECT. */
   readonly database: number;
 }
 
@@ -57,7 +57,9 @@ export class Landmarks {
     if (count > 0) this.#marks.splice(0, count);
   }
 
-  /** Returns the last landmark at or before `offset`, or else the first one after it. */
+  /**
+   * Returns the last landmark at or before `offset`. If there is none, returns the first landmark.
+   */
   near(offset: number): Checkpoint | undefined {
     return this.#marks.findLast((mark) => mark.offset <= offset) ?? this.#marks[0];
   }
@@ -87,8 +89,8 @@ export interface StreamPosition {
 }
 
 /**
- * Prefix of the PING argument that lists the writes replayed by a transaction; see
- * `ledger-file.ts`.
+ * A transaction that replays lost writes includes a PING whose argument lists those writes. The
+ * argument starts with this prefix; see `ledger-file.ts`.
  */
 export const replayMark = 'starling:replayed ';
 

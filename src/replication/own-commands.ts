@@ -1,4 +1,8 @@
-/** REPLICATION: Starling's own command for the resync journal, fencing and lost writes. */
+/**
+ * REPLICATION, a command specific to Starling. Its subcommands show the journal of past resyncs,
+ * fence a replica (stop it from acknowledging writes), and list or replay lost writes. Lost writes
+ * are writes that a server discarded because its new primary did not have them.
+ */
 
 import { replyHelp } from '../commands/help.ts';
 import type { Args } from '../engine/args.ts';
@@ -27,7 +31,7 @@ export interface ReplicationRecords {
   readonly divergence: DivergenceState;
   /** Records the current replication IDs as ancestors of the data set. */
   descend(): void;
-  /** Undefined on a primary. */
+  /** The link to the primary. Undefined if this server is a primary. */
   readonly link: { fence(forMs: number): void } | undefined;
   readonly ledger: {
     files(): readonly LedgerFile[];
@@ -138,7 +142,10 @@ function isContent(args: Args, index: number): boolean {
   return args.length(index) > 0 && args.bytes[args.start(index)] === star;
 }
 
-/** Parses a ledger file, either one on this server or one sent by the client. */
+/**
+ * Parses the file of lost writes in argument `index`. The argument is either the name of a file on
+ * this server or a file's contents.
+ */
 function contentOf({ args }: Context, records: ReplicationRecords, index: number): LedgerContent {
   if (isContent(args, index)) return readLedger(args.longText(index));
   const text = records.ledger.read(args.text(index));

@@ -7,17 +7,19 @@ import { fail } from '../engine/reply-error.ts';
 import { type RdbVersion, rdbVersions } from '../persistence/rdb/types.ts';
 import { storedTypes } from '../values/type-registry.ts';
 
-/** `maybe` means that the replica did not announce its capabilities. */
+/** Whether a replica has a capability. `maybe` means that it has not announced a complete list. */
 export type Support = 'yes' | 'no' | 'maybe';
 
 export class Preferences {
-  /** Its listening port, or 0 if not announced. */
+  /** The replica's listening port, or 0 if not announced. */
   port = 0;
-  /** Its announced address. If empty, the connection's address is used. */
+  /** The replica's announced address. If empty, the connection's address is used. */
   address = '';
-  /** Its cluster node ID, or empty if not announced. */
+  /** The replica's cluster node ID, or empty if not announced. */
   nodeId = '';
-  /** `capa eof`: accepts a payload of unknown length that ends with a mark. */
+  /**
+   * `capa eof`: the replica accepts an RDB payload of unknown length that ends with an EOF marker.
+   */
   takesMarkedEnd = false;
   /** `capa psync2`: accepts a new replication ID in +CONTINUE. */
   takesNewId = false;
@@ -26,16 +28,19 @@ export class Preferences {
   /** `rdb-filter-only`: wants a payload without keys. */
   wantsNoKeys = false;
   /**
-   * The newest RDB version that it is known to load. Redis 7.2 loads version 11 but does not
-   * announce that. Valkey 9 does not load Redis's version 12.
+   * The newest RDB version that the replica is known to load. Redis 7.2 loads version 11 but does
+   * not announce that it can. Valkey 9 does not load Redis's version 12.
    */
   rdbVersion: RdbVersion = rdbVersions.redis70;
-  /** What it is known to load: `fieldExpiryCapability`, and capabilities of registered types. */
+  /**
+   * The kinds of data that the replica is known to load: `fieldExpiryCapability`, and the
+   * capability of each additional data type that it supports.
+   */
   readonly capabilities = new Set<string>();
   /** True if `capabilities` is complete. Redis does not announce all of its capabilities. */
   listsCapabilities = false;
 
-  /** Understands its primary's notices about slot imports (Valkey 9). */
+  /** True if the replica understands its primary's notifications about slot imports (Valkey 9). */
   knowsMigrations = false;
 
   /** The replica makes backups, so its primary does not have to. */
@@ -53,7 +58,7 @@ export class Preferences {
   }
 }
 
-/** Describes the RDB payload that a replica needs. Only replicas with equal needs share one. */
+/** Describes the RDB payload that a replica needs. Replicas share a payload only if these match. */
 export interface PayloadKind {
   readonly loads: string;
   readonly rdbVersion: RdbVersion;
@@ -72,7 +77,10 @@ const rdb11Capability = 'rdb11';
 /** The capability to load RDB version 12, which adds hash field expiry. */
 export const fieldExpiryCapability = 'rdb12';
 
-/** What a Starling replica announces with REPLCONF CAPA. Redis and Valkey ignore these words. */
+/**
+ * Returns the RDB capabilities that a Starling replica announces with REPLCONF CAPA. Redis and
+ * Valkey ignore them.
+ */
 export function rdbCapabilities(): string[] {
   const ofTypes = storedTypes.map(({ support }) => support.capability);
   return [...new Set([rdb11Capability, fieldExpiryCapability, ...ofTypes])];
@@ -104,15 +112,15 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
       if (args.is(at, 'eof')) preferences.takesMarkedEnd = true;
       else if (args.is(at, 'psync2')) preferences.takesNewId = true;
       else if (args.is(at, backupCapability)) preferences.makesBackups = true;
-      // Redis 8 announces this. The only way to learn whether the replica can load the 8.8 format
-      // is to send it.
+      // Redis 8 announces this capability, but not its minor version. The only way to learn whether
+      // the replica can load the RDB format of Redis 8.8 is to send that format.
       else if (args.is(at, 'rdb-channel-repl')) preferences.rdbVersion = rdbVersions.redis88;
       else if (args.is(at, rdb11Capability)) isKnown(preferences);
       else if (rdbCapabilities().includes(args.word(at)))
         preferences.capabilities.add(args.word(at));
       return;
     case 'version':
-      // Sent by Valkey, every release of which loads RDB version 11.
+      // Valkey sends this option. Every Valkey release loads RDB version 11.
       if (!/^\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(args.text(at))) {
         fail(`ERR Unrecognized version format: ${untilNul(args.text(at))}`);
       }

@@ -1,15 +1,16 @@
 /**
  * Decides which units of a ledger can be replayed safely, and why the others cannot. A ledger is a
- * file of lost writes (ledger-file.ts), and a unit is one command or transaction in it.
+ * file of the writes that a server lost when its history diverged from its new primary's
+ * (ledger-file.ts). A unit is one command or transaction in that file.
  *
  *   SET a 1 ∙ SET b 2 ∙ MULTI b c EXEC ∙ SET d 3        three groups: a ∙ b and c ∙ d
  *
  * Units that share a key, directly or transitively, form a *group*. They depend on each other, so
  * either all of them are replayed or none.
  *
- * (1) A group is safe if none of its keys has changed since the divergence, except through replays
- *     of the same stream. If the records of changed keys do not go back that far, the group is safe
- *     only if none of its keys exists.
+ * (1) A group is safe if none of its keys has changed since the divergence. Changes made by earlier
+ *     replays from the same replication stream do not count. If the tracking of changed keys does
+ *     not go back to the divergence, the group is safe only if none of its keys exists.
  * (2) A write is never replayed twice, even if it appears in several ledgers.
  */
 import { latin1 } from '../base/bytes.ts';
@@ -23,8 +24,12 @@ import type { StreamPosition } from './lost-writes.ts';
 import { type Range, ReplayedWrites } from './replayed-writes.ts';
 
 /**
- * From best to worst. `changed`: the key has changed since the divergence. `unknown`: it may have.
- * `moved`: another cluster node owns it. A group gets the worst verdict of its keys.
+ * The verdicts on a key, from best to worst. A group gets the worst verdict of its keys.
+ *
+ *   safe      the key's writes can be replayed; see (1)
+ *   unknown   the key might have changed since the divergence
+ *   changed   the key has changed since the divergence
+ *   moved     another cluster node owns the key
  */
 export const verdicts = ['safe', 'unknown', 'changed', 'moved'] as const;
 export type Verdict = (typeof verdicts)[number];
@@ -34,7 +39,7 @@ export interface LostKey {
   readonly name: Uint8Array;
   /** The verdict for this key, regardless of its group. */
   verdict: Verdict;
-  /** The number of its commands that the data set does not include yet. */
+  /** The number of the ledger's commands on this key that the data set does not include yet. */
   commands: number;
   group: Group;
 }
@@ -48,11 +53,17 @@ interface Group {
 export interface PlannedUnit extends LostUnit {
   readonly keys: readonly LostKey[];
   readonly group: Group;
-  /** The data set already includes the unit, through a replay or its own history. */
+  /**
+   * True if the data set already includes the unit. Either the unit has been replayed, or the data
+   * descends from a replication stream that contained it.
+   */
   readonly isPresent: boolean;
   /** The number of write commands. */
   readonly writes: number;
-  /** The unit has a keyless command that can change every key, so all other units depend on it. */
+  /**
+   * True if the unit has a command that names no keys but can change any key, such as FLUSHALL. All
+   * other units then depend on this unit.
+   */
   readonly isWide: boolean;
 }
 
@@ -87,7 +98,10 @@ export class ReplayPlan {
     return rootOf(group).verdict;
   }
 
-  /** Returns the units to replay: the safe ones, or with `isAll` every one that can run here. */
+  /**
+   * Returns the units to replay. By default these are the safe units. With `isAll`, only units that
+   * are already applied or that belong to another cluster node are left out.
+   */
   chosen(isAll: boolean): PlannedUnit[] {
     return this.units.filter((unit) => {
       const verdict = this.verdictOf(unit);
@@ -163,7 +177,7 @@ export class ReplayPlan {
   }
 }
 
-/** Returns the ranges to record as replayed when the chosen units are run. */
+/** Returns the ranges of stream offsets to record as replayed when the chosen units are run. */
 export function replayOf({ units }: ReplayPlan, chosen: readonly PlannedUnit[]): ReplayedWrites {
   const done = new ReplayedWrites();
   const isChosen = new Set(chosen);

@@ -1,10 +1,12 @@
 /**
- * Implements REPLICATION PREVIEW and REPLAY.
+ * Implements REPLICATION PREVIEW and REPLAY. They operate on a file of lost writes, which are
+ * writes that a server discarded because its new primary did not have them. A *unit* is one command
+ * or transaction in that file.
  *
- * (1) A replay is one transaction. It includes a mark: a PING that lists the replayed writes.
- *     Replicas and the AOF get the whole transaction or nothing, so they never have only some of
- *     the writes, or the writes without the mark.
- * (2) A preview runs the commands on copies of their keys, which no other client sees.
+ * (1) A replay is one transaction, which includes a PING that lists the replayed writes. Replicas
+ *     and the AOF get the whole transaction or nothing. They never have only some of the writes, or
+ *     the writes without the PING.
+ * (2) A preview runs the commands on copies of their keys. No other client sees the copies.
  */
 
 import { latin1 } from '../base/bytes.ts';
@@ -74,7 +76,9 @@ function writeOf(registry: Registry, request: KeptRequest): Command | undefined 
   return (command.flags & commandFlags.noMulti) === 0 ? command : undefined;
 }
 
-/** Checks the commands against the user's ACL, for a file that the client supplied. */
+/**
+ * Checks the commands against the user's ACL rules. Used if the client sent the file's contents.
+ */
 export function checkRights({ engine, session }: Context, chosen: readonly PlannedUnit[]): void {
   const { user } = session;
   if (user === undefined) return;
@@ -125,7 +129,7 @@ export function replay(
   return count;
 }
 
-/** Must be called within `frame`. */
+/** Runs the units' write commands and returns their number. Must be called within `frame`. */
 function run({ engine, session }: Context, units: readonly PlannedUnit[]): number {
   const { database, replyMode } = session;
   let count = 0;
@@ -177,7 +181,7 @@ export function preview(ctx: Context, plan: ReplayPlan): void {
   }
 }
 
-/** Counts the commands by verdict. */
+/** Counts the commands by verdict (whether they are safe to replay) or as already `present`. */
 function sumsOf(plan: ReplayPlan): Map<string, number> {
   const sums = new Map<string, number>([...verdicts, 'present'].map((name) => [name, 0]));
   for (const unit of plan.units) {

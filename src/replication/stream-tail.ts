@@ -1,13 +1,14 @@
 /**
- * The end of the replication stream, saved at shutdown. After a restart the server can still find
- * its lost writes, and lagging replicas can resync partially.
+ * The file that holds the end of the replication stream. It is saved at shutdown. With it, lagging
+ * replicas can resync partially after the restart, and the server can still find any writes that a
+ * new primary lacks.
  *
  *   starling-stream <id> <offset> <own since> <first> <database> <id>:<to>,… <sum>\n
  *   the bytes of the stream from <first> to <offset>
  *
  * (1) The file is valid only for the data set at exactly this replication ID and offset.
- * (2) `first` is the start of a command or transaction, and `database` is the database selected
- *     there.
+ * (2) `first` is the offset at which a command or transaction starts, and `database` is the
+ *     database selected at that offset.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { Crc64 } from '../base/crc64.ts';
@@ -22,7 +23,7 @@ export interface StreamTail {
    * stream from a primary.
    */
   readonly ownSince: number | undefined;
-  /** Negative if the first command is a SELECT. */
+  /** The database selected at the start of `bytes`. Negative if the first command is a SELECT. */
   readonly database: number;
   /** Former replication IDs, each valid up to an offset. */
   readonly names: readonly StreamPosition[];

@@ -1,18 +1,18 @@
 /**
  * Applies the primary's replication stream on a replica: parses it, runs the commands and advances
- * the offset.
+ * the offset. A *unit* is one command, or a transaction from MULTI to EXEC.
  *
  *     [ applied | complete units of this read | an incomplete unit ]
  *               ^ offset                      ^ offset after the read
  *
- * (1) The offset counts only the bytes of applied units. A unit is one command, or a transaction
- *     from MULTI to EXEC.
- * (2) `applied` receives exactly those bytes, once and in order. They form the stream for this
- *     server's own replicas.
+ * (1) The offset counts only the bytes of applied units.
+ * (2) `StreamOwner.applied` receives exactly those bytes, once and in order. They form the stream
+ *     for this server's own replicas.
  * (3) Newlines between units are not part of the stream.
  * (4) A unit that is incomplete when the connection closes is discarded; PSYNC requests it again.
- * (5) The stream stops before a command that cannot be run, because later ones may depend on it.
- *     `propagation-error-behavior` can override this, unless the owner sets `needsAll`.
+ * (5) The stream stops before a command that cannot be run, because later commands might depend on
+ *     that command. `propagation-error-behavior` can make the replica skip the command instead,
+ *     unless `StreamOwner.needsAll` is set.
  */
 import { latin1 } from '../base/bytes.ts';
 import { type Command, commandFlags } from '../engine/command.ts';
@@ -25,7 +25,7 @@ import type { Session } from '../engine/session.ts';
 import { logUnexpectedError } from '../engine/unexpected-error.ts';
 import { RequestParser } from '../resp/request-parser.ts';
 
-/** Owns the history that the stream is applied to. */
+/** The user of a `PrimaryStream`: a replica's link to its primary, or a slot import. */
 export interface StreamOwner {
   /** Never skip a failing command, regardless of the configuration. */
   readonly needsAll?: boolean;
@@ -41,7 +41,9 @@ export interface StreamRefusal {
   readonly text: string;
   /** Undefined if the command is unknown or has the wrong number of arguments. */
   readonly command: Command | undefined;
-  /** Other commands of its transaction have run, so the data no longer matches any offset. */
+  /**
+   * True if other commands of the same transaction have run, so that the data matches no offset.
+   */
   readonly isTorn: boolean;
 }
 
@@ -116,7 +118,9 @@ export class PrimaryStream {
     this.refusal = undefined;
   }
 
-  /** Runs the complete units. Returns the offset of the first incomplete one. */
+  /**
+   * Runs the complete units. Returns the index in `bytes` of the first byte that was not applied.
+   */
   #run(bytes: Uint8Array, from: number, end: number): number {
     const batch = this.#batch;
     this.#fedAt = from;
@@ -165,7 +169,7 @@ export class PrimaryStream {
     keyspace.hasher.forget();
   }
 
-  /** Advances past a command that ends at `at`, completing the unit unless in a transaction. */
+  /** Advances past a command that ends at `at`. Outside a transaction, this completes the unit. */
   #passed(at: number): void {
     if (this.#session.transaction === undefined) {
       this.#unitAt = at;
@@ -181,7 +185,9 @@ export class PrimaryStream {
     this.#fedAt = this.#unitAt;
   }
 
-  /** Runs one command or queues it for EXEC. `known` is the command if already looked up. */
+  /**
+   * Runs one command or queues it for EXEC. `known` is the command, if the caller has looked it up.
+   */
   #one(bytes: Uint8Array, count: number, known: Command | undefined): void {
     const engine = this.#engine;
     const session = this.#session;
@@ -201,12 +207,13 @@ export class PrimaryStream {
       this.#refuse({ text: replyErrors.arenaFull, command, isTorn: false });
       return;
     }
-    // Pass all earlier bytes to the owner first, so that this command's reply reports the right
-    // offset.
+    // An admin command such as REPLCONF GETACK can report the offset. Bring the offset up to date
+    // by passing all earlier bytes to the owner.
     if ((command.flags & commandFlags.admin) !== 0) this.#settle(bytes);
     const errorsBefore = engine.stats.errorReplies;
     call(engine, session, command, false);
-    // The stream must never block, because its later commands have already run on the primary.
+    // A command in the stream must never block, because the commands after it have already run on
+    // the primary.
     if (session.blocked !== undefined) engine.unblock(session, undefined);
     if (engine.stats.errorReplies > errorsBefore) {
       const isTorn = command.name === 'exec';
@@ -282,7 +289,7 @@ export class PrimaryStream {
 /** Returns true if the failed command should be skipped instead of stopping the stream. */
 function shouldSkip(config: Config, { command, text }: StreamRefusal): boolean {
   if (config.enumeration('propagation-error-behavior') !== 'stop') return true;
-  // On a writable replica, the error may be caused by keys that its own clients wrote.
+  // On a writable replica, the error might be caused by keys that the replica's own clients wrote.
   return (
     command !== undefined && text !== replyErrors.arenaFull && !config.bool('replica-read-only')
   );

@@ -1,10 +1,10 @@
 /**
  * Tracks why a replica cannot use what its primary sends, and when to try again.
  *
- *   a payload fails to load    retry immediately, then after 1, 2, 4 … 300 s
- *   a command cannot be run    stop replicating until an operator intervenes
+ *   the RDB payload fails to load    retry immediately, then after 1, 2, 4 … 300 s
+ *   a command cannot be run          stop replicating until an operator intervenes
  *
- * (1) The backoff keeps repeated full syncs from taking up the time that the primary needs for its
+ * (1) Without the backoff, repeated full syncs would take up time that the primary needs for its
  *     clients.
  * (2) After either kind of failure, a replica has incomplete data and must not be promoted.
  */

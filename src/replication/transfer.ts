@@ -7,8 +7,9 @@
  *
  * Empty lines before the header keep the connection alive.
  *
- * (1) The mark is never passed on as payload. It is looked for only at the end of the received
- *     data, because the primary sends nothing more until the replica acknowledges.
+ * (1) The mark is never passed on as payload. The parser looks for the mark only at the end of the
+ *     received data, because the primary sends nothing after the mark until the replica sends an
+ *     ACK.
  */
 import { latin1 } from '../base/bytes.ts';
 

@@ -5,7 +5,7 @@
  * space or the end of the line. The unescaped arguments are stored contiguously in `line`.
  */
 
-/** Receives the arguments. `line` is replaced if it is too short. */
+/** Receives the arguments. `splitInline` replaces `line` with a larger array if necessary. */
 export interface SplitTarget {
   line: Uint8Array;
   readonly bounds: Int32Array;
@@ -31,8 +31,8 @@ const escapes: ReadonlyMap<number, number> = new Map([
 ]);
 
 /**
- * Splits the range, which holds no zero byte, into `target`. Returns the number of arguments, -1
- * for unbalanced quotes.
+ * Splits bytes[start, end) into arguments and stores them in `target`. The range must contain no
+ * zero byte. Returns the number of arguments, or -1 if the quotes are unbalanced.
  */
 export function splitInline(
   bytes: Uint8Array,

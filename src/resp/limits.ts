@@ -1,27 +1,34 @@
 /**
- * Limits of the wire protocol. Request limits match Redis, because clients can observe them. Reply
- * limits protect our client side against a hostile or broken peer. The rest are buffer sizes.
+ * Limits of the wire protocol. The limits on requests match Redis, because clients can observe
+ * them. The limits on replies apply when Starling acts as a client, and protect it against a
+ * hostile or broken peer. The remaining constants are buffer sizes.
  */
 
 /** Maximum length of an inline request or a header line, excluding the line terminator. */
 export const lineBytesMax = 64 * 1024;
 
-/** Most arguments that one request may announce (Redis: INT_MAX). */
+/** The maximum argument count in a request's header (Redis: INT_MAX). */
 export const requestArgumentsMax = 0x7fff_ffff;
 
-/** Most arguments of a request while the client has not authenticated. */
+/** The maximum number of arguments in a request from an unauthenticated client. */
 export const unauthenticatedArgumentsMax = 10;
 
-/** Longest argument while the client has not authenticated, in bytes. */
+/** The maximum length of an argument from an unauthenticated client, in bytes. */
 export const unauthenticatedBulkBytesMax = 16 * 1024;
 
-/** Positions are stored in 32 bits, which limits a request regardless of proto-max-bulk-len. */
+/**
+ * The maximum size of a request, regardless of proto-max-bulk-len. The parser stores buffer
+ * positions in 32 bits.
+ */
 export const requestBytesMax = 0x7fff_ff00;
 
 /** An incomplete request with fewer complete arguments than this is parsed again from its start. */
 export const rereadArgumentsMax = 8;
 
-/** Initial capacity of the bounds array, and the largest capacity kept between requests. */
+/**
+ * The capacity, in arguments, of the array that records where each argument starts and ends: its
+ * initial capacity, and the largest capacity kept between requests.
+ */
 export const boundsArgumentsInitial = 32;
 export const boundsArgumentsKept = 16 * 1024;
 
@@ -34,7 +41,7 @@ export const replyBufferBytes = 16 * 1024;
 /** Size of subsequent output buffers. It is large so that a long reply needs few writes. */
 export const replyLargeBufferBytes = 64 * 1024;
 
-/** An element larger than this gets a *fitted* output buffer, of about the element's size. */
+/** A reply element larger than this gets a *fitted* output buffer, of about the element's size. */
 export const replyPooledBytesMax = 32 * 1024;
 
 /** The largest fitted buffer that is reused, and the number of fitted buffers that are kept. */
@@ -47,35 +54,43 @@ export const replyFittedKept = 4;
  */
 export const replyExactSlackBytes = 64;
 
-/** With this much pending output, a session takes further chunks from `reply-regions.ts`. */
+/**
+ * Once a session has this much pending output, its further buffers are cut from large allocations
+ * whose memory can be returned to the operating system (`reply-regions.ts`).
+ */
 export const replyBacklogBytes = 4 * 1024 * 1024;
 
-/** Idle output buffers that the pool keeps, per size. */
+/** The number of idle output buffers of each size that the pool keeps. */
 export const replyBuffersKept = 64;
 
 /**
- * The most idle small buffers kept under load. A message to 1,000 subscribers needs one buffer per
- * subscriber.
+ * The maximum number of idle small buffers that the pool keeps under load. A message to 1,000
+ * subscribers needs one buffer per subscriber.
  */
 export const replyBuffersBusy = 1024;
 
 /**
- * Replies are copied by words only from source arrays of at least this size. Such arrays are
- * long-lived, so creating a DataView for them is worthwhile.
+ * Data is copied into a reply several bytes at a time only if its source array has at least this
+ * size. Such copying needs a DataView, which is worth creating only for large, long-lived arrays.
  */
 export const viewedSourceBytesMin = 4096;
 
-/** Longest status, error or number that a peer may send, in bytes. */
+/** The maximum length of a status, error or number in a peer's reply, in bytes. */
 export const replyLineBytesMax = 1024 * 1024;
 
-/** Longest bulk string that a peer may send. It fits in an array on every Node version. */
+/**
+ * The maximum length of a bulk string in a peer's reply. It fits in an array on every Node version.
+ */
 export const replyBulkBytesMax = 0x7fff_0000;
 
-/** Most elements that a peer may announce for one array, map or set. */
+/** The maximum element count of an array, map or set in a peer's reply. */
 export const replyElementsMax = 0x7fff_ffff;
 
-/** Deepest nesting of arrays, maps and sets that a peer may send. */
+/** The maximum nesting depth of arrays, maps and sets in a peer's reply. */
 export const replyDepthMax = 256;
 
-/** Initial allocation for an announced string. The buffer grows as the data arrives. */
+/**
+ * The initial buffer size for a long bulk string in a peer's reply. The buffer grows as data
+ * arrives.
+ */
 export const replyTrustBytes = 64 * 1024;

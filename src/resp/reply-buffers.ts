@@ -3,9 +3,10 @@
  * it has output pending, so idle connections hold none. The pool is LIFO, because the most recently
  * returned buffer is still in the CPU cache.
  *
- * (1) The network may read written bytes until the whole batch of writes has been sent. The batch
- *     is enclosed in calls of `rest` and `wake`. A buffer returned between them is reused only
- *     after `wake`, and is never reused if the network keeps it.
+ * (1) Socket writes are batched, and the network layer can read a written buffer until the whole
+ *     batch has been sent. The server calls `rest` before the batch and `wake` after it. A buffer
+ *     returned between those calls is not reused until `wake`. If the network layer keeps a buffer
+ *     because it was only partly sent, that buffer is never reused.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -22,39 +23,40 @@ import {
 import { type ReplyRegion, ReplyRegions } from './reply-regions.ts';
 
 /**
- * Size of a buffer's view cache, which is indexed by the low bits of a view's length. It must be a
- * power of two.
+ * The number of views (subarrays) that a buffer caches. The cache is indexed by the low bits of a
+ * view's length, so this must be a power of two.
  */
 const viewsKept = 512;
 /**
- * Views of longer replies are not cached. Their lengths vary too much for hits, and they would live
- * just long enough to be expensive for the garbage collector.
+ * Views longer than this are not cached. Their lengths vary too much for cache hits, and cached
+ * views would live just long enough to be expensive for the garbage collector.
  */
 const viewedBytesMax = 1536;
 
 /**
- * A fitted buffer is sized for one long element. Its size is rounded up to these steps, so that
- * values of similar lengths can reuse the same buffer.
+ * A fitted buffer is sized for one long reply element. Its size is rounded up to a multiple of
+ * this, so that values of similar lengths can reuse the same buffer.
  */
 const fittedStepBytes = 16 * 1024;
 /**
- * A fitted buffer starts this far into its allocation, because long values and fresh allocations
- * both start just after a page boundary. On AMD processors a copy takes 20 times as long if the
- * target's offset within its page is a few bytes greater than the source's.
+ * A fitted buffer starts this many bytes into its allocation. On AMD processors a copy takes 20
+ * times as long if the target's offset within its page is a few bytes greater than the source's.
+ * That would otherwise be likely, because long values and fresh allocations both start just after a
+ * page boundary.
  */
 const fittedOffset = 2048;
 
 /** An output buffer with its cached views. Creating a view takes 80 ns. */
 export class ReplyBuffer {
   readonly bytes: Uint8Array;
-  /** The same memory, for copying by words. */
+  /** The same memory as `bytes`, for copying several bytes at a time. */
   readonly view: DataView;
   /** The view that was sent last. Replies of one kind usually have the same length. */
   #sent: Uint8Array;
-  /** Earlier views. The cache is created when a second length occurs. */
+  /** Views that were sent earlier. The cache is not created until a second reply length is seen. */
   #others: (Uint8Array | undefined)[] | undefined;
 
-  /** The region that the buffer was cut from, if any. */
+  /** The region (a large shared allocation) that the buffer was cut from, if any. */
   readonly region: ReplyRegion | undefined;
 
   constructor(length: number, region?: ReplyRegion) {
@@ -92,14 +94,17 @@ export class ReplyBuffers {
   readonly #fitted: ReplyBuffer[] = [];
   #usesFitted = false;
   readonly #regions = new ReplyRegions();
-  /** Views of the sources that replies are copied from: arena chunks and receive buffers. */
+  /**
+   * DataViews of the arrays that replies are copied from. These are receive buffers, and chunks of
+   * the arena, which is the memory that holds the data set.
+   */
   readonly #views = new WeakMap<Uint8Array, DataView>();
   /** Returned buffers that the network may still be reading; see (1). */
   readonly #resting: ReplyBuffer[] = [];
   #isIdle = false;
   /** The lowest number of idle small buffers since the last `decay`. That many were not needed. */
   #spare = 0;
-  /** Caches the last source, which saves 10 ns. */
+  /** The last source array and its DataView. Skipping the lookup in `#views` saves 10 ns. */
   #source: Uint8Array | undefined;
   #sourceView: DataView | undefined;
 
@@ -116,8 +121,9 @@ export class ReplyBuffers {
   }
 
   /**
-   * Returns a buffer for one long element, at most twice its size. Reuse matters, because a new
-   * buffer must be cleared, is not in the CPU cache, and makes garbage collections more frequent.
+   * Returns a buffer for one long element. The buffer is at most twice the element's size. Reuse
+   * matters, because a new buffer must be zeroed, is not in the CPU cache, and makes garbage
+   * collections more frequent.
    */
   takeFitted(length: number): ReplyBuffer {
     const needed = length + replyExactSlackBytes;
@@ -132,19 +138,21 @@ export class ReplyBuffers {
     return new ReplyBuffer(steps * fittedStepBytes + replyExactSlackBytes);
   }
 
-  /** Returns a large buffer for backlogged output. */
+  /** Returns a large buffer for a client whose unsent output is piling up. */
   takeForBacklog(): ReplyBuffer {
     return new ReplyBuffer(replyLargeBufferBytes, this.#regions.withRoom());
   }
 
-  /** Records that the network keeps the buffer, so it will not be returned. */
+  /**
+   * Records that the network layer keeps the buffer, which will therefore never return to the pool.
+   */
   abandon(buffer: ReplyBuffer): void {
     buffer.region?.abandon();
   }
 
   /**
-   * Returns a buffer to the pool; the caller must keep no reference to it. Surplus buffers and
-   * those of other sizes are left to the garbage collector.
+   * Returns a buffer to the pool; the caller must keep no reference to it. The buffer is left to
+   * the garbage collector if the pool is full or does not keep buffers of that size.
    */
   give(buffer: ReplyBuffer): void {
     if (this.#isIdle) {
@@ -198,15 +206,19 @@ export class ReplyBuffers {
     }
   }
 
-  /** Abandons the deferred buffer that contains `range`, because the network keeps it. */
+  /**
+   * Abandons the deferred buffer that contains `range`, because the network layer keeps that
+   * buffer.
+   */
   lose(range: Uint8Array): void {
     const at = this.#resting.findIndex(({ bytes }) => contains(bytes, range));
     if (at >= 0) this.abandon(this.#resting.splice(at, 1)[0]);
   }
 
   /**
-   * Replaces a small buffer with a large one with the same content, if `bytes` fit in it. The copy
-   * saves a write, which costs as much as encoding 300 elements.
+   * Replaces a small buffer with a large one that has the same content. Returns undefined if
+   * `buffer` is not small, or if a large buffer cannot hold `bytes` bytes. Copying the content
+   * saves a socket write, which costs as much as encoding 300 elements.
    */
   grown(buffer: ReplyBuffer, bytes: number): ReplyBuffer | undefined {
     const isSmall = buffer.bytes.length === replyBufferBytes;

@@ -1,28 +1,30 @@
 /**
- * A session's pending output: the chunks that `reply-writer.ts` encodes into, until they are sent.
- * It is the writer's base class so that the hot path reaches the current chunk without indirection.
+ * A session's pending output. `reply-writer.ts` encodes replies into chunks (buffers from a pool),
+ * which are held here until they are sent. This is the writer's base class, so that the hot path
+ * reaches the current chunk without indirection.
  *
  *     full chunks, in order                     the current chunk
  *     [16 KiB ......][64 KiB ......][fitted]    [...............|          ]
  *                                                               ^ at       ^ limit
  *
- * An element that does not fit in the current chunk opens the next one. A *mark* is the number of
- * bytes that were pending when it was taken. It is valid within one command, unless the output is
- * rewound past it.
+ * An element that does not fit in the current chunk starts a new chunk. A *fitted* chunk is sized
+ * for one long element. A *mark* is a position in the output: the number of bytes that were pending
+ * when the mark was taken. It is valid within one command, unless the output is rewound past it.
  *
- * A reply whose length is not known in advance leaves a *gap* as wide as the longest header.
- * Closing the gap writes the header and shifts the rest of that chunk left, so at most one chunk is
- * moved, however long the reply is.
+ * If a reply's element count is not known in advance, the writer leaves a *gap* as wide as the
+ * longest header. Closing the gap writes the header and shifts the rest of that chunk left, so at
+ * most one chunk is moved, however long the reply is.
  *
  * (1) A gap lies within one chunk.
  * (2) Gaps are closed in reverse order of opening, because closing one moves the bytes after it.
  * (3) The writer holds no buffer when nothing is pending.
  * (4) A chunk is returned to the pool exactly once, unless the socket kept it.
  *
- * If the guard refuses more output, the writer overflows: it drops everything pending and keeps
- * overwriting one buffer. The handler runs to completion, but its reply is never sent.
+ * The *guard* limits the amount of pending output. If it refuses more, the writer overflows: it
+ * drops everything pending and keeps overwriting one buffer. The command handler runs to
+ * completion, but its reply is never sent.
  *
- * (5) The overflow state lasts until `reset`. Marks and gaps have no effect in it.
+ * (5) The overflow state lasts until `reset`. Marks and gaps have no effect in that state.
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
@@ -53,7 +55,7 @@ export class ReplyChunks {
   #isOverflown = false;
   /** The last output did not fit in a small buffer, so the next reply starts in a large one. */
   #isLong = false;
-  /** The sink did not take everything at the last attempt. */
+  /** True if the sink (the connection) did not accept all output in the last `send`. */
   #isStalled = false;
 
   constructor(buffers: ReplyBuffers) {
@@ -71,8 +73,9 @@ export class ReplyChunks {
   }
 
   /**
-   * For hot functions that write many encoded elements at once. Returns an offset in `roomBytes`
-   * with at least `length` free bytes, up to `roomEnd`. Call `wroteTo` with the end offset.
+   * Reserves at least `length` bytes, for hot functions that encode many elements directly. Returns
+   * the offset in `roomBytes` at which to write; the free space extends to `roomEnd`. After
+   * writing, call `wroteTo` with the end offset.
    */
   roomFor(length: number): number {
     if (this.limit - this.at < length) this.room(length);
@@ -83,7 +86,7 @@ export class ReplyChunks {
     return this.bytes;
   }
 
-  /** The same bytes, for writing words. */
+  /** The same memory as `roomBytes`, for writing several bytes at a time. */
   get roomView(): DataView {
     return this.buffer.view;
   }
@@ -116,7 +119,10 @@ export class ReplyChunks {
     if (this.length === 0) this.#giveCurrent();
   }
 
-  /** Like `rewind(0)`, but keeps a small buffer despite (3). For replies that are read in place. */
+  /**
+   * Like `rewind(0)`, but keeps the current buffer if it is small, as an exception to (3). Used
+   * when the caller reads the reply directly from the buffer.
+   */
   startOver(): void {
     if (this.#fullBytes === 0 && this.limit === replyBufferBytes) this.at = 0;
     else this.rewind(0);
@@ -140,7 +146,8 @@ export class ReplyChunks {
     const full = this.#full;
     this.#isLong = this.length > replyBufferBytes;
     this.#isStalled = false;
-    // Return early to avoid clearing the arrays: setting a length takes 100 ns, even if it is 0.
+    // Return early to avoid clearing the arrays. Setting `length` takes 100 ns, even if an array
+    // is already empty.
     if (full.length === 0) return this.#sendCurrent(sink);
     for (let i = 0; i < full.length; i++) {
       const buffer = full[i];
@@ -238,7 +245,10 @@ export class ReplyChunks {
     }
   }
 
-  /** Moves a reply that outgrows its small buffer to a large one, if it fits there. */
+  /**
+   * Moves a reply that has outgrown its small buffer to a large buffer. Returns false if the reply
+   * is not in a small buffer, or if a large buffer has no room for `length` more bytes.
+   */
   #grows(length: number): boolean {
     if (this.#full.length !== 1) return false;
     const grown = this.buffers.grown(this.#full[0], this.#fullBytes + length);
@@ -269,8 +279,8 @@ export class ReplyChunks {
   }
 
   /**
-   * True if output is backing up for a client. A writer without a guard has no connection, and its
-   * output is consumed immediately.
+   * True if unsent output is piling up for a client. Always false for a writer without a guard,
+   * because such a writer has no connection and its output is consumed immediately.
    */
   protected get isBacklogged(): boolean {
     if (this.guard === undefined) return false;

@@ -8,10 +8,11 @@
  *     #open     the enclosing arrays, maps and sets, outermost first
  *
  * (1) Each byte is examined a bounded number of times, however fragmented the input is.
- * (2) Memory grows with the data received, never with an announced length.
- * (3) No input makes it throw. The first protocol violation breaks it permanently.
- * (4) Bytes after the reply are not consumed. `position` marks its end, because other data may
- *     follow, such as the RDB payload of a full sync.
+ * (2) Memory grows with the data received, never with the length that a header announces.
+ * (3) The parser never throws, whatever the input. After the first protocol violation, every call
+ *     returns `Broken`.
+ * (4) Bytes after the reply are not consumed, because they might be other data, such as the RDB
+ *     payload of a full sync. `position` marks the end of the reply.
  *
  * A bare line feed between replies is skipped, because a primary sends it as a keepalive. Streamed
  * RESP3 strings and aggregates are rejected; Redis never sends them.
@@ -50,7 +51,9 @@ interface Open {
 interface Body {
   readonly type: string;
   readonly length: number;
-  /** The number of leading bytes to keep. It equals `length` unless an allowance limits it. */
+  /**
+   * The number of leading bytes to keep. It is less than `length` only if the `Allowance` runs out.
+   */
   readonly kept: number;
   bytes: Uint8Array<ArrayBuffer>;
   /** Bytes seen, including the line terminator. */
@@ -66,12 +69,12 @@ export interface Allowance {
   isSpent: boolean;
 }
 
-/** The overhead charged for each element of an aggregate. */
+/** The number of bytes charged to the `Allowance` for each element of an aggregate. */
 const elementBytes = 16;
-/** Enough for the format of a verbatim string and its colon. */
+/** This many bytes of a string are always kept, to cover the "txt:" of a verbatim string. */
 const keptBytesMin = 4;
 
-/** One per connection. */
+/** Each connection has its own parser. */
 export class ReplyParser {
   /** The position after the last reply, or the end of the input if no reply was complete. */
   position = 0;
@@ -111,7 +114,9 @@ export class ReplyParser {
     return this.#lineLength === 0 && this.#body === undefined && this.#open.length === 0;
   }
 
-  /** Adds a value to the enclosing aggregate. Returns the reply if that completes it. */
+  /**
+   * Adds a value to the enclosing aggregate. Returns the whole reply if this value completes it.
+   */
   #placed(value: Reply): Reply | undefined {
     let complete = value;
     for (;;) {
@@ -292,7 +297,7 @@ export class ReplyParser {
 
 function openOf(type: string, count: number): Open {
   if (type === '%') return { is: 'map', items: [], left: 2 * count };
-  // The reply that an attribute describes is stored as its last element.
+  // The reply that the attributes describe follows them, and is stored as one extra item.
   if (type === '|') return { is: 'attribute', items: [], left: 2 * count + 1 };
   return { is: type === '*' ? 'array' : type === '~' ? 'set' : 'push', items: [], left: count };
 }

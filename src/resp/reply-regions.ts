@@ -3,11 +3,13 @@
  *
  * The C library allocates small buffers from a heap that can shrink only at its end, so freeing
  * them returns almost nothing to the system. Only allocations above 32 MiB are mapped separately
- * and unmapped when they are freed. Output buffers (blocks) are therefore cut from regions just
- * above that size, and a region is dropped as a whole.
+ * and unmapped when they are freed. Output buffers, called *blocks* here, are therefore cut from
+ * *regions*, which are allocations just above that size. A region is freed as a whole.
  *
- * (1) A block is in use, free, or abandoned to the network. An abandoned block is never reused.
- * (2) Blocks come from the oldest region with room, so that newer regions drain.
+ * (1) A block is in use, free, or abandoned. It is abandoned if the network layer keeps it to
+ *     finish a write. An abandoned block is never reused.
+ * (2) Blocks come from the oldest region with room, so that newer regions become empty and can be
+ *     freed.
  */
 import { replyLargeBufferBytes } from './limits.ts';
 
@@ -54,7 +56,8 @@ export class ReplyRegions {
   withRoom(): ReplyRegion {
     let region = this.#regions.find(({ hasRoom }) => hasRoom);
     if (region !== undefined) return region;
-    // All regions are full. A full region with no block in use has only abandoned blocks: drop it.
+    // All regions are full. Drop any that has no block in use, since all of its blocks are
+    // abandoned.
     this.#dropUnless(({ lentCount }) => lentCount > 0);
     region = new ReplyRegion();
     this.#regions.push(region);

@@ -4,12 +4,15 @@
 export interface ReplySink {
   /**
    * Returns true if the bytes were consumed and the buffer can be reused. Returns false if the sink
-   * keeps the buffer; the caller must then wait for it to drain.
+   * keeps the buffer; the caller must then wait for the sink to drain before writing more.
    */
   write(bytes: Uint8Array, start: number, end: number): boolean;
 }
 
-/** Limits pending output. It is consulted for each chunk after the first, not for each element. */
+/**
+ * Limits pending output. The writer calls it for each output buffer after the first, rather than
+ * for each reply element.
+ */
 export interface ReplyGuard {
   allows(pendingBytes: number): boolean;
 }

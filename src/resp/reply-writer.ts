@@ -1,9 +1,9 @@
 /**
- * Encodes a session's replies as they are made, straight into the bytes that will be sent.
- * `reply-chunks.ts` manages those bytes.
+ * Encodes a session's replies as commands produce them, directly into the buffers that will be
+ * sent. `reply-chunks.ts` manages those buffers, which it calls chunks.
  *
- * Differences between the protocol versions are decided only here: every RESP3 type has a RESP2
- * form.
+ * Only this file handles the differences between the protocol versions: it writes each RESP3 type
+ * in an equivalent RESP2 form if the client uses RESP2.
  */
 import { assert } from '../base/assert.ts';
 import { blockBytes, blockCopyBytesMax, copyBlocks, writeLatin1 } from '../base/bytes.ts';
@@ -36,7 +36,7 @@ const nullType = 95;
 
 /** The longest header: a type byte, a safe integer and CRLF. */
 const headerBytesMax = 20;
-/** A type byte, ten digits and CRLF. */
+/** The size of the gap that `deferArray` leaves for a header: a type byte, ten digits and CRLF. */
 const gapBytes = 13;
 const gapCountMax = 9_999_999_999;
 /** Bulk strings up to this length are written together with their header. */
@@ -45,12 +45,15 @@ const shortBytesMax = 160;
 /** The room that a longer bulk string needs in addition to its data. */
 const longSlackBytes = headerBytesMax + copySlackBytes;
 
-/** Pieces of at least this many bytes are copied by words. */
+/** Ranges of at least this many bytes are copied in 32-bit words instead of byte by byte. */
 const wordCopyBytesMin = 8;
 /** The header of a deferred array, before it is copied into its gap. */
 const gapHeader = new Uint8Array(gapBytes);
 
-/** One per session. Counts and lengths are safe integers; text is one character per byte. */
+/**
+ * Each session has one writer. Counts and lengths must be safe integers. Strings are Latin-1: each
+ * character stands for one byte.
+ */
 export class ReplyWriter extends ReplyChunks {
   /** The protocol version that the client chose with HELLO. */
   resp: 2 | 3 = 2;
@@ -87,7 +90,10 @@ export class ReplyWriter extends ReplyChunks {
     this.#line(integerType, value.toString());
   }
 
-  /** A bulk string. @hot 25 ns for 64 bytes, 120 with a byte loop (bench/reply-writer.ts) */
+  /**
+   * Writes a bulk string.
+   * @hot 25 ns for 64 bytes, compared with 120 ns when copying byte by byte (bench/reply-writer.ts)
+   */
   bulk(bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (length > shortBytesMax) {
@@ -115,7 +121,7 @@ export class ReplyWriter extends ReplyChunks {
     this.#lineEnd(this.#copyShort(bytes, start, end, at + 2));
   }
 
-  /** Keeps a long string in one chunk with its header, which saves a write. */
+  /** Reserves room for a long string and its header in one chunk, which saves a socket write. */
   #roomForLong(length: number): void {
     const needed = length + longSlackBytes;
     if (this.limit - this.at < needed && !this.isBacklogged) this.room(needed);
@@ -145,7 +151,7 @@ export class ReplyWriter extends ReplyChunks {
     this.#header(arrayType, count);
   }
 
-  /** `count` pairs follow. */
+  /** Starts a map. The caller then writes `count` key-value pairs. */
   map(count: number): void {
     if (this.resp === 3) this.#header(mapType, count);
     else this.#header(arrayType, 2 * count);
@@ -155,7 +161,7 @@ export class ReplyWriter extends ReplyChunks {
     this.#header(this.resp === 3 ? setType : arrayType, count);
   }
 
-  /** An out-of-band message. */
+  /** Starts an out-of-band push message with `count` elements. */
   push(count: number): void {
     this.#header(this.resp === 3 ? pushType : arrayType, count);
   }
@@ -191,7 +197,7 @@ export class ReplyWriter extends ReplyChunks {
     else this.#header(integerType, value ? 1 : 0);
   }
 
-  /** An integer of any size, or a double with any number of digits, as decimal text. */
+  /** Writes decimal text as a big number, or as a double of any precision if `isDouble` is set. */
   bigNumber(text: string, isDouble = false): void {
     if (this.resp === 3) this.#line(isDouble ? doubleType : bigNumberType, text);
     else this.bulkText(text);
@@ -202,7 +208,10 @@ export class ReplyWriter extends ReplyChunks {
     this.verbatimOf(format, [text]);
   }
 
-  /** Like `verbatim`, for pieces whose total length may exceed the maximum string length. */
+  /**
+   * Like `verbatim`, but takes the text in pieces, so that it can exceed V8's maximum string
+   * length.
+   */
   verbatimOf(format: string, pieces: readonly string[]): void {
     assert(format.length === 3, 'reply: a verbatim format has three characters');
     let length = 0;
@@ -225,7 +234,10 @@ export class ReplyWriter extends ReplyChunks {
     this.#copy(bytes, start, end);
   }
 
-  /** Leaves a gap for the header of an array, map or set; returns the mark for closing it. */
+  /**
+   * Leaves a gap for the header of an array, map or set whose size is not known yet. Returns the
+   * gap's position, to be passed as `mark` to `closeArray`, `closeMap` or `closeSet`.
+   */
   deferArray(): number {
     if (this.limit - this.at < gapBytes) this.room(gapBytes);
     const mark = this.length;
@@ -265,7 +277,10 @@ export class ReplyWriter extends ReplyChunks {
     }
   }
 
-  /** Copies into pooled chunks, whose memory can be released, instead of one exact-size buffer. */
+  /**
+   * Spreads the bytes over several pooled chunks instead of one buffer of their exact size, because
+   * the chunks' memory can be returned to the operating system.
+   */
   #copyInParts(bytes: Uint8Array, start: number, end: number): void {
     for (let from = start; from < end && !this.isOverflown; ) {
       const room = this.roomForPart(copySlackBytes);
@@ -275,7 +290,10 @@ export class ReplyWriter extends ReplyChunks {
     }
   }
 
-  /** Copies by words if the source has a view, which is 4 times as fast; see `Arena.copyIn`. */
+  /**
+   * Copies whole words if the source has a DataView. That is 4 times as fast as copying single
+   * bytes; see `Arena.copyIn`.
+   */
   #copyShort(bytes: Uint8Array, start: number, end: number, to: number): number {
     let i = start;
     let at = to;

@@ -1,13 +1,13 @@
 /**
- * Replies as values, as a client receives them. Only links, tools and tests use this form; the
- * server encodes its replies directly.
+ * Replies as values, as a client receives them. Only tools, tests and connections to other servers
+ * use this form; the server encodes its own replies directly.
  */
 
 /** A tree of values. Strings have one character per byte. */
 export type Reply =
   | { readonly is: 'simple'; readonly text: string }
   | { readonly is: 'error'; readonly text: string }
-  /** A bigint if a number would lose precision. */
+  /** `value` is a bigint if a JavaScript number would lose precision. */
   | { readonly is: 'integer'; readonly value: number | bigint }
   | { readonly is: 'bulk'; readonly bytes: Uint8Array }
   | { readonly is: 'null' }

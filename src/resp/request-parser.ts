@@ -7,21 +7,21 @@
  *     ^ at        ^ bounds[0]                          ^ position
  *
  * The *start* is the first byte of the request. An *offset* is relative to the start, and a
- * *position* is relative to the buffer. A *plain* header is a well-formed one of up to nine digits.
- * The fast path handles only plain headers. Any other header is parsed by slower code that follows
- * Redis's rules exactly.
+ * *position* is relative to the buffer. A *plain* header is well formed and has at most nine
+ * digits. The fast path handles only plain headers. Any other header is parsed by slower code that
+ * follows Redis's rules exactly.
  *
- * (1) The result does not depend on how the input is split: the arguments or the error are the
- *     same.
- * (2) An incomplete request is remembered as offsets only, so the caller may move its bytes.
- *     Parsing resumes at the last checkpoint, at most `rereadArgumentsMax` arguments back, so the
- *     total time is linear.
- * (3) Memory grows with the arguments received, never with what a header announces.
+ * (1) The resulting arguments or error do not depend on how the input is split into reads.
+ * (2) The state of an incomplete request consists only of offsets, so the caller may move the
+ *     request's bytes. Parsing resumes at the last checkpoint and rereads at most
+ *     `rereadArgumentsMax` arguments, so the total time is linear.
+ * (3) Memory grows with the arguments received, never with the size that a header announces.
  * (4) An idle parser holds no array. `bounds` and `source` belong to the `RequestScratch` that a
  *     server's parsers share, and are valid until `next` is called on any of those parsers.
- * (5) Redis searches for the end of a line as in a C string, so a zero byte hides what follows.
- *     Such a line never ends and is rejected when it grows too long. Only the CR of a line
- *     terminator is checked, and the two bytes after an argument are skipped unchecked.
+ * (5) Redis searches for the end of a line as in a C string, so it never finds a terminator after a
+ *     zero byte. This parser does the same: such a line never ends, and is rejected when it grows
+ *     too long. Only the CR of a line terminator is checked, and the two bytes after an argument
+ *     are skipped unchecked.
  */
 import { splitInline } from './inline-request.ts';
 import {
@@ -41,7 +41,7 @@ export const needMore = -1;
 /** The request is malformed: reply with `error`, close the connection and discard the parser. */
 export const protocolError = -2;
 
-/** Mutable, shared by all parsers of a server. */
+/** The limits are shared by all parsers of a server, and can change at run time. */
 export interface RequestLimits {
   /** Longest argument in bytes (proto-max-bulk-len); infinite for the link from a primary. */
   maxBulkBytes: number;
@@ -54,7 +54,7 @@ const minus = 45;
 const carriageReturn = 13;
 const newline = 10;
 const plainDigitsMax = 9;
-/** The shortest count header ("*1\r\n") and the shortest complete argument ("$0\r\n\r\n"). */
+/** The lengths of the shortest count header ("*1\r\n") and the shortest argument ("$0\r\n\r\n"). */
 const countBytesMin = 4;
 const bulkBytesMin = 6;
 const boundsKept = 2 * boundsArgumentsKept;
@@ -81,17 +81,20 @@ function grownBounds(bounds: Int32Array, count: number): Int32Array<ArrayBuffer>
   return grown;
 }
 
-/** One per connection. */
+/** Each connection has its own parser. */
 export class RequestParser {
   /** While false, the lower limits for unauthenticated clients apply. */
   authenticated = true;
   /** While false, inline requests are rejected. */
   takesLines = true;
-  /** After a complete request: the position after it. */
+  /** After a complete request: the position of the first byte that follows the request. */
   position = 0;
   /** After `protocolError`: the exact text that follows "-ERR ". */
   error = '';
-  /** After `needMore`: the minimum length of the request if an argument is incomplete, else 0. */
+  /**
+   * After `needMore`: the request's length up to the end of the incomplete argument, or 0 if
+   * unknown.
+   */
   wantedBytes = 0;
   /** After `needMore`: the length of the incomplete argument, or 0 if it is unknown. */
   argumentBytes = 0;
@@ -105,15 +108,18 @@ export class RequestParser {
   #count = 0;
   #complete = 0;
   #offset = 0;
-  /** Offsets of the last unterminated line, and of the end of the part already searched. */
+  /**
+   * For the last unterminated line: the offset of its start, and the offset up to which it has been
+   * searched for a terminator.
+   */
   #line = 0;
   #scanned = 0;
-  /** Bounds before the checkpoint, as offsets. */
+  /** The start and end offsets of the arguments before the checkpoint. */
   #offsets: Int32Array = noBounds;
 
   /**
-   * Parsers that share a scratch must not be used while the arguments of one of them are still
-   * being read.
+   * While the arguments that one parser found are still in use, no other parser with the same
+   * `scratch` may be called.
    */
   constructor(limits: RequestLimits, scratch: RequestScratch = new RequestScratch()) {
     this.#limits = limits;
@@ -130,16 +136,16 @@ export class RequestParser {
   }
 
   /**
-   * After a complete request: start and end of argument i at [2 * i] and [2 * i + 1], positions in
-   * `source`.
+   * After a complete request: the positions in `source` at which the arguments start and end.
+   * Argument i starts at `bounds[2 * i]` and ends at `bounds[2 * i + 1]`.
    */
   get bounds(): Int32Array {
     return this.#scratch.bounds;
   }
 
   /**
-   * After a complete request: the buffer that `bounds` refers to; not the receive buffer if the
-   * request was inline.
+   * After a complete request: the buffer that `bounds` refers to. This is the receive buffer,
+   * unless the request was inline.
    */
   get source(): Uint8Array {
     return this.#scratch.source;
@@ -147,11 +153,12 @@ export class RequestParser {
 
   /**
    * Parses one request at bytes[at, end). Returns the number of arguments (0 for an empty line or
-   * array), `needMore` or `protocolError`. After `needMore`, call again with more data and the same
-   * start, which may have been moved.
+   * array), `needMore` or `protocolError`. After `needMore`, call again with more data and with
+   * `at` pointing to the start of the same request. The request may be moved between calls.
    *
    * The most common case is inlined: a complete request with up to 9 arguments of up to 999 bytes.
-   * @hot 22 ns for three arguments, 36 on the general path; slicing each one takes 97-178.
+   * @hot 22 ns for three arguments, or 36 ns on the general path. Slicing each argument out of the
+   * buffer instead takes 97-178 ns.
    */
   next(bytes: Uint8Array, at: number, end: number): number {
     const bounds = this.#scratch.bounds;
@@ -225,8 +232,8 @@ export class RequestParser {
   }
 
   /**
-   * Parses the remaining arguments. When resuming from a checkpoint it records offsets in
-   * `#offsets`; otherwise it writes positions directly to the scratch.
+   * Parses the remaining arguments. When resuming from a checkpoint, it records their bounds as
+   * offsets in `#offsets`. Otherwise it records them as positions directly in `#scratch.bounds`.
    */
   #arguments(bytes: Uint8Array, at: number, end: number): number {
     const resumes = this.#complete !== 0;
@@ -324,7 +331,7 @@ export class RequestParser {
     return this.#scratch.bounds;
   }
 
-  /** Turns the remembered offsets into positions in the scratch, and forgets them. */
+  /** Converts `#offsets` to positions in `#scratch.bounds`, and then discards `#offsets`. */
   #publish(at: number, count: number): void {
     this.#scratch.reserve(count);
     const bounds = this.#scratch.bounds;
@@ -334,8 +341,8 @@ export class RequestParser {
   }
 
   /**
-   * Position of the first `wanted` byte from `position` on, or -1 if there is none yet or a zero
-   * byte hides it.
+   * Returns the position of the first `wanted` byte at or after `position`. Returns -1 if no such
+   * byte has arrived yet, or if a zero byte comes first; see (5).
    */
   #lineEnd(bytes: Uint8Array, at: number, position: number, end: number, wanted: number): number {
     let i = this.#line === position - at ? Math.max(position, at + this.#scanned) : position;
@@ -364,7 +371,10 @@ export class RequestParser {
     return lineEnd;
   }
 
-  /** Returns the announced argument count, or 0 for none, and sets `position` to the line's CR. */
+  /**
+   * Returns the announced argument count, or 0 if it is negative, and sets `position` to the line's
+   * CR.
+   */
   #countHeader(bytes: Uint8Array, at: number, end: number): number {
     const tooLong = 'Protocol error: too big mbulk count string';
     const lineEnd = this.#headerEnd(bytes, at, at, end, tooLong);

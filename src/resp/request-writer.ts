@@ -1,4 +1,6 @@
-/** Encodes commands as a client sends them. Used by links, tests and tools. */
+/**
+ * Encodes commands as a client sends them. Used by tests, tools and connections to other servers.
+ */
 import { assert } from '../base/assert.ts';
 import { joinBytes, writeLatin1 } from '../base/bytes.ts';
 import { integerLength, writeInteger } from '../base/number.ts';
@@ -8,7 +10,10 @@ const newline = 10;
 const star = 42;
 const dollar = 36;
 
-/** A string has one character per byte, so callers must encode Unicode. A number is formatted. */
+/**
+ * An argument of a command. Each character of a string is written as one byte, so callers must
+ * encode Unicode text first. A number is written in decimal.
+ */
 export type RequestWord = string | Uint8Array | number;
 
 /** Encodes the command as an array of bulk strings. */

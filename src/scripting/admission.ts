@@ -7,7 +7,10 @@ import { compatible, scriptFlags } from './shebang.ts';
 
 const { denyOom, mayReplicate, stale, write } = commandFlags;
 
-/** Throws Redis's error if the script may not run. Script flags act like command flags. */
+/**
+ * Throws the same error as Redis if the script is not allowed to run. The script's flags are
+ * checked like the flags of a command.
+ */
 export function admit(
   engine: Engine,
   session: Session,

@@ -1,6 +1,7 @@
 /**
- * Executes the commands that scripts call. They run in a separate session, with the calling
- * client's permissions. They are nested in the command that runs the script (engine/frame.ts).
+ * Executes the commands that scripts call. The commands run in a separate session, with the calling
+ * client's permissions. They are nested in the EVAL or FCALL that runs the script
+ * (engine/frame.ts).
  */
 import { denialText } from '../engine/acl/acl.ts';
 import type { Command } from '../engine/command.ts';
@@ -50,7 +51,8 @@ export class ScriptCalls {
   }
 
   /**
-   * Runs a command. Returns the reply, valid until the next call, or the reason for refusing it.
+   * Runs a command and returns its encoded reply, which is valid until the next call. If the
+   * command is refused, returns the reason as a string.
    */
   call(run: ScriptRun, args: readonly LuaValue[]): Uint8Array | string {
     if (args.length === 0) return noArguments;
@@ -93,7 +95,10 @@ export class ScriptCalls {
     return registry.findSubcommand(command, bytes, bounds[2], bounds[3]);
   }
 
-  /** Returns why the command is refused, if it is. The checks are in Redis's order (scriptCall). */
+  /**
+   * Returns the reason for refusing the command, or undefined. The checks are in the same order as
+   * in Redis's `scriptCall`.
+   */
   #refusal(run: ScriptRun, command: Command): string | undefined {
     const engine = this.#engine;
     const { flags } = command;
@@ -158,7 +163,8 @@ export class ScriptCalls {
     const { stats } = this.#engine;
     if (command !== undefined) stats.commands.rejected[command.id]++;
     countError(this.#engine, reason.startsWith('-') ? reason.slice(1) : `ERR ${reason}`);
-    // Mark the error as attributed, so it does not count against the script, which may succeed.
+    // Keep this error from counting as a failure of the command that runs the script, because the
+    // script can still succeed.
     stats.errorsAttributed = stats.errorReplies;
   }
 
