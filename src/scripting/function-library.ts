@@ -1,9 +1,9 @@
 /**
- * Function libraries: their source code and the functions that it registers.
+ * Function libraries: their source code and the functions that the code registers.
  *
  * A library is loaded by running its code once, with access only to `redis.register_function`,
- * logging and version constants. Its functions see the same API as scripts, and the variables that
- * they share persist between calls.
+ * logging and version constants. The library's functions see the same API as scripts, and the
+ * variables that the functions share persist between calls.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { splitArgs } from '../engine/config/split-args.ts';
@@ -62,7 +62,7 @@ export function readMetadata(code: string): Metadata {
   return { name, body: code.slice(end) };
 }
 
-/** Creates `redis.register_function`, which adds to the library that is being loaded. */
+/** Creates `redis.register_function`, which adds a function to the library being loaded. */
 export function registration(lua: Lua, library: () => FunctionLibrary | undefined): LuaFunction {
   const raise = (text: string): never => {
     throw new LuaError(errorTable(lua, `ERR ${text}`, false), 0);

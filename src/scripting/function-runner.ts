@@ -1,8 +1,10 @@
 /**
- * Loads function libraries and calls their functions. All libraries live in one pausable Lua state.
- * An EVAL script starts in a faster mode that cannot pause, and is restarted in pausable mode if
- * necessary (`scripts.ts`). A function cannot be restarted, because its library keeps variables
- * between calls.
+ * Loads function libraries and calls their functions. All libraries live in one Lua state that is
+ * pausable: it can suspend a slow function and resume it later.
+ *
+ * Functions always run in this pausable mode. In contrast, an EVAL script starts in a faster mode
+ * that cannot pause, and is restarted in pausable mode if necessary (`scripts.ts`). A function
+ * cannot be restarted, because its library keeps variables between calls.
  */
 import type { Args } from '../engine/args.ts';
 import type { Context } from '../engine/context.ts';
@@ -63,8 +65,9 @@ export class FunctionRunner {
   }
 
   /**
-   * Adds a library to `into` while a data set is being loaded. If `replaces` is set, it replaces a
-   * library of the same name. Returns an error message on failure.
+   * Compiles a library and adds it to `into`. Used while a data set is being loaded. If `replaces`
+   * is set, the new library replaces an existing one of the same name. Returns an error message on
+   * failure.
    */
   take(code: string, replaces: boolean, into = this.functions): string | undefined {
     try {
@@ -80,15 +83,19 @@ export class FunctionRunner {
     }
   }
 
-  /** Returns an argument as a string. Fails unless all of the request's arguments fit the heap. */
+  /**
+   * Returns an argument as a string. Fails if the request's arguments, taken together, do not fit
+   * in the heap.
+   */
   textOf(args: Args, index: number): string {
     requireHeapSpace(this.#runner.machine.allowance, args);
     return args.longText(index);
   }
 
   /**
-   * Compiles and runs a library without adding it. `isBound` means that the server must accept the
-   * library, because it comes from the primary or from stored data. The time limit does not apply.
+   * Compiles a library and runs its top-level code, without adding the library to `functions`.
+   * `isBound` means that the server must accept the library, because it comes from the primary or
+   * from stored data. The time limit for loading does not apply to such a library.
    */
   compile(code: string, isBound: boolean): FunctionLibrary {
     const { name, body } = readMetadata(code);
@@ -130,7 +137,7 @@ export class FunctionRunner {
     fail('ERR Error registering functions: ERR FUNCTION LOAD timeout');
   }
 
-  /** Calls a function for the client whose command is in the context, and replies. */
+  /** Calls the function `found` on behalf of the client in `ctx`, and replies to that client. */
   call(ctx: Context, found: LibraryFunction, keyCount: number): void {
     const isReadOnlyCommand = ctx.command.name.endsWith('_ro');
     admit(this.#engine, ctx.session, found.flags, isReadOnlyCommand);
@@ -151,7 +158,11 @@ export class FunctionRunner {
     this.#runner.start(run, () => this.#runner.begin(lua, found.run, args));
   }
 
-  /** Functions see the script globals through a separate read-only table. */
+  /**
+   * The Lua state of all libraries, created on first use. Library code reads global variables
+   * through `env`, a separate read-only table that forwards lookups to the script globals. While a
+   * library is being loaded, lookups go to `#libraryGlobals` instead.
+   */
   get #lua(): { readonly lua: Lua; readonly env: LuaTable; readonly meta: LuaTable } {
     if (this.#runtime !== undefined) return this.#runtime;
     const lua = this.#runner.newLua(true, new JsonSettings());

@@ -8,7 +8,7 @@ import type { FunctionLibrary, LibraryFunction } from './function-library.ts';
 
 export class Functions {
   readonly libraries = new Map<string, FunctionLibrary>();
-  /** Indexed by lowercase name. */
+  /** The functions of all libraries, indexed by lowercase name. */
   readonly #functions = new Map<string, LibraryFunction>();
 
   get functionCount(): number {
@@ -35,7 +35,10 @@ export class Functions {
     this.#link(library);
   }
 
-  /** Fails if a function name is already used by a library that is not being replaced. */
+  /**
+   * Fails if a function of `library` has the same name as a function of an existing library. The
+   * libraries in `removed` are ignored, because they are being replaced.
+   */
   #checkNames(library: FunctionLibrary, removed: readonly FunctionLibrary[]): void {
     for (const name of library.functions.keys()) {
       const known = this.find(name);

@@ -1,6 +1,6 @@
 /**
- * Finds the flags of the script that a command will run. Transactions and write pauses need them
- * before the command is executed.
+ * Finds the flags of the script that a command will run. Transactions and write pauses need these
+ * flags before the command is executed.
  */
 import { latin1 } from '../base/bytes.ts';
 import type { Args } from '../engine/args.ts';
@@ -32,7 +32,8 @@ export class FlagGuard implements ScriptGuard {
 
   refusal(session: Session, command: Command, args: Args): string | undefined {
     const flags = this.#flags(command, args);
-    // A script without flags is not refused here. The engine's checks of the command itself apply.
+    // A script that declares no flags is not refused here. It is subject only to the engine's
+    // checks of the command itself, such as EVAL.
     return (flags & compatible) !== 0 ? undefined : refusalOf(this.#engine, session, flags);
   }
 
@@ -52,7 +53,10 @@ export class FlagGuard implements ScriptGuard {
   }
 }
 
-/** Returns the flags in EVAL's shebang. An invalid shebang is reported when the command runs. */
+/**
+ * Returns the flags in the shebang of an EVAL script. An invalid shebang is ignored here, and is
+ * reported when the command runs.
+ */
 function firstLineFlags(name: string, args: Args): number {
   const isText = name === 'eval' || name === 'eval_ro';
   if (!isText || args.count < 2) return compatible;

@@ -1,15 +1,18 @@
 /**
  * Records, in order, the external inputs of a script, such as the replies to its commands. A script
- * starts in the fast plain mode and may have to restart in the pausable mode (`lua/stop.ts`). The
- * commands that it has already run are not executed again: the journal replays their results.
- * Everything else in a script is deterministic.
+ * starts in plain mode, which is fast but cannot pause, and may have to restart from the beginning
+ * in pausable mode (`lua/stop.ts`). The commands that the script has already run are not executed
+ * again: the journal replays their results. Everything else in a script is deterministic.
  *
  *   off ── plain run ──▶ writing ─── restart ───▶ reading ── no more entries ──▶ off
  */
 import { copyBytes } from '../base/bytes.ts';
 import type { LuaValue } from '../lua/value.ts';
 
-/** Why a command was refused. `isCounted` is true if the statistics already include the error. */
+/**
+ * The error with which a command was refused. `isCounted` is true if the error statistics already
+ * include this error.
+ */
 interface CallError {
   readonly error: string;
   readonly isCounted: boolean;
@@ -26,7 +29,7 @@ const replyEntry: Entry = { error: '', isCounted: false };
 
 const entriesMax = 1_000_000;
 const bytesMax = 128 * 1024 * 1024;
-/** Capacity that is retained for the next script. */
+/** The capacity that the journal retains for the next script. Larger buffers are released. */
 const entriesKept = 64;
 const replyBytesKept = 4096;
 
@@ -80,7 +83,7 @@ export class Journal {
     if (typeof entry === 'string') this.#bytes += entry.length;
   }
 
-  /** Copies the first `length` bytes into the journal. */
+  /** Records a reply by copying the first `length` bytes of `bytes` into the journal. */
   addReply(bytes: Uint8Array, length: number): void {
     const at = this.#repliesEnd;
     const end = at + length;

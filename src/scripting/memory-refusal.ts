@@ -1,7 +1,7 @@
 /**
  * Handles running out of memory before a script starts, either while its source and arguments are
- * converted to strings or while it is compiled. This can happen because cached scripts and the
- * variables of function libraries may fill the heap.
+ * converted to strings or while it is compiled. Memory can run out this early because cached
+ * scripts and the variables of function libraries can fill the heap.
  */
 import type { Args } from '../engine/args.ts';
 import { fail } from '../engine/reply-error.ts';
@@ -9,22 +9,22 @@ import type { Allowance } from '../lua/heap.ts';
 import { Stop } from '../lua/stop.ts';
 
 const noMemory = 'ERR not enough memory to start the script';
-/** Overhead of a string and its table slot. */
+/** Memory overhead per argument: that of a string and of its slot in a Lua table. */
 const argumentBytes = 48;
 /**
- * Smaller requests are not checked, because they fit in the part of the heap that scripts may not
- * use.
+ * Requests smaller than this are not checked. They fit in the reserve, the part of the heap that
+ * scripts are not allowed to use.
  */
 const checkedBytesMin = 256 * 1024;
 
-/** Refuses a request whose arguments would not fit the heap as strings. */
+/** Refuses a request whose arguments would not fit in the heap once converted to strings. */
 export function requireHeapSpace(allowance: Allowance, args: Args): void {
   let bytes = 0;
   for (let i = 1; i < args.count; i++) bytes += args.length(i) + argumentBytes;
   if (bytes >= checkedBytesMin && allowance(bytes) < bytes) fail(noMemory);
 }
 
-/** Rethrows an error; a lack of memory becomes an error reply. */
+/** Rethrows `error`. An out-of-memory error is converted to an error reply. */
 export function rethrowAsReply(error: unknown): never {
   if (error instanceof Stop) fail(noMemory);
   throw error;

@@ -1,4 +1,4 @@
-/** The `redis` table of scripts, and the protection of global variables. */
+/** Defines the `redis` table that scripts use, and makes their global variables read-only. */
 import { asciiUpper } from '../base/ascii.ts';
 import { latin1Bytes } from '../base/bytes.ts';
 import { sha1Hex } from '../base/sha1.ts';
@@ -15,20 +15,26 @@ import { type Entry, type Journal, okEntry } from './journal.ts';
 import { errorTable, ReplyReader } from './reply-value.ts';
 import { propagationTargets, type ScriptRun } from './run.ts';
 
-/** What the library functions can access. */
+/** The parts of the server that the functions of the `redis` table can access. */
 export interface ScriptHost {
   readonly engine: Engine;
   readonly calls: ScriptCalls;
   readonly journal: Journal;
   /** The running script. */
   readonly run: ScriptRun;
-  /** Aborts a script in plain mode when its journal is full, so that it restarts as pausable. */
+  /**
+   * Aborts the script so that it restarts in pausable mode, which needs no journal. Called when the
+   * journal, the record of results to replay after a restart, is full.
+   */
   readonly restartPausable: () => never;
-  /** Reports the errors of library functions to the debugger. */
+  /** Reports an error from a function of the `redis` table to the debugger. */
   readonly failed?: (text: string) => void;
 }
 
-/** A command counts as this many loop iterations towards the script's next clock check. */
+/**
+ * A running script checks the clock after a certain number of loop iterations. Each command that
+ * the script calls counts as this many iterations.
+ */
 const loopsPerCall = 100;
 
 const levels = ['debug', 'verbose', 'notice', 'warning'] as const;
@@ -38,8 +44,8 @@ const minus = 45;
 const plus = 43;
 
 /**
- * Wraps a function so that each call runs only once. If the script restarts, it gets the earlier
- * result from the journal (`journal.ts`).
+ * Wraps a function so that its calls are not repeated if the script restarts in pausable mode. The
+ * restarted script gets the result of each earlier call from the journal (`journal.ts`).
  */
 function once(host: ScriptHost, run: (args: Args) => LuaValue): LuaFunction {
   return plain((...args) => {
@@ -51,7 +57,7 @@ function once(host: ScriptHost, run: (args: Args) => LuaValue): LuaFunction {
   });
 }
 
-/** Scripts get only `os.clock`, for timing their own code. */
+/** Creates the `os` table. It contains only `os.clock`, with which scripts can time their code. */
 export function osLibrary(host: ScriptHost): Library {
   return { clock: once(host, () => host.engine.monotonicUs() / 1e6) };
 }
@@ -121,7 +127,7 @@ export function redisLibrary(lua: Lua, host: ScriptHost): Library {
   };
 }
 
-/** The constants of the table `redis`. */
+/** Adds the constants of the `redis` table to `table`. */
 export function addConstants(table: LuaTable): void {
   for (const [level, name] of levels.entries()) table.set(`LOG_${asciiUpper(name)}`, level);
   const [major, minor, patch] = redisVersion.split('.').map(Number);
@@ -148,7 +154,7 @@ function textOf(value: LuaValue): string | undefined {
       : undefined;
 }
 
-/** Implements `redis.call`, and `redis.pcall`, which returns errors instead of raising them. */
+/** Implements `redis.call` and `redis.pcall`. The latter returns errors instead of raising them. */
 function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: boolean): LuaValue {
   const { journal } = host;
   const entry = journal.isReading ? journal.next() : executeCommand(host, args);
@@ -173,7 +179,7 @@ function callCommand(host: ScriptHost, reader: ReplyReader, args: Args, raises: 
   return value;
 }
 
-/** Runs a command. Returns the reply's bytes, or the error if it was refused. */
+/** Runs a command. Returns the reply's bytes, or an error if the command was refused. */
 function executeCommand({ calls, journal, run }: ScriptHost, args: Args): Entry {
   const reply = calls.call(run, args);
   if (typeof reply !== 'string') return reply;

@@ -1,5 +1,5 @@
 /**
- * Replies of commands as Lua values, as Redis converts them.
+ * Converts command replies to Lua values, following the same rules as Redis:
  *
  *   $ bulk string   string           ~ set        {set = {member = true}}
  *   : integer       number           % map        {map = {field = value}}
@@ -33,7 +33,7 @@ const zero = 48;
 const valueBytes = 48;
 const okHash = hashOfString('ok');
 
-/** Converts complete replies. */
+/** Converts RESP replies to Lua values. Each reply must be complete. */
 export class ReplyReader {
   readonly #lua: Lua;
   #bytes: Uint8Array = new Uint8Array(0);
@@ -112,7 +112,10 @@ export class ReplyReader {
     return isNegative ? -value : value;
   }
 
-  /** Like `#length`, but parses an integer beyond 2^53 again so that it is rounded only once. */
+  /**
+   * Like `#length`, but an integer beyond 2^53 is parsed again from its text, because `#length`
+   * would accumulate a rounding error with each digit.
+   */
   #integer(): number {
     const start = this.#at;
     const value = this.#length();
@@ -153,7 +156,9 @@ export class ReplyReader {
     return LuaTable.ofList(this.#lua.heap, values);
   }
 
-  /** The table is not presized, so that `pairs` returns the same order as in Redis. */
+  /**
+   * Reads a set. The table is not presized, so that `pairs` iterates in the same order as in Redis.
+   */
   #set(count: number): LuaTable {
     const members = this.#lua.newTable(0, 0);
     for (let i = 0; i < count; i++) members.set(this.#value(), true);

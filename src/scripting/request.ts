@@ -11,7 +11,7 @@ const bytesMin = 4096;
  * because a script can pass the same string many times.
  */
 const bytesMax = 1024 * 1024 * 1024;
-/** A larger buffer is not reused. */
+/** A buffer that has grown beyond this size is not reused for the next request. */
 const bytesKept = 1024 * 1024;
 
 export class ScriptRequest implements InnerRequest {
@@ -19,7 +19,7 @@ export class ScriptRequest implements InnerRequest {
   bounds = new Int32Array(64);
   count = 0;
 
-  /** Returns false if an argument is neither a string nor a number. */
+  /** Encodes `args`. Returns false if an argument is neither a string nor a number. */
   set(args: readonly LuaValue[]): boolean {
     if (args.length * 2 > this.bounds.length) this.bounds = new Int32Array(args.length * 4);
     if (this.bytes.length > bytesKept) this.bytes = new Uint8Array(bytesMin);

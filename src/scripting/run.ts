@@ -12,7 +12,7 @@ export interface ScriptRun {
   /** The SHA-1 of a script, or the name of a function. */
   readonly name: string;
   readonly isFunction: boolean;
-  /** The calling client and its command. */
+  /** The client that started the script, and the command that it used, such as EVAL. */
   readonly caller: Session;
   readonly command: Command;
   /** For a function, the request that FUNCTION STATS shows. */
@@ -24,13 +24,16 @@ export interface ScriptRun {
    */
   readonly isOutOfMemory: boolean;
   readonly startedUs: number;
-  /** The time that the script sees throughout its run. */
+  /** The current time as the script sees it. It stays frozen while the script runs. */
   readonly startedMs: number;
-  /** The cluster slot of its keys: -1 before the first key, undefined if any slot is allowed. */
+  /**
+   * The cluster slot of the script's keys. It is -1 until the first key is seen, and undefined if
+   * the script is allowed to use keys in any slot.
+   */
   slot: number | undefined;
-  /** Bits of `propagationTargets`. */
+  /** Where the script's writes are propagated, as a bit mask of `propagationTargets`. */
   followers: number;
-  /** True once the script has written data. It must then run to completion. */
+  /** True once the script has written data. Such a script cannot be killed. */
   hasWritten: boolean;
   isKilled: boolean;
 }
@@ -69,7 +72,10 @@ export function newRun(ctx: Context, options: RunOptions): ScriptRun {
   };
 }
 
-/** The commands of a transaction share one slot. */
+/**
+ * Returns the cluster slot of the script's keys. Inside a transaction, returns the transaction's
+ * slot, which all of its commands share.
+ */
 function slotOf({ command, engine: { cluster }, session }: Context): number | undefined {
   if (cluster === undefined) return undefined;
   return session.transaction?.slot ?? cluster.slotOf(command);

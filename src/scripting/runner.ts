@@ -1,10 +1,11 @@
 /**
- * Runs scripts and functions. It sets up the context for their nested commands (engine/frame.ts),
- * freezes the time that they see, and sends their reply. A slow script runs in slices, between
- * which the server replies BUSY to other clients.
+ * Runs scripts and functions. The runner sets up the context for the commands that a script calls
+ * (engine/frame.ts), freezes the time that the script sees, and sends the script's reply. A slow
+ * script runs in short time slices, between which the server replies BUSY to other clients. This
+ * requires a pausable Lua state, that is, one that can suspend a script and resume it later.
  *
  * (1) Only one script runs at a time, and its changes are propagated to replicas and the AOF as one
- *     unit.
+ *     atomic unit.
  */
 import type { Engine } from '../engine/engine.ts';
 import { frame } from '../engine/frame.ts';
@@ -24,15 +25,15 @@ import { errorTable } from './reply-value.ts';
 import type { ScriptRun } from './run.ts';
 import { newScriptLua } from './script-lua.ts';
 
-/** What scripts need from the process. */
+/** The services that scripts need from the process: a clock, a memory budget and a scheduler. */
 export interface ScriptMachine {
   readonly monotonicUs: () => number;
   readonly allowance: Allowance;
-  /** Schedules `slice` as a separate event. */
+  /** Schedules `slice` to run later, as a separate event. */
   readonly scheduleSlice: (slice: () => void) => void;
 }
 
-/** Duration of one slice of a busy script, which is how long other clients wait for a reply. */
+/** Duration of one time slice of a slow script. Other clients wait this long for a BUSY reply. */
 const sliceUs = 4000;
 
 export class ScriptRunner {
@@ -94,7 +95,10 @@ export class ScriptRunner {
     return newScriptLua(options, this.#host);
   }
 
-  /** Starts a script by calling `work`. If that returns false, the script continues in slices. */
+  /**
+   * Starts a script by calling `work`. If `work` returns false, the script has not finished, and it
+   * continues in time slices.
+   */
   start(run: ScriptRun, work: () => boolean): void {
     const { caller } = run;
     this.#run = run;
@@ -115,7 +119,7 @@ export class ScriptRunner {
     if (!hasEnded) this.#becomeBusy(run);
   }
 
-  /** Registers the debugger's script as the running one. `kill` terminates it. */
+  /** Registers the script being debugged as the running script. `kill` terminates that script. */
   attachDebugged(run: ScriptRun, kill: () => void): void {
     this.#run = run;
     this.#kill = kill;
@@ -131,7 +135,7 @@ export class ScriptRunner {
     this.journal.end();
   }
 
-  /** Calls a function in a pausable Lua state. Returns true if it has finished. */
+  /** Calls a function in a pausable Lua state. Returns true if the function has finished. */
   begin(lua: Lua, called: LuaFunction, args: readonly LuaValue[]): boolean {
     this.#lua = lua;
     return this.#attempt(() => lua.machine.begin(called, args) || this.#resume(lua));
@@ -141,7 +145,10 @@ export class ScriptRunner {
     return lua.machine.run(() => this.#shouldStop());
   }
 
-  /** Runs part of the script. Returns true if it has finished, with its reply in `#sendResult`. */
+  /**
+   * Runs part of the script. Returns true if the script has finished, in which case `#sendResult`
+   * is set to the function that sends its reply.
+   */
   #attempt(part: () => boolean): boolean {
     const lua = this.#lua as Lua;
     try {

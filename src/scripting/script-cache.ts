@@ -4,8 +4,8 @@ import type { Args } from '../engine/args.ts';
 import type { LuaFunction } from '../lua/value.ts';
 
 /**
- * The limit on cached scripts that were sent with EVAL and never with SCRIPT LOAD. Some clients
- * generate a new script for each call.
+ * The limit on cached scripts that were sent with EVAL and never with SCRIPT LOAD. A limit is
+ * needed because some clients generate a new script for each call.
  */
 const evalScriptsMax = 500;
 const recentSlots = 128;
@@ -18,11 +18,12 @@ export interface Script {
   readonly body: string;
   readonly flags: number;
   /**
-   * The compiled script in plain mode. It belongs to one Lua state, so it must be compiled again if
-   * a copy of the cache is used with a different state.
+   * The script compiled for plain mode, which is fast but cannot pause. The compiled function
+   * belongs to one Lua state, so the script must be compiled again if a copy of the cache is used
+   * with a different state.
    */
   plain: LuaFunction;
-  /** The pausable version, compiled on demand. */
+  /** The script compiled for the mode that can pause and resume it. Compiled on demand. */
   pausing: LuaFunction | undefined;
   /** A logical timestamp for LRU eviction. */
   lastUse: number;

@@ -12,14 +12,14 @@ import {
 } from './redis-library.ts';
 
 /**
- * Valkey 8's alias for the `redis` table. Function libraries that use this name can arrive from
- * Valkey through replication or in its files.
+ * Valkey 8's alias for the `redis` table. It is supported because function libraries that use this
+ * name can arrive from Valkey, through replication or in Valkey's data files.
  */
 export const valkeyTable = 'server';
 
 const deprecatedGlobals = ['getfenv', 'setfenv', 'newproxy'];
 
-/** `others` overrides functions of the `redis` table. */
+/** Creates the Lua state. The functions in `others` override those of the `redis` table. */
 export function newScriptLua(
   options: Omit<LuaOptions, 'caught'>,
   host: ScriptHost,
@@ -37,7 +37,10 @@ export function newScriptLua(
   return lua;
 }
 
-/** Returns the `err` field of an error table, because older scripts expect errors to be strings. */
+/**
+ * Returns the `err` field of an error table, because older scripts expect errors to be strings. Any
+ * other value is returned unchanged.
+ */
 export function textOfError(value: LuaValue): LuaValue {
   const text = value instanceof LuaTable ? value.get('err') : undefined;
   return typeof text === 'string' || typeof text === 'number' ? text : value;

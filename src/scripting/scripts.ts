@@ -1,9 +1,10 @@
 /**
  * Compiles and runs EVAL scripts.
  *
- * A script first runs in the fast plain mode, in which it cannot pause. If it exceeds
- * `busy-reply-threshold`, or needs coroutines or a deeper stack, it restarts in a second, pausable
- * Lua state. Its earlier commands do not run again, because the journal replays their results.
+ * A script first runs in plain mode, which is fast but cannot pause. If the script exceeds
+ * `busy-reply-threshold`, or needs coroutines or a deeper stack, it restarts from the beginning in
+ * a second Lua state that can pause. The commands that it has already called do not run again:
+ * their results were recorded in a journal and are replayed from there.
  *
  * (1) No state passes from one script to the next, because globals are read-only.
  */
@@ -84,7 +85,9 @@ export class Scripts {
     this.#json = new JsonSettings();
   }
 
-  /** Created on first use, because most servers never run a script. */
+  /**
+   * The Lua state for plain mode. Created on first use, because most servers never run a script.
+   */
   get #plain(): Lua {
     this.#plainLua ??= this.#runner.newLua(false, this.#json);
     return this.#plainLua;
@@ -99,7 +102,9 @@ export class Scripts {
     }
   }
 
-  /** Compiles a script that the debugger will run, and checks that it is allowed to start. */
+  /**
+   * Compiles a script that the debugger will run, and checks that the script is allowed to start.
+   */
   prepare(ctx: Context, text: string): { readonly body: string; readonly run: ScriptRun } {
     const script = this.take(text);
     return { body: script.body, run: this.#admit(ctx, script) };
@@ -112,7 +117,7 @@ export class Scripts {
     return newRun(ctx, { name: sha, isFunction: false, flags, isReadOnlyCommand, startedUs });
   }
 
-  /** Runs a script for the client whose command is in the context, and replies. */
+  /** Runs a script on behalf of the client in `ctx`, and replies to that client. */
   eval(ctx: Context, script: Script, keyCount: number): void {
     this.cache.use(script);
     if (script.plain.env !== this.#plain.globals) {
@@ -160,7 +165,10 @@ export class Scripts {
 
 /** Index of the first key argument of EVAL and FCALL. */
 const firstKey = 3;
-/** A request up to this size is converted to one string, of which the arguments are slices. */
+/**
+ * A request up to this size is converted to a single string, and each argument is then taken as a
+ * substring.
+ */
 const sharedBytesMax = 2048;
 
 /** Splits the script's arguments into keys and other arguments. */
@@ -178,7 +186,7 @@ export function argumentsOf({ args }: Context, keyCount: number): [string[], str
   return [keys, values];
 }
 
-/** KEYS and ARGV. */
+/** Sets the global variables KEYS and ARGV. */
 export function setArguments(lua: Lua, keys: readonly string[], values: readonly string[]): void {
   lua.globals.set('KEYS', listOf(lua, keys));
   lua.globals.set('ARGV', listOf(lua, values));

@@ -11,14 +11,15 @@ export const scriptFlags = {
 } as const;
 
 /**
- * Marks a script without a shebang. As before Redis 7, each command that it calls is checked
- * separately, instead of checking the script's flags before it starts.
+ * Marks a script without a shebang. Such a script has no flags to check before it starts. Instead,
+ * each command that it calls is checked separately, as it was before Redis 7.
  */
 export const compatible = 32;
 
 /**
- * Upstash's shebang extensions, which its rate limiter sends. Both are ignored. The flag only
- * permits finer locking, which has no effect here because scripts always run alone.
+ * A flag and an option that Upstash adds to the shebang syntax, and that its rate limiter sends.
+ * Both are ignored. The flag only permits finer locking, which has no effect here because scripts
+ * always run alone.
  */
 const upstashLockingFlag = 'allow-key-locking';
 const upstashNameOption = 'script_name=';

@@ -10,7 +10,7 @@ export interface ReplyTarget {
   readonly reply: ReplyWriter;
   /** The protocol version that the script selected with `redis.setresp`. */
   readonly scriptResp: 2 | 3;
-  /** Replies with an error. `isCounted` is true if the statistics already include it. */
+  /** Replies with an error. `isCounted` is true if the statistics already include the error. */
   error(text: string, isCounted: boolean): void;
 }
 
@@ -20,7 +20,8 @@ export function replyValue(target: ReplyTarget, value: LuaValue): void {
 
 function write(target: ReplyTarget, value: LuaValue, depth: number): void {
   const { reply, scriptResp } = target;
-  // Small tables that refer to the same subtables many times can expand to a reply of any size.
+  // Stop once the reply has exceeded the output limit. Even small tables can expand to a reply of
+  // any size if they refer to the same subtables many times.
   if (reply.isOverflown) return;
   if (depth > depthMax) {
     target.error('ERR reached lua stack limit', false);
@@ -36,7 +37,7 @@ function write(target: ReplyTarget, value: LuaValue, depth: number): void {
   else reply.nullBulk();
 }
 
-/** Converts as a C cast from double to int64 does. */
+/** Writes a Lua number as an integer, converted in the same way as by a C cast to int64. */
 function writeInteger(reply: ReplyWriter, value: number): void {
   const whole = Math.trunc(value);
   if (Number.isSafeInteger(whole)) reply.integer(whole === 0 ? 0 : whole);
@@ -107,7 +108,7 @@ function writeKeys(target: ReplyTarget, set: LuaTable, depth: number): void {
   }
 }
 
-/** A list ends at its first nil. */
+/** Writes a table as an array, which ends before the table's first nil element. */
 function writeList(target: ReplyTarget, list: LuaTable, depth: number): void {
   let count = 0;
   while (list.getNumber(count + 1) !== undefined) count++;

@@ -7,7 +7,7 @@ import { asciiLower } from '../base/ascii.ts';
 export interface Address {
   /** A host name or an IP address. */
   readonly host: string;
-  /** Empty while the name cannot be resolved. */
+  /** The resolved IP address. Empty while the host name cannot be resolved. */
   readonly ip: string;
   readonly port: number;
 }

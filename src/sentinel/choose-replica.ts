@@ -1,11 +1,12 @@
 /**
- * Selects the replica to promote. It must be reachable and have a recent INFO reply. Its link must
- * not have gone down long before the primary did. Among the eligible replicas, the lowest priority
- * wins, then the highest offset, then the smallest run ID. While the replicas are fenced, that is,
- * told to stop acknowledging writes (fence.ts), the offset is compared before the priority.
+ * Selects the replica to promote. To be eligible, a replica must be reachable and have a recent
+ * INFO reply. Its replication link must not have gone down long before the primary went down. Among
+ * the eligible replicas, the lowest priority wins, then the highest offset, then the smallest run
+ * ID. While the replicas are fenced, that is, told to stop acknowledging writes (fence.ts), the
+ * offset is compared before the priority.
  *
- * (1) A replica that lacks some of its primary's data reports priority 0. It is chosen only if
- *     there is no other, and only in the cases that `tiers` lists.
+ * (1) A replica that lacks some of its primary's data reports priority 0. Such a replica is chosen
+ *     only as a last resort, and only in the cases that `tiers` lists.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { furthest } from './fence.ts';
@@ -21,14 +22,20 @@ const infoPeriods = 3;
  */
 const linkDownPeriods = 10;
 
-/** A replica is chosen only if no earlier tier has an eligible one. */
+/**
+ * Classes of replicas, in order of preference. A replica is chosen only if no earlier tier has an
+ * eligible replica.
+ */
 const tiers = {
   usual: 0,
-  /** An operator has made it a primary, and has thereby accepted its incomplete data. */
+  /** An operator has made the replica a primary, and has thereby accepted its incomplete data. */
   promoted: 1,
-  /** It stopped at a command that it could not apply, and lacks all later writes. */
+  /** The replica stopped at a command that it could not apply, and lacks all later writes. */
   stalled: 2,
-  /** The primary died before the first sync was complete, and no server was seen with a key. */
+  /**
+   * The primary died before the replica completed its first sync, but neither the primary nor any
+   * replica had a key according to its latest INFO.
+   */
   unsynced: 3,
   never: 4,
 } as const;
@@ -46,7 +53,8 @@ export function chooseReplica(
   const isFenced = primary.fence !== undefined;
   const left = fit.filter((replica) => {
     const tier = tierOf(replica);
-    // A stalled replica may have acknowledged earlier writes that no other replica has received.
+    // While the replicas are fenced, a stalled replica is considered regardless of its tier. Before
+    // it stalled, it may have acknowledged writes that no other replica has received.
     const competes = tier === firstTier || (isFenced && tier === tiers.stalled);
     return competes && suits(state, replica);
   });
@@ -54,7 +62,7 @@ export function chooseReplica(
   return best.sort((one, other) => tierOf(one) - tierOf(other) || compare(one, other))[0];
 }
 
-/** Returns true if the replica is reachable and may be promoted at all. */
+/** Returns true if the replica is reachable and is not in the tier `never`. */
 export function isCandidate({ nowMs, periods }: State, replica: Replica): boolean {
   const { contact, isDown } = replica;
   const isHere = nowMs - contact.availableMs <= periods.pingMs * pingPeriods;
@@ -62,20 +70,21 @@ export function isCandidate({ nowMs, periods }: State, replica: Replica): boolea
 }
 
 /**
- * Returns true if the replica has swapped roles with the primary. Its INFO then has no priority,
- * because a server reports one only while it is a replica.
+ * Returns true if the replica has swapped roles with the primary. The INFO of such a replica
+ * contains no priority, because a server reports its priority only while it has the replica role.
  */
 function hasSwappedRoles({ primary, role }: Replica): boolean {
   return role === 'master' && primary.role === 'slave';
 }
 
-/** See (1). */
+/** Returns the replica's tier. See (1). */
 function tierOf(replica: Replica): number {
   const { isAttached, isStalled, primary, priority, role, withheldPriority } = replica;
   if (priority !== 0 || hasSwappedRoles(replica)) return tiers.usual;
   if (withheldPriority === 0) return tiers.never;
   if (role === 'master') return tiers.promoted;
-  // A primary that still answers, in either role, has better data.
+  // Do not promote an incomplete replica if the primary is still up or has become a replica,
+  // because the primary has better data.
   if (!primary.isDown || primary.role !== 'master') return tiers.never;
   if (isStalled) return tiers.stalled;
   return isAttached && !groupHasKeys(primary) ? tiers.unsynced : tiers.never;
@@ -97,12 +106,13 @@ function isEligible(state: State, primary: Primary, replica: Replica): boolean {
 function primaryDownMs({ nowMs, periods }: State, primary: Primary): number {
   if (!primary.isDown) return 0;
   const downMs = nowMs - primary.downSinceMs;
-  // A demoted primary stopped serving its replicas some time before its INFO showed it.
+  // A primary that has become a replica stopped serving its own replicas up to one INFO period
+  // before we saw the role change.
   const isReplica = primary.role === 'slave';
   return isReplica ? Math.max(downMs, nowMs - primary.roleSinceMs + periods.infoMs) : downMs;
 }
 
-/** Sorts the better replica first. */
+/** Comparator that sorts the better replica first. */
 export function compare(one: Replica, other: Replica): number {
   const lead = (one.priority || one.withheldPriority) - (other.priority || other.withheldPriority);
   if (lead !== 0) return lead;

@@ -1,8 +1,8 @@
 /**
  * The SENTINEL, ROLE and PUBLISH commands in Sentinel mode.
  *
- * (1) A command's changes are saved to disk before it replies. If saving fails, the reply is an
- *     error.
+ * (1) A command's changes are saved to disk before the reply is sent. If saving fails, the reply is
+ *     an error.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { latin1Bytes } from '../base/bytes.ts';
@@ -251,7 +251,7 @@ function add(ctx: Context, machine: SentinelMachine, plan: PrimaryPlan): void {
   saveAndReply(ctx, machine);
 }
 
-/** Blocks the session while the primary's host name is resolved. */
+/** Handles SENTINEL MONITOR with a host name. The client is blocked until the name is resolved. */
 function monitorNamed(
   { engine, session }: Context,
   machine: SentinelMachine,
@@ -273,7 +273,10 @@ function monitorNamed(
   });
 }
 
-/** Rejects commas and spaces, which separate the fields of hello messages and events. */
+/**
+ * Rejects a primary name that contains commas or spaces, because these separate the fields of hello
+ * messages and events.
+ */
 function checkName(name: string): void {
   if (!/^[!-+\--~\x80-\xff]+$/.test(name)) fail('ERR Invalid master name specified');
 }

@@ -114,7 +114,7 @@ function configGet(ctx: Context, { sentinel }: SentinelMachine): void {
   }
 }
 
-/** Validates all values before it applies any. */
+/** Handles SENTINEL CONFIG SET. All values are validated before any of them is applied. */
 function configSet(ctx: Context, machine: SentinelMachine): void {
   const { args } = ctx;
   const changes = new Map<string, string>();

@@ -16,7 +16,10 @@ import { otherSettingNames, primarySettings, settingOf } from './primary-setting
 import type { State } from './state.ts';
 import type { Primary } from './watched.ts';
 
-/** Applies a line, given its words after `sentinel`. Returns an error message if it is invalid. */
+/**
+ * Applies a line, given the words that follow `sentinel`. Returns an error message if the line is
+ * invalid.
+ */
 type ReadLine = (state: State, words: readonly string[]) => string | undefined;
 
 const idLength = 40;
@@ -70,7 +73,10 @@ export function isYesOf(word: string): boolean | undefined {
   return lower === 'yes' ? true : lower === 'no' ? false : undefined;
 }
 
-/** Returns the line's position in the order of (1): 0 for global, 1 for `monitor`, 2 otherwise. */
+/**
+ * Returns the line's position in the order of (1): 0 for a global setting, 1 for a `monitor` line,
+ * and 2 for any other line.
+ */
 export function readingOrder([name]: readonly string[]): 0 | 1 | 2 {
   const lower = asciiLower(name);
   if (ownLines.has(lower)) return 0;
@@ -128,7 +134,7 @@ function epochOf(text: string): number {
   return isEpoch(epoch) ? epoch : 0;
 }
 
-/** Ignores duplicate lines, so that a file that contains them does not prevent start-up. */
+/** Applies a `known-replica` line. Duplicates are ignored, so that they do not prevent start-up. */
 function knownReplica(
   state: State,
   primary: Primary,
@@ -141,7 +147,10 @@ function knownReplica(
   return undefined;
 }
 
-/** Ignores lines without a run ID, which old Sentinel versions wrote. */
+/**
+ * Applies a `known-sentinel` line. A line without a run ID, as written by old Sentinel versions, is
+ * ignored.
+ */
 function knownSentinel(
   state: State,
   primary: Primary,
@@ -157,7 +166,10 @@ function knownSentinel(
 
 // Writing.
 
-/** The directives that this module owns. A rewrite removes those that it no longer generates. */
+/**
+ * The directives that this module writes. When the file is rewritten, an existing line with one of
+ * these directives is removed unless this module still generates that line.
+ */
 export const ownedLines: readonly string[] = [
   ...ownLines.keys(),
   'monitor',
@@ -168,7 +180,7 @@ export const ownedLines: readonly string[] = [
 
 type Line = readonly [name: string, ...words: (string | number)[]];
 
-/** Returns all lines, each as its words after `sentinel`. */
+/** Returns all lines to write. Each line is given as the words that follow `sentinel`. */
 export function linesOf(state: State): Line[] {
   const yes = (value: boolean): string => (value ? 'yes' : 'no');
   const lines: Line[] = [

@@ -1,6 +1,6 @@
 /**
- * The effects that the Sentinel state machine returns. The server performs them in order, after it
- * has saved the state that caused them.
+ * The Sentinel state machine performs no I/O itself. It returns effects, which describe the I/O to
+ * perform. The server performs the effects in order, after it has saved the state that caused them.
  */
 import type { RequestWord } from '../resp/request-writer.ts';
 import type { Address } from './address.ts';
@@ -28,7 +28,10 @@ export type Effect =
       readonly to: Address;
       /** Requests sent first on the connection. Their replies are ignored. */
       readonly greeting: readonly (readonly RequestWord[])[];
-      /** Sent after the greeting. If it is refused, the connection is dropped. */
+      /**
+       * The SUBSCRIBE request, sent after `greeting`. If the server refuses the subscription, the
+       * connection is dropped.
+       */
       readonly subscription?: readonly RequestWord[];
     }
   | { readonly do: 'close'; readonly contact: Contact; readonly channel: Channel }
@@ -46,7 +49,7 @@ export type Effect =
       readonly text: string;
     }
   | { readonly do: 'log'; readonly level: Level; readonly text: string }
-  /** Logs the wall-clock time at which the next failover may start. */
+  /** Logs the earliest wall-clock time at which the next failover can start. */
   | { readonly do: 'logDelay'; readonly ms: number }
   | { readonly do: 'run'; readonly id: number; readonly args: readonly string[] }
   | { readonly do: 'kill'; readonly id: number }

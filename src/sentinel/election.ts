@@ -3,13 +3,14 @@
  * and at least `quorum` votes.
  *
  * (1) A Sentinel votes once per primary and epoch, even across restarts: a vote is sent or counted
- *     only after it is saved. A candidate therefore saves its own vote before it requests others.
+ *     only after it is saved. A candidate therefore saves its own vote before it asks other
+ *     Sentinels for theirs.
  * (2) Only votes from the same epoch are counted together. If the failover of another primary
- *     raises the epoch, the candidate stands again in the new epoch.
- * (3) Simultaneous candidates may split the vote so that none can win. No failover is in progress
- *     then, so each retries after a short random delay. To detect a split, we assume that a
- *     Sentinel that replied without a vote will not vote later: it may be unable to save its vote
- *     because its disk is full.
+ *     raises the epoch, the candidate runs for election again in the new epoch.
+ * (3) Simultaneous candidates can split the vote so that none can win. In that case no Sentinel is
+ *     performing a failover, so each candidate retries after a short random delay. To detect a
+ *     split, we assume that a Sentinel that replied without a vote will not vote later. For
+ *     example, its disk may be full, so that it cannot save a vote.
  */
 import { askInfoNow } from './health.ts';
 import type { State } from './state.ts';
@@ -21,7 +22,10 @@ export const desyncMsMax = 1000;
 /** Another Sentinel's opinion of a primary expires after this many ask periods. */
 const answerPeriods = 5;
 
-/** Votes for `runId`, unless this Sentinel has already voted in that epoch or it is stale. */
+/**
+ * Votes for `runId` in `epoch`, unless this Sentinel has already voted in that epoch or knows of a
+ * later epoch.
+ */
 export function vote(state: State, primary: Primary, epoch: number, runId: string): void {
   state.epochIs(epoch, primary);
   if (primary.leaderEpoch >= epoch || state.currentEpoch > epoch) return;
@@ -69,7 +73,10 @@ function votesNeeded({ peers, quorum }: Primary): number {
   return Math.max(Math.floor(voters / 2) + 1, quorum);
 }
 
-/** Stands for election in the current epoch. Votes are requested once our own is saved. */
+/**
+ * Makes this Sentinel a candidate in the current epoch. The other Sentinels are asked for their
+ * votes once our own vote is saved.
+ */
 export function startElection(state: State, primary: Primary): void {
   primary.failoverEpoch = state.currentEpoch;
   vote(state, primary, state.currentEpoch, state.myId);
@@ -78,7 +85,10 @@ export function startElection(state: State, primary: Primary): void {
 
 // Requests to other Sentinels.
 
-/** Asks the other Sentinels whether the primary is down. A candidate also requests votes. */
+/**
+ * Asks the other Sentinels whether the primary is down. If this Sentinel is a candidate, the same
+ * request asks for their votes.
+ */
 export function askPeers(state: State, primary: Primary, isForced: boolean): void {
   const { nowMs, periods } = state;
   for (const peer of primary.peers.values()) {
@@ -111,7 +121,7 @@ function ask(state: State, primary: Primary, peer: Peer): void {
 export interface DownAnswer {
   readonly isDown: boolean;
   readonly isVoteWanted: boolean;
-  /** `*` if it has not voted. */
+  /** The run ID of the Sentinel that the peer voted for, or `*` if the peer has not voted. */
   readonly leader: string;
   readonly epoch: number;
 }
@@ -132,7 +142,10 @@ export function takeDownAnswer(state: State, peer: Peer, answer: DownAnswer): vo
   peer.leaderEpoch = answer.epoch;
 }
 
-/** Refreshes the replicas' offsets, and a demoted primary's role, during the election. */
+/**
+ * Requests INFO during the election to refresh the replicas' offsets. If the primary last reported
+ * the replica role, it is queried too, to refresh its role.
+ */
 export function askReplicas(state: State, primary: Primary): void {
   if (primary.role === 'slave' && !isDisconnected(primary)) askInfoNow(state, primary);
   for (const replica of primary.replicas.values()) {

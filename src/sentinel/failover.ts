@@ -9,11 +9,11 @@
  * (1) The promotion takes effect when the replica itself reports that it is a primary. From then on
  *     the failover is not aborted, and the new address is announced.
  * (2) No server is made a replica of itself. The other replicas are reconfigured only once. They
- *     are left alone while the promoted replica is down, because another leader may be replacing it
- *     and we would undo that leader's work.
+ *     are not reconfigured while the promoted replica is down, because another leader may be
+ *     replacing that replica and we would undo that leader's work.
  * (3) A primary that is marked as down because it reports the replica role is queried again before
- *     it is replaced. Another leader may have promoted it again since that report. We would not
- *     notice otherwise, because the primary's address would stay the same.
+ *     it is replaced. Another leader may have promoted it again since that report. Without the
+ *     query we would not notice the promotion, because the primary's address would stay the same.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
@@ -45,11 +45,11 @@ import { isDisconnected } from './watched.ts';
 const crashCode = 99;
 /** Minimum time between the starts of two attempts, in multiples of `failover-timeout`. */
 const attemptPeriods = 2;
-/** How long a Sentinel with no replica to promote lets others go first. */
+/** How long a Sentinel that has no replica to promote waits for other Sentinels to act first. */
 const deferToPeersMs = 5000;
 /** How long to wait for fresh INFO replies before selecting a replica. */
 const freshInfoMsMax = 300;
-/** Interval at which the selected replica is polled for its promotion. */
+/** Interval at which the selected replica is polled to see whether it has become a primary. */
 const promotionInfoMs = 100;
 const beforePromotion: ReadonlySet<FailoverState> = new Set([
   'select_slave',
@@ -77,7 +77,10 @@ export function startIfNeeded(state: State, primary: Primary): void {
   state.act({ do: 'logDelay', ms: nextMs - state.nowMs });
 }
 
-/** Allows an early retry if the last attempt found no replica and one has since returned. */
+/**
+ * Returns true if the last attempt found no eligible replica and a replica has since become
+ * available. The next attempt can then start early.
+ */
 function hasReplicaAgain(state: State, primary: Primary): boolean {
   const { failoverStateMs: endedMs, unfitReplicas } = primary;
   if (unfitReplicas === undefined || state.nowMs - endedMs <= desyncMsMax) return false;
@@ -90,8 +93,9 @@ function countCandidates(state: State, { replicas }: Primary): number {
 }
 
 /**
- * Returns true if we should not stand for election. Without a known replica we would only delay
- * other Sentinels, and with unsaved state we cannot vote.
+ * Returns true if we should not run for election yet. If we have unsaved state, we cannot vote. If
+ * we know of no replica to promote, we would only delay other Sentinels, so we let them go first
+ * for `deferToPeersMs`.
  */
 function shouldSkipElection(state: State, primary: Primary): boolean {
   if (state.isChanged) return true;
@@ -100,9 +104,10 @@ function shouldSkipElection(state: State, primary: Primary): boolean {
 }
 
 /**
- * Returns true if we have no replica to promote. If we stood for election anyway, the Sentinels
- * that voted for us would delay their own attempts, although they may know of a replica. Returns
- * false if the primary has been demoted, because it can itself be promoted again.
+ * Returns true if other Sentinels could vote for us but we have no replica to promote. If we ran
+ * for election anyway, the Sentinels that voted for us would delay their own attempts, although
+ * they may know of a replica. Returns false if the primary has become a replica, because that
+ * server can itself be promoted again.
  */
 function wouldWasteVotes(state: State, primary: Primary): boolean {
   const { peers, role } = primary;
@@ -127,9 +132,9 @@ export function startFailover(state: State, primary: Primary, isForced: boolean)
 }
 
 /**
- * Requests votes for the candidacies whose own vote has been saved. If this Sentinel cannot save
- * its vote, it aborts the failover: it cannot win, and would only delay the attempts of the
- * Sentinels that vote for it.
+ * Requests votes in each election in which this Sentinel has just voted for itself. If that vote
+ * could not be saved, the failover is aborted instead. This Sentinel could not win, and would only
+ * delay the attempts of the Sentinels that voted for it.
  */
 export function seekVotes(state: State): void {
   const candidacies = [...state.candidacies];
@@ -166,9 +171,9 @@ export function advanceFailover(state: State, primary: Primary): void {
 }
 
 /**
- * Aborts a failover that a later one has superseded. While this Sentinel was suspended, later
- * failovers may have ended with the original primary again. Its address is then unchanged, so
- * nothing else would end our failover.
+ * Aborts our failover if a later failover has superseded it. While this Sentinel was suspended,
+ * later failovers may have moved the primary role away and then back to the original server. The
+ * primary's address is then unchanged, so without this check nothing would end our failover.
  */
 function abortIfSuperseded(state: State, primary: Primary): boolean {
   const { configEpoch, failover, failoverEpoch } = primary;
@@ -180,7 +185,9 @@ function abortIfSuperseded(state: State, primary: Primary): boolean {
   return true;
 }
 
-/** See (3). */
+/**
+ * Returns true if the primary has returned to the primary role since this attempt began. See (3).
+ */
 function isPrimaryAgain({
   attemptSinceMs,
   failover,
@@ -193,7 +200,8 @@ function isPrimaryAgain({
 }
 
 /**
- * Aborts if the fence (fence.ts) has expired. The replicas may then have acknowledged more writes,
+ * Aborts the failover if the fence has expired. The fence (fence.ts) keeps the replicas from
+ * acknowledging the old primary's writes. After it expires, they may have acknowledged more writes,
  * which the selected replica may lack.
  */
 function abortIfFenceExpired(state: State, primary: Primary): boolean {
@@ -244,11 +252,13 @@ function selectReplica(state: State, primary: Primary): void {
   if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
   // If the old primary has swapped roles with a replica, prefer that replica. While the replicas
-  // are fenced, do so only if the old primary has reported this during the current attempt.
+  // are fenced, do so only if the old primary's INFO that shows the swap arrived during this
+  // attempt.
   const isTrusted = primary.fence === undefined || primary.infoMs >= primary.attemptSinceMs;
   const replica =
     (isTrusted ? swappedPrimary(state, primary) : undefined) ??
-    // Prefer replicas that answered INFO. A silent one may be hung and would stall the failover.
+    // Prefer replicas that answered INFO. A silent replica may be hung and would stall the
+    // failover.
     chooseReplica(state, primary, (_, { infoAskedMs, infoMs }) => infoMs >= infoAskedMs) ??
     chooseReplica(state, primary);
   if (replica === undefined) {
@@ -272,9 +282,9 @@ function abortWithoutReplica(state: State, primary: Primary): void {
 }
 
 /**
- * Returns true if every server is a replica and the old primary should be promoted again. This
- * happens if the new primary died during a failover and came back as a replica without data, or if
- * all servers restarted without data and replicate from each other.
+ * Returns true if every server is a replica and the old primary should be promoted again. This can
+ * happen in two ways. The new primary may have died during a failover and come back as a replica
+ * without data. Or all servers may have restarted without data and be replicating from each other.
  */
 function areAllReplicas(state: State, primary: Primary): boolean {
   const servers = [primary, ...primary.replicas.values()];
@@ -285,7 +295,10 @@ function areAllReplicas(state: State, primary: Primary): boolean {
   return isEligible && servers.every(({ role }) => role === 'slave');
 }
 
-/** Returns true while we are waiting for a candidate's current offset. */
+/**
+ * Returns true while the selection must wait for INFO replies. These bring the replicas' current
+ * offsets, and the current role of a primary that last reported the replica role.
+ */
 function waitsForReports(state: State, primary: Primary): boolean {
   const isLate = state.nowMs - primary.failoverStateMs > freshInfoMsMax;
   if (!isLate && primary.role === 'slave' && primary.infoMs < primary.infoAskedMs) return true;
@@ -308,7 +321,7 @@ function promote(state: State, primary: Primary): void {
   enter(state, primary, 'wait_promotion');
 }
 
-// Planned failovers.
+// Planned failovers (SENTINEL FAILOVER), in which the primary hands over its role itself.
 
 function perform(state: State, primary: Primary, step: HandoverStep): void {
   switch (step.do) {
@@ -386,12 +399,12 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
   state.event('warning', '+failover-state-reconf-slaves', primary);
   runReconfigScript(state, primary, 'leader', primary.address, replica.address);
   if (primary.handover !== 'none') {
-    // Clients ask for the new address when they reconnect.
+    // Disconnect the clients, so that they ask a Sentinel for the new address and reconnect.
     dropClients(state, primary);
     dropClients(state, replica);
   } else if (primary.isForced) {
-    // The old primary may be alive or resume later. Demote it now, so that it accepts fewer writes
-    // that will be lost.
+    // In a failover forced with SENTINEL FAILOVER, the old primary may be alive or resume later.
+    // Demote it immediately, to limit the number of writes that it accepts and that are then lost.
     sendReplicaOf(state, primary, replica.address);
   }
   sendHellosSoon(state, primary);
@@ -443,8 +456,8 @@ function endIfDone(
   promoted: Replica,
   replicas: readonly Replica[],
 ): void {
-  // If the promoted replica is down, finish now. It then counts as the primary, and another
-  // failover can replace it.
+  // If the promoted replica is down, finish the failover immediately. That replica then counts as
+  // the primary, so another failover can replace it.
   const isLate =
     promoted.isDown || state.nowMs - primary.failoverStateMs > primary.failoverTimeoutMs;
   const isDone = replicas.every(({ isDown, reconfiguration }) => {
@@ -482,7 +495,8 @@ function abortIfTimedOut(state: State, primary: Primary, limitMs: number): void 
 }
 
 function abortFailover(state: State, primary: Primary): void {
-  // Drop the connection, or the pending reply to FAILOVER would be taken for the next one's.
+  // Drop the connection. Otherwise, the pending reply to this FAILOVER command would be mistaken
+  // for the reply to the next FAILOVER command.
   if (primary.handover === 'asked') closeChannel(state, primary.contact, 'commands');
   // No other Sentinel is working on a forced failover, so the next attempt need not wait.
   if (primary.isForced) primary.failoverStartMs = 0;

@@ -1,17 +1,18 @@
 /**
  * Fencing makes the replicas stop acknowledging the old primary's writes during a failover. It is
  * used if writes are semi-synchronous (`repl-sync-replicas`) and the primary does not hand over its
- * role itself (handover.ts). If k of the n replicas acknowledge each write, then any set of n - k +
- * 1 replicas includes one that has every acknowledged write:
+ * role itself (handover.ts). Suppose that k of the n replicas acknowledge each write. Once n-k+1
+ * replicas are fenced, at least one of them has every acknowledged write:
  *
  *   REPLICATION FENCE ──▶ replicas stop acknowledging ──▶ report offsets ──▶ promote the highest
  *
  * (1) The old primary may resume, or may only be partitioned from the Sentinels. Even then, it gets
  *     no acknowledgement for a write that its successor lacks.
- * (2) A fence expires automatically, so a dead Sentinel blocks nothing. The leader renews it. If
- *     the fence expires while the leader is suspended, the reported offsets are no longer valid.
- * (3) If too few replicas answer, the failover continues with those that do: availability comes
- *     first.
+ * (2) A fence expires automatically, so that a Sentinel that dies cannot block writes forever. The
+ *     Sentinel that leads the failover renews the fence. If the fence expires while that Sentinel
+ *     is suspended, the reported offsets are no longer valid.
+ * (3) If too few replicas answer, the failover continues with those that do. Availability takes
+ *     precedence over keeping every acknowledged write.
  */
 import { askInfoNow } from './health.ts';
 import type { ReplicationPosition } from './info-text.ts';
@@ -22,9 +23,9 @@ const fenceMs = 3000;
 const renewalMs = 500;
 /** Longest allowed gap between renewals. The rest of `fenceMs` is for reconfiguring replicas. */
 const gapMsMax = 2000;
-/** How long to wait for silent replicas if enough others have reported. */
+/** How long to wait for the remaining replicas if enough replicas have reported their offsets. */
 const spareMsMax = 300;
-/** How long to wait for them if too few have reported. */
+/** How long to wait for the remaining replicas if too few have reported their offsets. */
 const neededMsMax = 1000;
 
 /** Returns how many replicas must acknowledge a write, or 0 if writes are asynchronous. */
@@ -37,7 +38,7 @@ export function isSemiSync(primary: Primary): boolean {
   return confirmersOf(primary) > 0;
 }
 
-/** Raises or renews the fence. */
+/** Fences the replicas, or renews an existing fence. */
 export function keepFence(state: State, primary: Primary): void {
   const { nowMs } = state;
   primary.fence = { sinceMs: primary.fence?.sinceMs ?? nowMs, keptMs: nowMs };
@@ -51,12 +52,15 @@ export function keepFence(state: State, primary: Primary): void {
   }
 }
 
-/** See (2). */
+/** Returns true if too much time has passed since the fence was last renewed. See (2). */
 export function hasFenceExpired({ nowMs }: State, { fence }: Primary): boolean {
   return fence !== undefined && nowMs - fence.keptMs > gapMsMax;
 }
 
-/** Returns true while we should wait for more replicas to report their fenced offsets. */
+/**
+ * Returns true while we should wait for more replicas to report the offset at which they were
+ * fenced.
+ */
 export function waitsBehindFence({ nowMs }: State, primary: Primary): boolean {
   const sinceMs = primary.fence?.sinceMs ?? nowMs;
   const silent = [...primary.replicas.values()].filter((replica) => !hasReported(replica, sinceMs));
@@ -81,15 +85,16 @@ export function furthest(primary: Primary, replicas: readonly Replica[]): readon
   const latest = positions.filter(({ id }) => !former.has(id));
   const most = Math.max(...latest.map(({ offset }) => offset));
   const best = latest.filter(({ offset }) => offset === most).map(({ replica }) => replica);
-  // Another Sentinel may have just promoted one of them.
+  // Prefer a replica that reports the primary role: another Sentinel may have just promoted it.
   const leaders = best.filter(({ role }) => role === 'master');
   if (leaders.length > 0) return leaders;
   return best.length > 0 ? best : replicas;
 }
 
 /**
- * Returns the replication position to compare. If the server has become a primary and has no
- * replicas, its writes since then were never acknowledged, so they do not count.
+ * Returns the replication position by which to compare `replica`. If the server has become a
+ * primary and has no replicas, the writes since its promotion were never acknowledged by a replica.
+ * They do not count, so its position at the time of the promotion is returned.
  */
 function positionOf(
   replica: Replica,
@@ -102,7 +107,9 @@ function positionOf(
   return role === 'master' && !isFollowed ? (parent ?? position) : position;
 }
 
-/** Returns the ancestors of a replication ID, according to all servers. */
+/**
+ * Returns the replication IDs that preceded `id`, combining the histories that all servers report.
+ */
 function formerIdsOf(id: string, all: readonly ReplicationPosition[]): string[] {
   const found = new Set([id]);
   for (const each of found) {

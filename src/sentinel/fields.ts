@@ -1,4 +1,7 @@
-/** The fields of SENTINEL MASTER and related commands for an instance, in Redis's order. */
+/**
+ * The fields with which SENTINEL MASTER and related commands describe an instance. They are in the
+ * same order as in Redis.
+ */
 import type { State } from './state.ts';
 import type { AnyWatched, Peer, Primary, Replica } from './watched.ts';
 import { isDisconnected } from './watched.ts';

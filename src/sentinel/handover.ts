@@ -1,16 +1,20 @@
 /**
  * Decides the next step of a planned failover (SENTINEL FAILOVER) if the primary is a Starling
- * server. Such a primary can hand over its role with the FAILOVER command and lose no writes:
+ * server. Such a primary can hand over its role with the FAILOVER command and lose no writes. The
+ * handover is `wanted` until we send FAILOVER, `asked` until the primary replies, and `promised`
+ * once the primary has agreed:
  *
  *   wanted ──▶ asked ──▶ promised ──▶ the replica is promoted
  *     ▲          │           │
  *     └─ refused ┘           └── the primary hangs ──▶ an ordinary failover
  *
- * (1) While the primary answers, no replica is promoted until the primary has agreed, or has kept
- *     refusing for as long as this Sentinel would take to mark it as down.
- * (2) A hung primary delays the failover by at most `silenceMsMax`. If it reads our request later
- *     than that, it refuses it, because the request carries a deadline on the primary's own clock.
- * (3) If another failover is already in progress on the primary, this Sentinel adopts its result.
+ * (1) While the primary answers, no replica is promoted until the primary has agreed. The exception
+ *     is a primary that keeps refusing for as long as this Sentinel would take to mark it as down.
+ * (2) A hung primary delays the failover by at most `silenceMsMax`. If the primary reads our
+ *     request after that time, it refuses the request, which carries a deadline on the primary's
+ *     own clock.
+ * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
+ *     that failover.
  */
 import { chooseReplica } from './choose-replica.ts';
 import { isSemiSync } from './fence.ts';
@@ -35,8 +39,8 @@ export type HandoverStep =
   /** Ask the primary to hand over to this replica. */
   | { readonly do: 'ask'; readonly successor: Replica }
   /**
-   * The primary already replicates from `leader`. `hangs` is true if `leader` is silent and has not
-   * confirmed its promotion.
+   * The primary has already handed over its role to `leader` and replicates from it, so adopt that
+   * result. `hangs` is true if `leader` is silent and has not confirmed its promotion.
    */
   | { readonly do: 'join'; readonly leader: Replica; readonly hangs: boolean }
   /** Fall back to an ordinary failover. `reason` is empty if the primary is not Starling. */
@@ -45,12 +49,12 @@ export type HandoverStep =
 
 const wait: HandoverStep = { do: 'wait' };
 
-/** Returns how long the replica may take to catch up. */
+/** Returns the time limit for the selected replica to catch up with the primary. */
 export function handoverMsMax({ periods }: State, { failoverTimeoutMs }: Primary): number {
   return Math.min(failoverTimeoutMs, periods.electionTimeoutMs);
 }
 
-/** Returns how long we keep retrying a primary that refuses. */
+/** Returns how long we keep retrying if the primary refuses the handover. */
 function timeoutMs(state: State, primary: Primary): number {
   return Math.min(Math.max(primary.downAfterMs, silenceMsMax), handoverMsMax(state, primary));
 }
@@ -68,7 +72,7 @@ export function beginHandover(state: State, primary: Primary): void {
   else primary.contact.triedMs = 0;
 }
 
-/** Returns the next step before the primary has been asked, or after it has refused. */
+/** Returns the next step if the primary has not yet been asked to hand over, or has refused. */
 export function seekHandover(state: State, primary: Primary): HandoverStep {
   const silence = silenceOf(state, primary);
   if (silence !== undefined) return silence;
@@ -101,7 +105,7 @@ export function seekHandover(state: State, primary: Primary): HandoverStep {
   return { do: 'skipHandover', reason: refusal || 'no replica is connected to it' };
 }
 
-/** Returns the next step after the primary has been asked. */
+/** Returns the next step after the primary has been asked to hand over. */
 export function watchHandover(state: State, primary: Primary): HandoverStep {
   const { promoted } = primary;
   const silence = silenceOf(state, primary);
@@ -123,7 +127,7 @@ export function watchHandover(state: State, primary: Primary): HandoverStep {
   return hasAborted ? { do: 'abort', reason: 'slave-timeout' } : wait;
 }
 
-/** Records the reply to FAILOVER. The next step decides what follows. */
+/** Records the reply to FAILOVER. `watchHandover` acts on the reply when it is next called. */
 export function takeHandoverReply(state: State, primary: Primary, refusal?: string): void {
   if (primary.failover !== 'wait_promotion' || primary.handover !== 'asked') return;
   if (refusal === undefined) {
@@ -139,7 +143,10 @@ export function takeHandoverReply(state: State, primary: Primary, refusal?: stri
   else primary.refusal = refusal;
 }
 
-/** Handles a connection lost before the reply. The primary's INFO will show what it did. */
+/**
+ * Handles a connection that was lost before the reply to FAILOVER arrived. The primary's next INFO
+ * will show whether it started the handover.
+ */
 export function handoverLost(primary: Primary): void {
   if (primary.handover === 'asked') primary.handover = 'wanted';
 }
@@ -162,9 +169,10 @@ export function handoverRequest(
 }
 
 /**
- * Returns the replica that the primary has handed over to, if that replica has been silent since.
- * The replica must have been promoted, because a primary steps down only after the promotion. If
- * the replica hangs, a later failover replaces it like any other primary.
+ * Returns the replica to which the primary has handed over its role, if that replica has been
+ * silent since the handover. We can be sure that the replica was promoted, because a primary steps
+ * down only after the promotion. If the replica is hung, a later failover replaces it like any
+ * other primary.
  */
 function silentLeader(state: State, primary: Primary): Replica | undefined {
   const leader = reportedPrimary(state, primary);

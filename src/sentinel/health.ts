@@ -11,12 +11,12 @@ import { swappedPrimary } from './successor.ts';
 import type { AnyWatched, Channel, Primary, Replica } from './watched.ts';
 import { isDisconnected } from './watched.ts';
 
-/** Periodic requests stop when an instance has this many unanswered. */
+/** No periodic requests are sent to an instance that has this many unanswered requests. */
 const pendingMax = 100;
 const triesWithinDownAfter = 4;
 /** INFO interval for closely watched servers, such as the replicas of a failed primary. */
 const fastInfoPeriodMs = 1000;
-/** The connect timeout is this or half of `down-after`, whichever is longer. */
+/** The connect timeout is this value or half of `down-after`, whichever is longer. */
 const connectMsMin = 2000;
 
 // Connections.
@@ -74,7 +74,8 @@ function credentials(state: State, about: AnyWatched): { user: string; password:
 export function sendPeriodicCommands(state: State, about: AnyWatched): void {
   const { contact } = about;
   const { nowMs, periods } = state;
-  // A server that refuses only the Pub/Sub connection still answers, and is not down.
+  // Check only the command connection. A server that refuses just the Pub/Sub connection still
+  // answers commands, and must not be marked as down.
   const isOpen = contact.openedMs.commands !== 0;
   if (!isOpen || contact.pending >= pendingMax * contact.owners) return;
   if (about.kind !== 'sentinel') askInfo(state, about);
@@ -86,8 +87,8 @@ export function sendPeriodicCommands(state: State, about: AnyWatched): void {
 }
 
 /**
- * Returns true while the primary is handing over its role and has paused writes. A PUBLISH would
- * then block and delay all our later requests.
+ * Returns true while the primary is handing over its role and has paused writes. The PUBLISH of a
+ * hello message would block during that pause, and would delay all our later requests.
  */
 function holdsWrites(about: AnyWatched): boolean {
   return about.kind === 'primary' && about.handover !== 'none' && !about.hasSwitched;
@@ -96,8 +97,9 @@ function holdsWrites(about: AnyWatched): boolean {
 function askInfo(state: State, about: Primary | Replica): void {
   const { nowMs, periods } = state;
   const { infoAskedMs, infoMs, primary } = about;
-  // Discover replicas quickly, because an unknown replica cannot be promoted. Also poll a demoted
-  // primary, which may be promoted again before it is marked as down.
+  // Poll a primary without known replicas often, because a replica cannot be promoted until we have
+  // discovered it. Also poll a primary often if it reports the replica role, because it may be
+  // promoted again before it is marked as down.
   const isWatchedClosely =
     about.kind === 'replica'
       ? primary.isObjectivelyDown || primary.isFailingOver || about.linkDownMs !== 0
@@ -151,8 +153,8 @@ export function checkHealth(state: State, about: AnyWatched): void {
 }
 
 /**
- * Aborts a connection attempt that takes too long. The kernel retries with growing delays, so it
- * would be slow to notice that the host is back.
+ * Aborts a connection attempt that takes too long. The kernel retries with exponential backoff, so
+ * an old attempt would be slow to notice that the host is back.
  */
 function giveUpConnecting(
   state: State,
@@ -183,7 +185,8 @@ function closeSilentConnections(state: State, { contact, downAfterMs }: AnyWatch
 }
 
 /**
- * Returns a note for the journal if the primary is down only because it reports the replica role.
+ * Returns a note for the event journal (SENTINEL JOURNAL) if the primary is marked as down only
+ * because it reports the replica role.
  */
 function reasonOf(state: State, about: AnyWatched): string {
   const isLive = about.kind === 'primary' && about.role === 'slave' && !isSilent(state, about);
@@ -196,12 +199,16 @@ function isSilent({ nowMs }: State, about: AnyWatched): boolean {
   return isDisconnected(about) && nowMs - availableMs > about.downAfterMs;
 }
 
-/** Returns true if the primary has reported the replica role, or been loading, for too long. */
+/**
+ * Returns true if the primary has reported the replica role for too long, or has taken too long to
+ * load its data after a restart.
+ */
 function isNoPrimary(state: State, primary: Primary): boolean {
   const { nowMs, periods } = state;
   const { downAfterMs, isRebooting, rebootDownAfterMs, rebootedMs, role, roleSinceMs } = primary;
   if (role === 'slave' && nowMs - roleSinceMs > downAfterMs) {
-    // Allow time for a hello. If a Sentinel caused the role swap, it sends one within one period.
+    // Allow time for a hello message with the new configuration. If another Sentinel caused the
+    // role swap, that Sentinel sends a hello within one publish period.
     const waitMs = swappedPrimary(state, primary) ? periods.publishMs : periods.infoMs * 2;
     if (nowMs - roleSinceMs > downAfterMs + waitMs) return true;
   }

@@ -3,16 +3,16 @@
  *
  *   ip,port,run ID,current epoch,primary name,primary ip,primary port,primary config epoch
  *
- * Each Sentinel publishes them on every primary and replica, and sends them to every other
- * Sentinel.
+ * Each Sentinel publishes these messages on every primary and replica, and sends them to every
+ * other Sentinel.
  *
- * (1) Of two addresses for a primary, the one with the higher config epoch wins. On a tie, the
- *     server that reports the primary role wins. If both report that role, the smaller address wins
- *     and gets a new epoch.
+ * (1) If two Sentinels have different addresses for a primary, the address with the higher config
+ *     epoch wins. On a tie, the server that reports the primary role wins. If both servers report
+ *     that role, the address that sorts first wins and gets a new epoch.
  * (2) A message is ignored unless all of its fields are valid.
  * (3) A Sentinel that has lost its configuration file comes back with a new ID. We send it hellos
- *     for all primaries that it monitored under its old ID. Without them it could not find the
- *     successor of a dead primary, because it knows none of that primary's replicas.
+ *     for all primaries that it monitored under its old ID. Without these hellos it could not find
+ *     the successor of a dead primary, because it knows none of that primary's replicas.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { parseSafeInteger } from '../base/number.ts';
@@ -26,8 +26,8 @@ export const helloChannel = '__sentinel__:hello';
 const fieldCount = 8;
 const idBytesMax = 128;
 /**
- * Never reached in normal operation. Keeps epochs well below 2^53, where incrementing a number
- * loses precision.
+ * The largest accepted epoch, which is never reached in normal operation. It keeps epochs well
+ * below 2^53, where incrementing a number loses precision.
  */
 const epochMax = 2 ** 52;
 
@@ -65,7 +65,10 @@ export function sendHello(state: State, about: AnyWatched): void {
   }
 }
 
-/** See (3). */
+/**
+ * Returns the primaries that the Sentinel `about` monitored under its old ID, and for which we do
+ * not yet know it under its new ID. See (3).
+ */
 function unmetPrimaries(about: AnyWatched): Primary[] {
   if (about.kind !== 'sentinel') return [];
   return about.formerPrimaries.filter((each) => !each.isForgotten && !each.peers.has(about.runId));
@@ -84,7 +87,8 @@ export function takeHello(state: State, text: string): void {
   const primary = state.primaries.get(hello.primaryName);
   const address = state.addressOf(hello.host, hello.port);
   if (primary === undefined || address === undefined) return;
-  // Ignore our own hello under an earlier ID, delivered late by a server that was partitioned.
+  // Ignore a hello that we ourselves sent under an earlier ID. A server that was partitioned can
+  // deliver such a message late.
   if (isOwnAddress(state, primary, hello)) return;
   const known = primary.peers.get(hello.runId);
   const isKnown = known !== undefined && state.isAt(known.address, hello.host, hello.port);
@@ -98,8 +102,9 @@ export function takeHello(state: State, text: string): void {
 }
 
 /**
- * Forced failovers need no votes, so two may have the same epoch. On such a tie, returns true if
- * our primary is down and the sender's primary reports the primary role.
+ * Returns true if the config epochs are equal, our primary is down, and the sender's primary
+ * reports the primary role. Two failovers can have the same epoch because a failover that is forced
+ * with SENTINEL FAILOVER needs no votes.
  */
 function isBetter(state: State, primary: Primary, hello: Hello): boolean {
   const isTie = hello.configEpoch === primary.configEpoch && !primary.isFailingOver;
@@ -160,7 +165,7 @@ function meet(state: State, primary: Primary, hello: Hello, address: Address): P
 
 /**
  * Removes the Sentinel that previously had this address, so that it no longer counts as a voter.
- * Returns the primaries that it monitored.
+ * Returns the primaries that the removed Sentinel monitored.
  */
 function replaceAt(state: State, primary: Primary, host: string, port: number): Primary[] {
   const other = [...primary.peers.values()].find(({ address }) => state.isAt(address, host, port));
@@ -185,12 +190,13 @@ function moveEverywhere(state: State, peer: Peer): void {
 function adoptConfiguration(state: State, primary: Primary, peer: Peer, hello: Hello): void {
   const { configEpoch, primaryHost: host, primaryPort: port } = hello;
   const to = state.addressOf(host, port);
-  // An unresolved name may be a server that we know by its IP address. Wait for the next hello.
+  // An unresolved host name may refer to a server that we already know by its IP address, so do not
+  // switch yet. Wait for the next hello.
   if (to === undefined || to.ip === '') return;
   primary.configEpoch = configEpoch;
   state.isChanged = true;
   // During our own failover, `from` may be the replica that we promoted. The sender's newer
-  // configuration supersedes that failover, so we switch even if it names the same replica.
+  // configuration supersedes our failover, so we switch even if the sender names that same replica.
   const from = primary.currentAddress;
   if (state.isAt(from, host, port) && from === primary.address) return;
   state.event('warning', '+config-update-from', peer);

@@ -12,13 +12,19 @@ export interface Report {
   readonly isFailingOver: boolean;
   /** The server's wall-clock time, if reported. */
   readonly clockMs: number | undefined;
-  /** Number of commands that a former primary acknowledged but its successor does not have. */
+  /**
+   * Number of commands that this server acknowledged while it was a primary, but that its successor
+   * does not have.
+   */
   readonly lostWrites: number;
-  /** Number of lost commands that it cannot save to disk. It keeps its data until it can. */
+  /**
+   * Number of such lost commands that the server cannot save to disk. The server keeps its old data
+   * set until it has saved them.
+   */
   readonly unsavedWrites: number;
   /** Undefined unless writes are semi-synchronous. */
   readonly standing: ReplicationPosition | undefined;
-  /** Replica fields; undefined if not reported. */
+  /** The next four fields are reported only by replicas, and are undefined if they are missing. */
   readonly primaryHost: string | undefined;
   readonly primaryPort: number | undefined;
   readonly isLinkUp: boolean | undefined;
@@ -28,7 +34,7 @@ export interface Report {
    * data. Otherwise 0.
    */
   readonly withheldPriority: number;
-  /** It stopped at a command that it could not apply. */
+  /** True if the replica has stopped at a replicated command that it could not apply. */
   readonly isStalled: boolean;
   readonly offset: number | undefined;
   readonly isAnnounced: boolean | undefined;
@@ -42,11 +48,11 @@ interface StreamPosition {
 /** A server's replication position, which shows which acknowledged writes it has. */
 export interface ReplicationPosition {
   readonly syncReplicas: number;
-  /** It has stopped acknowledging writes. */
+  /** True if the server has stopped acknowledging writes, as requested by REPLICATION FENCE. */
   readonly isFenced: boolean;
-  /** Its current position, or its position when it was fenced. */
+  /** The server's current position or, if it is fenced, its position at the time of fencing. */
   readonly position: StreamPosition;
-  /** Where its replication history branched from the previous one. */
+  /** The position at which the server's replication history branched from the previous history. */
   readonly parent: StreamPosition | undefined;
   readonly formerIds: readonly string[];
 }
@@ -54,7 +60,7 @@ export interface ReplicationPosition {
 const runIdLength = 40;
 const formerIdsMax = 16;
 const idle = 'no-failover';
-/** Matches only the few lines that a Sentinel needs out of about 200. */
+/** Matches only the few lines that a Sentinel needs. An INFO reply has about 200 lines. */
 const wantedLines =
   /(?:^|\r\n)((?:run_id|role|master_|slave|replica_|lost_writes_|starling_|server_|sync_w|second_|former_)[^:\r]*):([^\r]*)/g;
 

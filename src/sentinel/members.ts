@@ -12,7 +12,10 @@ export const memberErrors = {
   port: 'Invalid port number.',
 } as const;
 
-/** Limits, because a hostile primary or Sentinel could announce any number of instances. */
+/**
+ * The numbers of replicas and Sentinels per primary are limited, because a hostile primary or
+ * Sentinel could announce any number of instances.
+ */
 const replicasMax = 1024;
 const peersMax = 1024;
 
@@ -57,7 +60,7 @@ export function addReplica(state: State, primary: Primary, address: Address): Re
   return replica;
 }
 
-/** `10.0.0.1:6379`, `[::1]:6379` */
+/** Returns a name such as `10.0.0.1:6379` or `[::1]:6379`. */
 function replicaName(state: State, address: Address): string {
   const shown = state.shown(address);
   return shown.includes(':') ? `[${shown}]:${address.port}` : `${shown}:${address.port}`;
@@ -98,7 +101,10 @@ export function addPeer(
   return peer;
 }
 
-/** Returns the `Peer` records of the Sentinel `runId`, one for each primary that has one. */
+/**
+ * Returns the `Peer` records of the Sentinel `runId`. There is a separate record for each primary
+ * that both we and that Sentinel are known to monitor.
+ */
 export function samePeers({ primaries }: State, runId: string): Peer[] {
   return [...primaries.values()].flatMap(({ peers }) => peers.get(runId) ?? []);
 }
@@ -167,7 +173,7 @@ export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean
   state.isChanged = true;
 }
 
-/** Switches the primary to `address`. The old primary becomes one of its replicas. */
+/** Switches the primary to `address`. The server at the old address is recorded as a replica. */
 export function movePrimary(state: State, primary: Primary, address: Address): void {
   const from = primary.address;
   const servers = [primary, ...primary.replicas.values()].map(({ address, losses }) => {

@@ -1,9 +1,9 @@
 /**
- * Per-primary settings, under their names in sentinel.conf and SENTINEL SET. Each row defines how a
- * value is parsed and written back.
+ * Per-primary settings, under their names in sentinel.conf and SENTINEL SET. Each entry of
+ * `primarySettings` defines how a value is parsed and written back to the file.
  *
- * (1) An invalid value changes nothing, and is refused with Redis's message for the file or
- *     command.
+ * (1) An invalid value changes nothing. It is refused with the same message as in Redis, which
+ *     depends on whether the value came from the file or from SENTINEL SET.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { disconnect } from './members.ts';
@@ -12,7 +12,7 @@ import type { Primary } from './watched.ts';
 
 export interface Refusal {
   readonly file: string;
-  /** If absent, the command replies with its generic "Invalid argument" error. */
+  /** The error for SENTINEL SET. If it is absent, the generic "Invalid argument" error is used. */
   readonly command?: string;
 }
 
@@ -25,7 +25,7 @@ export interface PrimarySetting {
   set(state: State, primary: Primary, words: readonly string[]): Refusal | undefined;
   /** The value is masked in events. */
   readonly isSecret?: true;
-  /** Minimum for SENTINEL SET, if it is stricter than for the file. */
+  /** The minimum value that SENTINEL SET accepts, if it is higher than the minimum in the file. */
   readonly commandMin?: number;
 }
 
@@ -117,11 +117,12 @@ const renameCommand: PrimarySetting = {
   },
 };
 
-/** In the order in which they are written to the file. */
+/** All settings, in the order in which they are written to the file. */
 export const primarySettings: readonly PrimarySetting[] = [
   count('down-after-milliseconds', 'downAfterMs', { usual: 30_000 }),
   count('failover-timeout', 'failoverTimeoutMs', { usual: 180_000 }),
-  // With 0, which only the file allows, replicas are reconfigured when the failover times out.
+  // The value 0 is allowed only in the file. With 0, the replicas are not reconfigured until the
+  // failover times out.
   { ...count('parallel-syncs', 'parallelSyncs', { usual: 1, least: 0 }), commandMin: 1 },
   script('notification-script', 'notificationScript', 'Notification'),
   script('client-reconfig-script', 'reconfigScript', 'Client reconfiguration'),
@@ -132,7 +133,7 @@ export const primarySettings: readonly PrimarySetting[] = [
     least: 0,
     complaint: 'negative time parameter.',
   }),
-  // The file has the quorum in the `monitor` line.
+  // In the file, the quorum is part of the `monitor` line and has no line of its own.
   count('quorum', 'quorum', { usual: 'none' }),
   renameCommand,
 ];

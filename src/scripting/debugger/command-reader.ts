@@ -1,4 +1,4 @@
-/** Parses the debugger commands that a client sends: requests of a few short words. */
+/** Parses the debugger commands that a client sends. Each is a RESP array of a few short words. */
 import { latin1 } from '../../base/bytes.ts';
 
 const bytesMax = 1024 * 1024;
@@ -15,7 +15,10 @@ export class CommandReader {
     this.#text += latin1(bytes, 0, Math.min(bytes.length, room));
   }
 
-  /** Returns the next command's words, undefined if it is incomplete, or an error message. */
+  /**
+   * Returns the words of the next command. Returns undefined if the command is incomplete, and an
+   * error message if the input is invalid.
+   */
   next(): readonly string[] | undefined | string {
     if (this.#text.length > bytesMax) return this.#fail('max client buffer reached');
     const start = this.#text.indexOf('*');
@@ -39,7 +42,10 @@ export class CommandReader {
     return words;
   }
 
-  /** Parses a header. Returns undefined if it is incomplete, and the value NaN if it is invalid. */
+  /**
+   * Parses a RESP array or bulk string header. Returns undefined if the header is incomplete. If
+   * the header is invalid, the result's `value` is NaN.
+   */
   #number(type: string, at: number): { readonly value: number; readonly end: number } | undefined {
     header.lastIndex = at;
     const found = header.exec(this.#text);
@@ -56,7 +62,7 @@ export class CommandReader {
   }
 }
 
-/** Returns false for NaN. */
+/** Returns true if `value` is between 1 and `max`. Returns false for NaN. */
 function isWithin(value: number, max: number): boolean {
   return value > 0 && value <= max;
 }

@@ -1,6 +1,7 @@
 /**
  * Executes the commands of a debugged script. The commands are logged while the user is stepping.
- * If the script's changes will be rolled back, `Overlay` copies a command's keys before it runs.
+ * If the script's changes are to be rolled back, `Overlay` makes private copies of a command's keys
+ * before the command runs.
  */
 import { type Command, commandFlags } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -23,7 +24,7 @@ const minus = 45;
 export class DebugCalls extends ScriptCalls {
   readonly #engine: Engine;
   readonly #debugger: Debugger;
-  /** Undefined in `sync` mode, which keeps the changes. */
+  /** Undefined with SCRIPT DEBUG SYNC, which does not roll back the script's changes. */
   readonly #overlay: Overlay | undefined;
   readonly #request = new ScriptRequest();
   readonly #positions = new KeyPositions();
@@ -53,7 +54,10 @@ export class DebugCalls extends ScriptCalls {
     return reply;
   }
 
-  /** Gives the script private copies of the keys that it is about to change. */
+  /**
+   * Gives the script private copies of the keys that it is about to change. Returns an error
+   * message if the command must be refused because it could not be rolled back.
+   */
   #prepare(): string | undefined {
     const overlay = this.#overlay;
     const { registry } = this.#engine;

@@ -6,9 +6,10 @@
  *             ▲ └──▶ ended: <endsession>, the reply, the end of the connection
  *             └───────────────┘ step, continue
  *
- * (1) The script runs in slices, and the server continues between them. In `apart` mode, other
- *     clients are served and do not see the script's changes (`Overlay`). In `sync` mode they wait,
- *     and the changes are propagated to replicas and the AOF as one unit.
+ * (1) The script runs in short time slices, between which the server handles other events. In
+ *     `apart` mode (SCRIPT DEBUG YES), other clients are served and do not see the script's changes
+ *     (`Overlay`). In `sync` mode, other clients wait, and the changes are propagated to replicas
+ *     and the AOF as one atomic unit.
  * (2) Time is frozen for the script.
  */
 import type { Context } from '../../engine/context.ts';
@@ -34,11 +35,14 @@ import { DebugCalls } from './debug-calls.ts';
 import { Debugger } from './debugger.ts';
 import { Overlay } from './overlay.ts';
 
-/** In `apart` mode, the script's changes are rolled back and other clients are served. */
+/**
+ * `apart` is SCRIPT DEBUG YES: the script's changes are rolled back, and other clients are served
+ * meanwhile. `sync` is SCRIPT DEBUG SYNC: the changes are kept, and other clients wait.
+ */
 export type DebugMode = 'apart' | 'sync';
 
 const sliceUs = 4000;
-/** The timeout if `busy-reply-threshold` is 0. */
+/** How long the script can run before the debugger stops it, if `busy-reply-threshold` is 0. */
 const timeoutMsDefault = 5000;
 const chunkName = '@user_script';
 
@@ -74,7 +78,10 @@ export class DebugSession implements Inflow {
   /** True if data has arrived since the input was last drained. */
   #hasNewInput = false;
 
-  /** Throws a `LuaError` if the script does not compile. `ended` is called once. */
+  /**
+   * Throws a `LuaError` if the script does not compile. `ended` is called once, when the session
+   * ends.
+   */
   constructor(ctx: Context, machine: ScriptMachine, script: DebuggedScript, ended: () => void) {
     const { engine } = ctx;
     const { body, keys, mode, run, text, values } = script;
@@ -205,7 +212,8 @@ export class DebugSession implements Inflow {
   }
 
   /**
-   * Processes debugger commands and runs the script for one slice. Returns true if it has ended.
+   * Processes debugger commands and runs the script for one time slice. Returns true if the script
+   * has ended.
    */
   #work(): boolean {
     const engine = this.#engine;
@@ -260,10 +268,10 @@ export class DebugSession implements Inflow {
     }
   }
 
-  /** Resumes the script by raising an error in it. */
+  /** Resumes the script and raises an error inside it. */
   #raise(text: string): void {
     const error = new LuaError(errorTable(this.#lua, `ERR ${text}`, false), 0);
-    // The line has not started yet, so set the error's location explicitly.
+    // The current line has not started to run, so set the error's location explicitly.
     error.line = this.#debugger.listing.line;
     error.source = chunkName.slice(1);
     this.#lua.machine.raise(error);

@@ -1,10 +1,11 @@
 /**
  * The debugger of one script. It decides where the script stops, and executes the user's commands
- * while it is stopped.
+ * while the script is stopped.
  *
- * (1) Nothing here blocks. `lineBegins` returns whether the script pauses, and `execute` returns
- *     whether it resumes.
- * (2) Code that the user evaluates runs separately from the script and ignores breakpoints.
+ * (1) Nothing here blocks. Instead, `lineBegins` returns whether the script must pause, and
+ *     `execute` returns whether the script must resume.
+ * (2) Code that the user runs with the `eval` command runs separately from the script and ignores
+ *     breakpoints.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { LuaError } from '../../lua/error.ts';
@@ -30,7 +31,10 @@ const evalName = '@ldb_eval';
 
 export class Debugger implements LineListener {
   readonly listing: Listing;
-  /** True while stepping: log each command and stop at the next line. */
+  /**
+   * True while the user is stepping. Each Redis command is then logged, and the script stops at the
+   * next line.
+   */
   steps = true;
   isStopped = false;
   /** Set when the script is about to begin. */
@@ -202,7 +206,7 @@ export class Debugger implements LineListener {
     this.listing.logLong(label + formatValue(value, this.lua.heap));
   }
 
-  /** Runs code as an expression, or else as a statement. */
+  /** Runs `code` as an expression or, if it does not compile as one, as a statement. */
   #eval(code: string): void {
     const { lua } = this;
     try {
@@ -222,7 +226,7 @@ export class Debugger implements LineListener {
     }
   }
 
-  /** Runs a command as the script would, and shows what it does. */
+  /** Runs a Redis command as the script would, and logs the command and its reply. */
   #redis(words: readonly string[]): void {
     const library = this.lua.globals.get('redis') as LuaTable;
     this.steps = true;
@@ -263,7 +267,7 @@ function wholeNumber(word: string | undefined, otherwise = 0): number {
   return word === undefined ? otherwise : Math.max(0, Number.parseInt(word, 10) || 0);
 }
 
-/** Returns the name under which a script function called this frame, if it is known. */
+/** Returns the name by which `caller` called the function in `frame`, if the name is known. */
 function calledName(frame: Frame, caller: Frame | undefined): string | undefined {
   if (caller === undefined || frame.isTail || caller.depth !== frame.depth - 1) return undefined;
   const site = caller.chunk.sites[caller.site];

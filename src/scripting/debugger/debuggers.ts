@@ -42,7 +42,8 @@ export class Debuggers {
   }
 
   /**
-   * Handles EVAL in debug mode. The connection is closed when the session ends or fails to start.
+   * Handles EVAL in debug mode. The connection is closed when the debugging session ends or fails
+   * to start.
    */
   begin(ctx: Context, text: string, keyCountOf: (ctx: Context) => number): void {
     const { reply, session } = ctx;

@@ -4,7 +4,7 @@ const breakpointsMax = 64;
 /** The default `maxlen`. Longer values are truncated. */
 const lengthMax = 256;
 const lengthMin = 60;
-/** Maximum log output per stop. */
+/** Maximum length of the log output that is collected before it is sent to the client. */
 const logsLengthMax = 16 * 1024 * 1024;
 
 export class Listing {
@@ -12,7 +12,7 @@ export class Listing {
   #breakpoints: number[] = [];
   #logs: string[] = [];
   #logsLength = 0;
-  /** 0 disables truncation. */
+  /** The current `maxlen`. 0 disables truncation. */
   #lengthMax = lengthMax;
   #isHintGiven = false;
   /** The line that is about to run. */
@@ -27,13 +27,13 @@ export class Listing {
     if (this.#logsLength < logsLengthMax) this.logAlways(text);
   }
 
-  /** Logs a line regardless of the limit, because the client is waiting for it. */
+  /** Logs a line regardless of the output limit. Used for lines that the client waits for. */
   logAlways(text: string): void {
     this.#logsLength += text.length + 1;
     this.#logs.push(text);
   }
 
-  /** Logs a value or a reply, which may be long. */
+  /** Logs a value or a reply, truncated to `maxlen`. */
   logLong(text: string): void {
     if (this.#lengthMax === 0 || text.length <= this.#lengthMax) {
       this.log(text);
@@ -68,7 +68,7 @@ export class Listing {
     this.log(`${current}${stop}${String(line).padEnd(3)} ${text}`);
   }
 
-  /** Lists the lines within `context` of `around`, or all lines if `around` is 0. */
+  /** Lists line `around` with `context` lines on each side, or all lines if `around` is 0. */
   list(around: number, context: number): void {
     for (let line = 1; line <= this.#source.length; line++) {
       if (around === 0 || Math.abs(around - line) <= context) this.logLine(line);

@@ -1,6 +1,7 @@
 /**
  * Isolates a debugged script's changes from the data that other clients see. While the script runs,
- * the databases hold its private copies of the keys. While it is paused, they hold the real keys.
+ * the databases hold the script's private copies of the keys. While the script is paused, the
+ * databases hold the real keys.
  *
  *   in the database   real ◀──exchange──▶ private
  *   hidden here       private             real
@@ -11,14 +12,20 @@ import { copyBytes, latin1, textBytesMax } from '../../base/bytes.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { accessClock, copyExpiry, expires, setAccessClock } from '../../values/value.ts';
 
-/** Limits on the changed keys, whose names are kept on the JavaScript heap. */
+/**
+ * Limits on the number of changed keys and on the total size of their names, which are stored on
+ * the JavaScript heap.
+ */
 const keysMax = 100_000;
 const keyBytesMax = 64 * 1024 * 1024;
 
 interface ChangedKey {
   readonly database: number;
   readonly key: Uint8Array;
-  /** The record, real or private, that is currently not in the database; 0 if there is none. */
+  /**
+   * The version of the key, real or private, that is currently swapped out of the database. It is a
+   * reference to the key's record, or 0 if the key does not exist in that version.
+   */
   hidden: number;
 }
 
@@ -32,8 +39,9 @@ export class Overlay {
   }
 
   /**
-   * Swaps in a private copy of the key bytes[start, end). Call it while the databases hold the
-   * script's copies. Returns false if a limit on changed keys is reached or memory is low.
+   * Swaps in a private copy of the key whose name is bytes[start, end). Call this method only while
+   * the databases hold the script's copies. Returns false if a limit on changed keys is reached or
+   * memory is low.
    */
   touch(database: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (end - start > textBytesMax) return false;
@@ -57,7 +65,7 @@ export class Overlay {
     for (const key of this.#keys.values()) this.#exchange(key);
   }
 
-  /** Frees the private copies. Call it only while the databases hold the real keys. */
+  /** Frees the private copies. Call this method only while the databases hold the real keys. */
   drop(): void {
     for (const { hidden } of this.#keys.values()) {
       if (hidden !== 0) this.#keyspace.reclaimer.free(hidden);

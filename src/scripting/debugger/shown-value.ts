@@ -16,7 +16,7 @@ export function cut(text: string): string {
   return text.length > lengthMax ? text.slice(0, lengthMax) : text;
 }
 
-/** A list is shown as {1; 2}, another table as {["key"]=value}. */
+/** Formats a Lua value. A list is shown as {1; 2}, and any other table as {["key"]=value}. */
 export function formatValue(value: LuaValue, heap: Heap): string {
   return valueText(value, heap, 0);
 }
