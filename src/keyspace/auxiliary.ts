@@ -1,7 +1,8 @@
 /**
- * State that belongs to the data set but is not a key, such as the definitions of search indexes.
- * Each kind is stored in RDB files as the auxiliary data of a Redis module, is copied by `fork()`
- * and `reset()`, counts towards `maxmemory`, and is cleared by FLUSHALL and before a full sync.
+ * Auxiliary state belongs to the data set but is not a key. The definitions of search indexes are
+ * an example. Each kind of state is stored in RDB files as the auxiliary data of a Redis module.
+ * The state counts towards `maxmemory`, and is cleared by FLUSHALL and before a full sync. It is
+ * copied along with the keys by `fork()` and `reset()` of the embedding API.
  */
 import type { ThreadData } from '../platform/threads.ts';
 import type { TypeSupport } from '../values/type-registry.ts';
@@ -11,8 +12,8 @@ import type { Keyspace } from './keyspace.ts';
 export type ModuleItem = bigint | number | Uint8Array;
 
 /**
- * One kind of state. Its definition lives outside the arena, because `fork()` copies the state by
- * saving and loading it.
+ * One kind of auxiliary state. It must live outside the arena (the memory that holds the keys),
+ * because `fork()` copies the state by saving and loading it.
  */
 export interface AuxiliaryState {
   /** Bytes held outside the arena. */
@@ -20,15 +21,17 @@ export interface AuxiliaryState {
   /** The items to save; none if there is no state. */
   save(): readonly ModuleItem[];
   /**
-   * Further items, saved after those of `save`. They are separate because encoding them at the
-   * start of a snapshot would take too long.
+   * Returns the bulk items, which are saved after the items of `save`. They are separate because
+   * encoding them at the start of a snapshot would take too long.
    */
   bulk?(): Iterable<Uint8Array>;
-  /** Keeps the current bulk items readable for a snapshot's thread, which encodes them. */
+  /**
+   * Preserves the current bulk items, so that the thread that writes a snapshot can encode them.
+   */
   freeze?(): FrozenBulk;
   /** Replaces the state with saved items. Returns the reason if they are invalid. */
   load(items: readonly ModuleItem[], version: number): string | undefined;
-  /** Commands that recreate the state, for an AOF without RDB preamble. */
+  /** Returns commands that recreate the state, for an AOF without an RDB preamble. */
   commands(): readonly (readonly string[])[];
   clear(): void;
 }
@@ -40,26 +43,27 @@ export interface FrozenBulk {
   end(): void;
 }
 
-/** These two types pair the name of a kind with its frozen data or with one of its bulk items. */
+/** These two types pair a kind's name with its frozen data and with one bulk item, respectively. */
 export type FrozenAuxiliary = readonly [name: string, data: ThreadData];
 export type BulkItem = readonly [name: string, item: Uint8Array];
 
 export interface AuxiliaryKind<State extends AuxiliaryState = AuxiliaryState> {
-  /** The nine characters of the module ID. */
+  /** The nine-character name that is encoded in the module ID in RDB files. */
   readonly name: string;
   /** The version that is written. */
   readonly version: number;
-  /** The newest version that is read, if it is not `version`. */
+  /** The newest version that can be loaded. Defaults to `version`. */
   readonly versionMax?: number;
   /**
-   * Set if Redis has no such module and would refuse its data. Each item is then saved as an aux
-   * field instead, and loaded by a separate call of `load`. The items must be strings.
+   * Set if Redis has no module of this name and would refuse to load the module data. Each item is
+   * then saved as an RDB aux field instead, and loaded by a separate call of `load`. The items must
+   * be strings.
    */
   readonly isPrivate?: true;
   /** If set, only a replica with this capability can load the state. */
   readonly support?: Pick<TypeSupport, 'capability' | 'plural' | 'since'>;
   create(keyspace: Keyspace): State;
-  /** Returns the bulk items of a frozen state. Only a private kind can have them. */
+  /** Encodes the bulk items of a frozen state. Only a kind with `isPrivate` can have bulk items. */
   encodeFrozen?(data: ThreadData): Iterable<Uint8Array>;
 }
 
@@ -149,7 +153,7 @@ export class AuxiliaryStates {
     }
   }
 
-  /** What a replica must support to load the current states. */
+  /** The capabilities that a replica needs to load the current states. */
   get required(): NonNullable<AuxiliaryKind['support']>[] {
     return this.#states.flatMap(({ kind: { support }, state }) =>
       support !== undefined && state.save().length > 0 ? [support] : [],

@@ -1,15 +1,16 @@
 /**
- * One numbered database. It has a hash table of all records and three secondary indexes: keys with
- * an expiry, hashes with expiring fields and, in cluster mode, keys by hash slot. This file keeps
- * them consistent.
+ * One numbered database. Each key is stored in a record, a block of the arena (the off-heap data
+ * memory) that a numeric `ref` identifies. This file keeps the hash table of all records consistent
+ * with three indexes: keys with an expiry, hashes with expiring fields and, in cluster mode, keys
+ * by hash slot. Traversal methods push the refs that they find onto `found`.
  *
  * (1) A record is in `keys` exactly once. It is in `expiring` if and only if it has the flag
  *     `hasExpiry`.
- * (2) A caller that gets a record's new reference from `values/records.ts` stores it here before
- *     anything else runs.
+ * (2) `values/records.ts` can move a record when it changes it. The caller must store the new
+ *     reference in the database before anything else runs.
  * (3) Nothing here reads the clock. keyspace.ts decides whether a key has expired.
- * (4) A new key gets the initial access clock, and its `new` event is published before any other
- *     event of the command that created it.
+ * (4) A new key gets the initial access clock (LRU or LFU data). Its `new` event is published
+ *     before any other event of the command that created it.
  */
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -48,13 +49,13 @@ export interface DatabaseHost {
   readonly values: Values;
   readonly listener: KeyspaceListener | undefined;
   readonly clockOfNewKeys: number;
-  /** Tracks keys that a replica must expire itself. Undefined if there is no need to. */
+  /** On a replica, tracks the expiring keys that clients wrote directly. Otherwise undefined. */
   readonly ownKeys: OwnKeys | undefined;
   /** True if keys are indexed by hash slot. */
   readonly knowsSlots: boolean;
 }
 
-/** The tables that `Database.take` hands to the reclaimer: the main table and its indexes. */
+/** The main table and index tables that `Database.take` returns for `Reclaimer` to free. */
 export interface TakenKeys {
   readonly keys: number;
   readonly indexes: readonly number[];
@@ -62,7 +63,7 @@ export interface TakenKeys {
 
 export class Database {
   readonly index: number;
-  /** Estimated by active expiry, for INFO; 0 when nothing expires. */
+  /** The average TTL for INFO, as estimated by active expiry; 0 if no key has an expiry. */
   averageTtlMs = 0;
   sizes: KeySizes;
   readonly #host: DatabaseHost;
@@ -100,7 +101,7 @@ export class Database {
     return this.#fields.size;
   }
 
-  /** For a `KeyWalk` over the arena or a snapshot of it. */
+  /** The locations of the tables, for a `KeyWalk` over the arena or a snapshot of it. */
   get roots(): DatabaseRoots {
     return { index: this.index, keysRoot: this.#keys, expiringRoot: this.#expiring };
   }
@@ -139,8 +140,8 @@ export class Database {
   }
 
   /**
-   * Prefetches the slots and then the records that lookups of these hashes will read. Stores the
-   * most likely record for each hash in `refs`, or 0 for none. `places` is scratch space.
+   * Prefetches the table slots and then the records that lookups of these hashes will read. Stores
+   * the most likely record for each hash in `refs`, or 0 for none. `places` is scratch space.
    */
   prefetchRecords(hashes: Int32Array, count: number, refs: Int32Array, places: Int32Array): void {
     const { arena, tables } = this.#host;
@@ -150,13 +151,13 @@ export class Database {
     for (let i = 0; i < count; i++) {
       const ref = tables.candidate(root, hashes[i]);
       refs[i] = ref;
-      // The command may add the missing key, so prefetch the segment header that it would write.
+      // If the key is missing, the command might add it, so prefetch its table segment's header.
       places[i] = ref === 0 ? tables.segmentFor(root, hashes[i]) : ref;
     }
     arena.loadAll(places, count);
   }
 
-  /** Returns true if a key with this hash may exist. No record is read. */
+  /** Returns true if a key with this hash might exist. No record is read. */
   mayHave(hash: number): boolean {
     return this.#host.tables.candidate(this.#keys, hash) !== 0;
   }
@@ -164,8 +165,8 @@ export class Database {
   // Walks.
 
   /**
-   * Pushes the records of one segment, starting at `place` (0 to start). Returns the next position,
-   * or -1 at the end. No key may be added or removed during the traversal.
+   * Pushes the records of the hash table segment at position `place`, which is 0 in the first call.
+   * Returns the next position, or -1 at the end. Do not add or remove keys during the traversal.
    */
   collect(place: number, found: number[]): number {
     const { tables } = this.#host;
@@ -220,7 +221,7 @@ export class Database {
     return root === 0 ? 0 : scanTable(this.#host.tables, root, cursor, count, found);
   }
 
-  /** Returns the roots for walking the keys of these slots only. */
+  /** Returns the table locations that a `KeyWalk` needs to visit only the keys of these slots. */
   rootsOf(slots: readonly number[]): DatabaseRoots[] {
     const expiringRoot = this.#expiring;
     const roots = slots.map((slot) => this.#slots?.rootOf(slot) ?? 0);
@@ -376,13 +377,13 @@ export class Database {
     return placed;
   }
 
-  /** See `Records.setText`. */
+  /** Replaces a string's value, never using the integer encoding. Returns the new reference. */
   setText(ref: number, value: Uint8Array, from: number, to: number): number {
     this.sizes.stringResized(this.#host.records.readableLength(ref), to - from);
     return this.#placed(ref, this.#host.records.setText(ref, value, from, to));
   }
 
-  /** See `Records.convertIntegerToRaw`. */
+  /** Converts an integer-encoded string to its digits. Returns the record's new reference. */
   convertIntegerToRaw(ref: number): number {
     return this.#placed(ref, this.#host.records.convertIntegerToRaw(ref));
   }
@@ -395,7 +396,7 @@ export class Database {
     return this.#placed(ref, moved);
   }
 
-  /** See `Records.growString`. */
+  /** Extends a string to `length` bytes with zeros. Returns the record's new reference. */
   growString(ref: number, length: number): number {
     this.sizes.stringResized(this.#host.records.stringLength(ref), length);
     return this.#placed(ref, this.#host.records.growString(ref, length));
@@ -435,9 +436,9 @@ export class Database {
     return moved;
   }
 
-  /** Updates `sizes` after the elements of a key may have changed. */
+  /** Updates `sizes` after a command that might have changed the number of elements in a key. */
   recount(key: Uint8Array, start: number, end: number): void {
-    // The key was usually just looked up. With the hash of another key, the lookup finds nothing.
+    // `#lastHash` is usually this key's hash. If it is not, the first lookup safely finds nothing.
     const ref = this.findHashed(this.#lastHash, key, start, end) || this.find(key, start, end);
     if (ref !== 0) this.sizes.recount(ref);
   }
@@ -487,8 +488,8 @@ export class Database {
   }
 
   /**
-   * Samples adjacent keys at a random position, only among keys with an expiry if `isExpiring`.
-   * Returns their number.
+   * Fills `refs` and `hashes` with keys that are adjacent in the table, from a random position.
+   * With `isExpiring`, samples only keys with an expiry. Returns the number of keys sampled.
    */
   sample(
     isExpiring: boolean,
@@ -532,7 +533,7 @@ export class Database {
     [this.#slots, other.#slots] = [other.#slots, this.#slots];
   }
 
-  /** Adopts the contents of `other`. This arena must already be a copy of the arena of `other`. */
+  /** Adopts the contents of `other`. Our arena must already be a copy of the arena of `other`. */
   become(other: Database): void {
     this.#keys = other.#keys;
     this.#expiring = other.#expiring;

@@ -1,14 +1,18 @@
 /**
- * Active defragmentation. Memory can be released only in whole chunks, so a cycle empties chunks:
+ * Active defragmentation. The data is stored in blocks (single allocations) within chunks (large
+ * regions obtained from the operating system). Memory can be released only in whole chunks, so a
+ * defragmentation cycle empties chunks. One pass of a cycle works as follows:
  *
  *   choose sparse chunks ──▶ walk the keyspace and move their blocks out ──▶ return free pages
  *
- * It repeats this until every sparse chunk has been processed. The work is a generator that `step`
- * resumes; commands run between steps (`memory/relocator.ts`).
+ * The cycle makes passes until every sparse chunk has been processed. It is a generator that each
+ * call of `step` resumes, and commands run between the steps (`memory/relocator.ts`).
  *
  * (1) A step does a bounded amount of work, whatever the size of a value.
- * (2) Moves go through the arena's write methods, so a snapshot does not see them.
- * (3) A pass moves a bounded share of the data, which exists twice until the pass ends.
+ * (2) Blocks are moved with the arena's copy-on-write methods, so a snapshot does not see the
+ *     moves.
+ * (3) A pass moves only a bounded share of the data, because the moved data occupies memory twice
+ *     until the pass ends.
  */
 import type { Arena } from '../memory/arena.ts';
 import { Relocator, type Walk } from '../memory/relocator.ts';
@@ -19,17 +23,20 @@ import { expires, kindWord } from '../values/value.ts';
 import type { Values } from '../values/values.ts';
 import type { Database } from './database.ts';
 
-/** A chunk with fewer free bytes in its slabs is not worth a walk through the keyspace. */
+/**
+ * A chunk is worth a walk through the keyspace only if it has at least this many bytes of holes,
+ * which are freed blocks that still occupy memory.
+ */
 const holeBytesMin = 64 * 1024;
 /** A pass moves at most this share of the data, or `passBytesMin` if that is more. */
 const passShareMax = 1 / 8;
 const passBytesMin = 64 * 1024 * 1024;
 /**
- * The maximum number of blocks that a step visits. It takes about 20 µs, or 100 µs with page
- * faults.
+ * The maximum number of blocks that a step visits. A step of this size takes about 20 µs, or 100 µs
+ * with page faults.
  */
 const stepWorkMax = 128;
-/** Type and encoding in a record's kind word. */
+/** Selects the type and encoding bits from the `kindWord` field of a key's record. */
 const kindMask = 0xff;
 
 interface DefragmenterHost {

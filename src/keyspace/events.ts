@@ -57,7 +57,10 @@ export interface KeyspaceListener {
   fieldsDeleted(database: number, key: Uint8Array, fields: readonly Uint8Array[]): void;
   /** A key was created, or gained elements that a blocked client may be waiting for. */
   ready(database: number, key: Uint8Array, start: number, end: number): void;
-  /** A key is being removed or replaced. `ref` is its old record, which is still readable. */
+  /**
+   * A key is being removed or replaced. `ref` is its old record (the block that stores the key),
+   * which is still readable.
+   */
   gone(database: number, ref: number): void;
   /** A database is about to be flushed. Its keys still exist. */
   emptying(database: number): void;
@@ -67,7 +70,10 @@ export interface KeyspaceListener {
   swapped(database: number, other: number): void;
 }
 
-/** Publishes that the value of a key was replaced as a whole, and whether its type changed. */
+/**
+ * Publishes the `overwritten` event for a key whose whole value was replaced. Also publishes
+ * `type_changed` if the new value has a different type.
+ */
 export function notifyOverwritten(
   listener: KeyspaceListener | undefined,
   database: number,

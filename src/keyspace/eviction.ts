@@ -4,8 +4,9 @@
  * As in Redis, a few keys are sampled from every database, and the best candidates are kept in a
  * small pool across calls. This gives better choices than a single sample.
  *
- * (1) A pool entry may refer to a record that was freed or reused for another key, so the chosen
- *     one is first verified in its table.
+ * (1) A pool entry refers to a key's record (the block that stores the key), which might since have
+ *     been freed or reused for another key. Before evicting, we therefore check that the chosen
+ *     record is still in the database.
  * (2) An eviction is propagated to replicas and the AOF as a deletion.
  */
 import { accessClock, expiryOf } from '../values/value.ts';
@@ -17,10 +18,16 @@ import type { Keyspace } from './keyspace.ts';
 const poolSize = 16;
 const samplesMax = 64;
 const lfuCounterMax = 255;
-/** Eviction gives up after this many samples that yield only hidden or deleted keys. */
+/**
+ * Eviction gives up after this many sampling rounds that yield only deleted keys or hidden keys. A
+ * key is hidden while its slot is being imported or after the slot has migrated away.
+ */
 const fillsMax = 100;
 
-/** `lru`, `lfu` and `ttl` prefer the longest idle, least used and soonest expiring key. */
+/**
+ * `lru` evicts the key that has been idle longest, `lfu` the least frequently used key, and `ttl`
+ * the key that expires soonest.
+ */
 export type EvictionOrder = 'lru' | 'lfu' | 'ttl' | 'random';
 
 export interface EvictionPolicy {

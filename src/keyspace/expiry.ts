@@ -1,19 +1,21 @@
 /**
- * Active expiry finds expired keys that are never accessed, by sampling a few keys in each tick.
+ * Active expiry finds expired keys that are never accessed, by periodically sampling a few keys.
+ * One cycle works as follows:
  *
  *   for some databases, starting where the last cycle ended:
- *     repeat: sample keys with an expiry from the database's cursor on; delete the expired ones
- *     until few of them were expired, or the cycle's time is up
+ *     repeat one round: sample the next keys that have an expiry, and delete the expired ones
+ *     until few of the sampled keys were expired, or the cycle's time is up
  *
  * Hash fields need no sampling, because each database indexes its hashes by their next expiry.
- * Fields get at most half of a cycle's time, so they cannot starve keys.
+ * Field expiry takes at most half of a cycle's time, so it cannot starve the expiry of keys.
  *
  * A *slow* cycle runs `hz` times a second and may use a quarter of its period. If it runs out of
- * time, *fast* cycles of 1 ms continue at the end of events, with a pause between them.
- * `active-expire-effort` adjusts these limits.
+ * time, *fast* cycles of 1 ms continue the work, with a pause between them. A fast cycle runs after
+ * the server has handled an event, such as client input. `active-expire-effort` adjusts these
+ * limits.
  *
  * (1) Nothing is deleted unless `expiryMode` is 'delete'.
- * (2) The clock is checked only every 4 rounds, so a cycle may exceed its limit by the time it
+ * (2) The clock is checked only every 4 rounds, so a cycle can exceed its limit by the time it
  *     takes to delete about 80 keys.
  */
 import type { Arena } from '../memory/arena.ts';
@@ -27,10 +29,15 @@ const keysPerRound = 20;
 const fastCycleUs = 1000;
 /** The percentage of its period that a slow cycle may use. */
 const slowCyclePercent = 25;
-/** A cycle leaves a database once at most this percentage of the sampled keys is expired. */
+/**
+ * A cycle moves on to the next database once at most this percentage of a round's keys is expired.
+ */
 const acceptableStalePercent = 10;
 const databasesPerCycle = 16;
-/** Maximum table steps per key to sample, because the table may be sparse. */
+/**
+ * Limits the calls of `nextExpiring` per key to be sampled. In a sparse table, many calls find no
+ * key.
+ */
 const stepsPerKey = 20;
 const roundsPerClockCheck = 4;
 /** Maximum records prefetched per round. */
@@ -52,7 +59,10 @@ export interface Expirable {
   readonly fieldExpiry: FieldExpiry;
   /** Deletes an expired key, and propagates and publishes the deletion. */
   expire(db: Database, ref: number): void;
-  /** Returns true if another node is responsible for the key. */
+  /**
+   * Returns true if the key is hidden because its slot is being imported or has migrated away.
+   * Another node is then responsible for the key.
+   */
   isHidden(ref: number): boolean;
 }
 
@@ -99,7 +109,7 @@ export class ActiveExpiry {
     this.#cycle(limitUs, nowUs);
   }
 
-  /** To be called at the end of events: does nothing unless the last cycle was cut short. */
+  /** To be called after each event. Does nothing unless the last cycle ran out of time. */
   fastCycle(nowUs: () => number): void {
     if (!this.#hitTimeLimit) return;
     const limitUs = fastCycleUs + (fastCycleUs / 4) * this.#effort;
@@ -109,7 +119,7 @@ export class ActiveExpiry {
     this.#cycle(limitUs, nowUs);
   }
 
-  /** From 0 to 9. */
+  /** `active-expire-effort` minus 1, so from 0 to 9. */
   get #effort(): number {
     return this.#host.settings.expireEffort - 1;
   }
@@ -185,7 +195,8 @@ export class ActiveExpiry {
   }
 
   /**
-   * Samples about `keysPerRound` keys, rounded up to whole sweep steps, and deletes expired ones.
+   * Samples about `keysPerRound` keys and deletes the expired ones. The sample can be larger,
+   * because `nextExpiring` returns several keys at a time.
    */
   #round(db: Database): void {
     const { arena, nowMs } = this.#host;

@@ -1,11 +1,11 @@
 /**
- * An index of a database's hashes with expiring fields: a tree of their records, ordered by the
- * time of the next field expiry.
+ * An index of a database's hashes that have expiring fields. It is a tree of the hashes' records
+ * (the blocks that store their keys), ordered by the time of the next field expiry.
  *
- * (1) A hash is indexed if and only if a field has an expiry. The earliest expiry is its score,
- *     which the hash also stores (`indexedAt`).
- * (2) The tree reads the records' keys, so a hash must be removed before its record moves or is
- *     freed.
+ * (1) A hash is indexed if and only if one of its fields has an expiry. The hash's score in the
+ *     tree is its earliest field expiry. The hash also stores this score (`indexedAt`).
+ * (2) The tree reads key names from the records, so a hash must be removed from the index before
+ *     its record moves or is freed.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Relocator, Walk } from '../memory/relocator.ts';
@@ -92,7 +92,10 @@ export class FieldIndex {
     if (this.size === 0) this.clear();
   }
 
-  /** Adopts the state of `other`. This arena must already be a copy of the arena of `other`. */
+  /**
+   * Adopts the state of `other`. This index's arena (data memory) must already be a copy of the
+   * arena of `other`.
+   */
   become(other: FieldIndex): void {
     this.#root = other.#root;
   }

@@ -1,9 +1,10 @@
 /**
  * Accounts for client state on the JavaScript heap: watched keys, keys that clients are blocked on,
  * subscriptions, queued commands and client names. A full heap would crash the process, so all of
- * it is counted. `server/clients/clients.ts` enforces the limit.
+ * this state is counted. `server/clients/clients.ts` enforces the limit.
  *
- * (1) `bytes` is the sum over all users.
+ * (1) `bytes` is the sum of `heapBytes` over all users. A user is a client that is charged for heap
+ *     memory, not an ACL user.
  */
 
 export interface HeapUser {

@@ -1,7 +1,8 @@
 /**
- * Slots whose keys must stay invisible: those being imported from another node, and those that have
- * migrated away and are being deleted. Commands that name such a key are redirected to the slot's
- * owner. This filter is for operations that traverse a whole database.
+ * The hash slots whose keys must stay invisible: slots that are being imported from another node,
+ * and slots that have migrated away and whose keys are being deleted. Operations that traverse a
+ * whole database use this class to skip such keys. Commands that name such a key need no filter,
+ * because they are redirected to the slot's owner.
  */
 import { keySlot, slotCount } from '../base/crc16.ts';
 import type { Arena } from '../memory/arena.ts';

@@ -1,13 +1,14 @@
 /**
- * Histograms of the sizes of one database's values, for the `keysizes` section of INFO: bytes of
- * strings, and elements of lists, sets, sorted sets and hashes. Bucket 0 counts size 0, and bucket
- * n counts the sizes from 2^(n-1) to 2^n - 1.
+ * Histograms of the sizes of one database's values, for the `keysizes` section of INFO. A string's
+ * size is its length in bytes. The size of a list, set, sorted set or hash is its number of
+ * elements. Bucket 0 counts size 0, and bucket n counts the sizes from 2^(n-1) to 2^n - 1.
  *
  * (1) Strings change length only through `Database`, which reports the lengths before and after.
- * (2) Collections change in place. A collection's record therefore stores, in its 16-bit `tail`
- *     field, the bucket in which the key is counted. After a command has changed the collection,
- *     `recount` moves the key to the right bucket. A key is always subtracted from the bucket that
- *     it was added to, so no count can drift.
+ * (2) Collections change in place, so their old size is not reported. Instead, the 16-bit `tail`
+ *     field of the key's record (the block that stores the key) holds the bucket in which the key
+ *     is counted. After a command has changed the collection, `recount` moves the key to the right
+ *     bucket. A key is always subtracted from the bucket that it was added to, so no count can
+ *     drift.
  */
 import type { Arena } from '../memory/arena.ts';
 import { setTail, tailOf } from '../structures/record.ts';
@@ -77,7 +78,10 @@ export class KeySizes {
     this.#counts.fill(0);
   }
 
-  /** Copies the counts of `other`. This arena must already be a copy of the arena of `other`. */
+  /**
+   * Copies the counts of `other`. This object's arena (data memory) must already be a copy of the
+   * arena of `other`.
+   */
   become(other: KeySizes): void {
     this.#counts.set(other.#counts);
   }

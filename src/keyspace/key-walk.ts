@@ -1,14 +1,15 @@
 /**
- * A reusable iterator over all keys of a database on any View. It is used to read snapshots.
+ * A reusable iterator over all keys of a database. It reads through a `View`, so it works on both
+ * live memory and snapshots. It is used to read snapshots.
  *
- * (1) No key may be added to or removed from the view during a walk.
+ * (1) Keys must not be added to or removed from the view during a walk.
  */
 import type { View } from '../memory/view.ts';
 import { recordCount } from '../structures/table-layout.ts';
 import { TableWalk } from '../structures/table-walk.ts';
 import { valueBlock } from '../values/value.ts';
 
-/** Locates a database for a `KeyWalk` in this or another thread. */
+/** The locations of a database's hash tables, which a `KeyWalk` in this or another thread needs. */
 export interface DatabaseRoots {
   readonly index: number;
   readonly keysRoot: number;
@@ -35,7 +36,9 @@ export class KeyWalk {
     return this.keys > 0;
   }
 
-  /** The next key's record, or 0 after the last. */
+  /**
+   * Returns a reference to the next key's record (the block that stores the key), or 0 at the end.
+   */
   next(): number {
     return this.#walk.next();
   }

@@ -3,8 +3,9 @@
  * for all classes except key misses (m), new keys (n), overwritten keys (o) and type changes (c).
  * The bit values match Redis's.
  *
- * Letters are formatted in table order. With `A`, Redis 8.8 omits `n`, `o` and `c`. CONFIG GET does
- * the same, but CONFIG REWRITE keeps them so that they survive a restart.
+ * Letters are formatted in the order of the tables below. If the result contains `A`, CONFIG GET
+ * omits `n`, `o` and `c` even when they are set, as Redis 8.8 does. CONFIG REWRITE writes these
+ * three letters, so that they survive a restart.
  */
 
 export const notifyClasses = {
@@ -61,7 +62,7 @@ const lettersBeside: readonly (readonly [string, number])[] = [
   ['V', notifyClasses.fieldsOfBoth],
 ];
 
-/** The classes of `A`. */
+/** The mask of the classes that the letter `A` stands for. */
 export const notifyAll = letters.reduce((mask, [, bit]) => mask | bit, 0);
 
 const maskOf: ReadonlyMap<string, number> = new Map([
@@ -88,7 +89,7 @@ export function formatNotifyFlags(mask: number): string {
   return formatAllNotifyFlags(mask);
 }
 
-/** Letters that parse back to exactly this mask. */
+/** Like `formatNotifyFlags`, but omits no letter, so the result parses back to the same mask. */
 export function formatAllNotifyFlags(mask: number): string {
   const classes = (mask & notifyAll) === notifyAll ? 'A' : spell(letters, mask);
   return classes + spell(lettersOutsideAll, mask) + spell(lettersBeside, mask);

@@ -18,7 +18,8 @@ export function matchingPaths(pattern: string, list: ListDirectory): string[] {
   // A Windows UNC path starts with two slashes: `//server/share/conf/*.conf`.
   let paths = [/^\/{0,2}/.exec(pattern)?.[0] ?? ''];
   for (const [i, part] of parts.entries()) {
-    // Do not list the parent of a literal directory name; the parent may be unreadable.
+    // A directory name without wildcards is appended without listing its parent, because the parent
+    // might be unreadable.
     const isCertain = i < parts.length - 1 && !hasWildcard(part);
     paths = paths.flatMap((path) => (isCertain ? [join(path, part)] : children(path, part, list)));
   }

@@ -11,7 +11,10 @@ export function parsePercentile(text: string): number | undefined {
   return text[0] === '-' ? -size : size;
 }
 
-/** `Number` and `strtod` accept different syntax (whitespace, 0b1), so validate it first. */
+/**
+ * Parses an unsigned decimal number. The syntax is checked first, because `Number` accepts input
+ * that `strtod` does not, such as trailing whitespace and 0b1.
+ */
 function decimal(text: string): number | undefined {
   const mantissaEnd = text.includes('e') ? text.indexOf('e') : text.length;
   const mantissa = text.slice(0, mantissaEnd);

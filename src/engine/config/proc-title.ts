@@ -1,6 +1,6 @@
 /**
- * The process title template, with `{variables}` and `{{` for a literal brace. A template is valid
- * if all its variables are known and its expansion is not empty.
+ * Expands and validates `proc-title-template`. In a template, `{name}` is a variable and `{{` is a
+ * literal brace. A template is valid if all its variables are known and its expansion is not empty.
  */
 import type { CheckContext } from './directive.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Redacts passwords from a configuration line, because errors that quote it go to the terminal and
- * the system journal.
+ * Redacts passwords from a configuration line. Error messages quote the line, and they are written
+ * to the terminal and the system journal.
  */
 import { asciiLower } from '../../base/ascii.ts';
 
@@ -13,7 +13,7 @@ export function shownLine(line: string, isSensitive: (name: string) => boolean):
   const [first] = line.split(/[ \t-\r]/, 1);
   const name = asciiLower(first.replace(/["']/g, ''));
   if (name === 'user') {
-    // A quoted password may contain spaces.
+    // A quoted password can contain spaces, so a line with quotes has all its arguments redacted.
     return /["']/.test(line) ? `${first} ${redacted}` : line.replace(secretRule, `$1${redacted}`);
   }
   if (isSensitive(name)) return `${first} ${redacted}`;

@@ -40,7 +40,7 @@ export function splitArgs(line: string): string[] | undefined {
   return words;
 }
 
-/** Quotes the string only if `splitArgs` could not read it back otherwise. */
+/** Quotes the string, unless `splitArgs` would read it back unchanged without quotes. */
 export function quoteIfNeeded(text: string): string {
   const quoted = quote(text);
   const isPlain = quoted === `"${text}"` && !/^$|[ ']/.test(text);

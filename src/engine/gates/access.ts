@@ -1,4 +1,7 @@
-/** Gates for protected commands and unauthenticated clients. */
+/**
+ * Gates (checks that run before a command) that reject protected commands and unauthenticated
+ * clients.
+ */
 import { commandFlags } from '../command.ts';
 import { replyErrors } from '../reply-error.ts';
 import type { Gate } from './gate.ts';

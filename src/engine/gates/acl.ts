@@ -1,4 +1,6 @@
-/** The gate that enforces the ACL rules of restricted users. */
+/**
+ * The gate (a check that runs before a command) that enforces the ACL rules of restricted users.
+ */
 import { parseSafeInteger } from '../../base/number.ts';
 import { denialText } from '../acl/acl.ts';
 import type { Session } from '../session.ts';

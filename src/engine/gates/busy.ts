@@ -1,4 +1,7 @@
-/** Gates for a busy or debugged script, during which only a few commands may run. */
+/**
+ * Gates (checks that run before a command) that allow only a few commands while a script is busy or
+ * is being debugged.
+ */
 import { commandFlags } from '../command.ts';
 import { type Gate, kept } from './gate.ts';
 

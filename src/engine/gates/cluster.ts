@@ -1,4 +1,7 @@
-/** The cluster gate redirects commands whose keys are served by another node. */
+/**
+ * The gate (a check that runs before a command) that redirects a command if another cluster node
+ * serves its keys.
+ */
 import type { Gate } from './gate.ts';
 
 /**

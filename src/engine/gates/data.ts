@@ -1,4 +1,7 @@
-/** Gates for the state of the data set: out of space, unwritable, read-only, stale or loading. */
+/**
+ * Gates (checks that run before a command) that depend on the state of the data set: out of space,
+ * unwritable, read-only, stale or loading.
+ */
 import { commandFlags } from '../command.ts';
 import { replyErrors } from '../reply-error.ts';
 import { flagsOf, type Gate, isExec, kept, lacksFlag } from './gate.ts';
@@ -6,9 +9,9 @@ import { flagsOf, type Gate, isExec, kept, lacksFlag } from './gate.ts';
 const { denyOom, loading, noAsyncLoading, readonly, stale, write } = commandFlags;
 
 /**
- * A replica redirects clients to its primary if they sent CLIENT CAPA redirect. During a failover,
- * the old and the new primary are both replicas for a moment and would redirect to each other, so
- * the clients wait instead.
+ * A replica redirects a client to the primary if the client has sent `CLIENT CAPA redirect`. During
+ * a failover, the old and the new primary are both replicas for a moment and would redirect to each
+ * other, so the clients wait instead.
  */
 export const redirectGate: Gate = {
   concerns: (command) => (command.flags & (readonly | write)) !== 0 || isExec(command),
@@ -24,7 +27,7 @@ export const redirectGate: Gate = {
   },
 };
 
-/** Rejects commands that may allocate when the arena is nearly full. */
+/** Rejects `denyoom` commands when the arena, the memory that holds all data, is nearly full. */
 export const arenaGate: Gate = {
   concerns: (command) => (command.flags & denyOom) !== 0 || isExec(command),
   stop(_engine, session, command) {
@@ -66,7 +69,7 @@ export const loadingGate: Gate = {
   },
 };
 
-/** A new data set is being loaded while the old one is served. */
+/** Rejects `no_async_loading` commands while a new data set loads and the old one is served. */
 export const asyncLoadingGate: Gate = {
   concerns: (command) => (command.flags & noAsyncLoading) !== 0 || isExec(command),
   stop(_engine, session, command) {

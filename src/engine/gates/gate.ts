@@ -1,9 +1,11 @@
 /**
- * A gate is one reason why a command may not run. gates.ts lists the gates in order.
+ * A gate is a check that runs before a command and can reject, postpone or queue it. gates.ts lists
+ * the gates in order.
  *
- * (1) A gate is evaluated only if it is enabled and applies to the command. The enabled gates and
- *     the command's gates are two bit masks, which execute.ts intersects in one operation.
- * (2) A gate changes nothing unless it takes over the request.
+ * (1) A gate is evaluated only if it is enabled and applies to the command. One bit mask holds the
+ *     enabled gates and another holds the gates that apply to the command, so execute.ts intersects
+ *     them in one operation.
+ * (2) A gate changes no state unless it takes over the request by blocking or queueing it.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';

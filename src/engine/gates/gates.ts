@@ -1,10 +1,10 @@
 /**
- * The ordered list of gates. The order follows Redis's processCommand, because it decides which
- * error a client sees when several apply. To add a gate, write it in this directory and add a row
- * here.
+ * The ordered list of gates, the checks that run before a command and can reject, postpone or queue
+ * it. The order decides which error a client sees when several apply, so it follows Redis's
+ * processCommand. To add a gate, write it in this directory and add it to `rows`.
  *
- * Some gates are enabled server-wide and others per session, each by one bit. Only the gates that
- * are enabled and apply to the command are evaluated.
+ * Some gates are enabled server-wide and others per session. In both cases, one bit of a mask
+ * enables a gate. Only the gates that are enabled and apply to the command are evaluated.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';
@@ -61,7 +61,7 @@ export type GateName = keyof typeof rows;
 
 const gates: readonly Gate[] = Object.values(rows);
 
-/** One bit each, in the order of the list. */
+/** The bit of each gate, assigned in the order of the list. */
 export const gateBits = Object.fromEntries(
   Object.keys(rows).map((name, i) => [name, 1 << i]),
 ) as Readonly<Record<GateName, number>>;
@@ -74,7 +74,10 @@ export function gatesOf(command: Command): number {
   return bits;
 }
 
-/** Evaluates the gates in order. Returns the first stop result, or undefined if all pass. */
+/**
+ * Evaluates the gates in `bits` in order. Returns the result of the first gate that stops the
+ * command, or undefined if none does.
+ */
 export function stopAt(
   bits: number,
   engine: Engine,

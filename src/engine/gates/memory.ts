@@ -1,4 +1,4 @@
-/** Gates for `maxmemory`. */
+/** Gates (checks that run before a command) that enforce `maxmemory`. */
 import { commandFlags } from '../command.ts';
 import { replyErrors } from '../reply-error.ts';
 import { flagsOf, type Gate, isExec } from './gate.ts';
@@ -7,7 +7,7 @@ const { denyOom } = commandFlags;
 /** These commands end a transaction, so they are never queued. */
 const endsTransaction = new Set(['exec', 'discard', 'quit', 'reset']);
 
-/** Evicts keys before a command that may allocate. */
+/** Evicts keys before a `denyoom` command, and rejects the command if memory is still full. */
 export const memoryGate: Gate = {
   concerns: (command) => (command.flags & denyOom) !== 0 || isExec(command),
   stop(engine, session, command) {

@@ -1,4 +1,7 @@
-/** Gates for session state: transactions, subscriptions and pauses. */
+/**
+ * Gates (checks that run before a command) that depend on the client's state: transactions,
+ * subscriptions and pauses.
+ */
 import { commandFlags } from '../command.ts';
 import { flagsWithin, type Gate, kept } from './gate.ts';
 
@@ -36,7 +39,10 @@ export const subscriberGate: Gate = {
   },
 };
 
-/** Replicas bypass pauses, so they must not access data. Redis treats monitors the same way. */
+/**
+ * A replica's connection is exempt from client pauses, so it is not allowed to access the keyspace.
+ * The same rule applies to MONITOR clients, as in Redis.
+ */
 export const replicaGate: Gate = {
   concerns: ({ flags }) => (flags & (write | readonly | mayReplicate)) !== 0,
   stop: () => "ERR Replica can't interact with the keyspace",
@@ -57,8 +63,8 @@ export const pauseGate: Gate = {
   concerns: () => true,
   stop(engine, session, command) {
     const { blocking, context, pause } = engine;
-    // PUBLISH on a replica is not propagated, so a write pause lets it run. If it waited during a
-    // failover, Sentinels would mark the server as down.
+    // PUBLISH on a replica is not propagated, so a write pause lets it run. If PUBLISH had to wait
+    // during a failover, Sentinels would mark the server as down.
     const staysHere = command.group === 'pubsub' && engine.role?.primary !== undefined;
     const propagating = staysHere ? write : write | mayReplicate;
     const propagates = (flagsWithin(engine, session, command) & propagating) !== 0;

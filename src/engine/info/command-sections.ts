@@ -29,7 +29,7 @@ export function commandSections(engine: Engine): InfoSection[] {
   ];
 }
 
-/** Empty before HOTKEYS START and after HOTKEYS RESET. */
+/** The hotkeys section has no fields before HOTKEYS START or after HOTKEYS RESET. */
 export function hotkeysSection({ commandTiming, keyspace }: Engine): InfoSection {
   return {
     names: ['hotkeys'],

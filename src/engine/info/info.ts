@@ -21,7 +21,10 @@ export interface InfoSection {
 
 export type InfoField = readonly [name: string, value: string | number];
 
-/** `words` are the requested sections, in any case. An empty list selects the defaults. */
+/**
+ * `words` are the requested section names, ignoring case. An empty list selects the default
+ * sections.
+ */
 export function infoText(sections: readonly InfoSection[], words: readonly string[]): string {
   const asked = new Set(words.length === 0 ? ['default'] : words.map(asciiLower));
   const isAll = asked.has('all') || asked.has('everything');

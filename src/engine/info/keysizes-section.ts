@@ -32,7 +32,7 @@ function databaseFields({ index, sizes }: Database): InfoField[] {
   });
 }
 
-/** `0`, `1`, `2`, `4`, ... `512`, `1K`, ... */
+/** Formats the smallest size in a bucket: `0`, `1`, `2`, `4`, ... `512`, `1K`, ... */
 function lowerBound(bucket: number): string {
   if (bucket === 0) return '0';
   const power = bucket - 1;

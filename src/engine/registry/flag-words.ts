@@ -1,12 +1,12 @@
 /**
- * Flags are written as words in tables and tested as bits at run time. A `FlagTable` maps between
- * the two, in the order in which replies list the flags.
+ * Command definitions spell their flags as words, but at run time the flags are tested as bits. A
+ * `FlagTable` maps words to bits. Its entries are in the order in which replies list the flags.
  */
 import { assert } from '../../base/assert.ts';
 
 export type FlagTable = readonly (readonly [word: string, bit: number])[];
 
-/** Cache of parsed masks. Many rows have the same flags, and all are parsed at start-up. */
+/** Cache of parsed masks. Many commands have the same flags, and all are parsed at start-up. */
 const masks = new Map<FlagTable, Map<string, number>>();
 
 /** Returns the mask for a space-separated list of words. An unknown word is a bug. */

@@ -1,7 +1,8 @@
 /**
- * Key finders for the few commands whose key specs cannot describe all keys or their access flags.
- * A finder parses only as many options as it needs. For a request that the handler would reject, it
- * may find too few keys or none.
+ * A key finder is a function that locates the keys in a request. Only a few commands need one,
+ * because their key specs cannot describe all their keys or access flags. A finder parses only as
+ * many options as it needs. For a request that the handler would reject, it might find too few keys
+ * or none.
  */
 import {
   argumentIs,
@@ -28,7 +29,7 @@ function setKeys(request: Request, into: KeyPositions): void {
   into.add(1, flags);
 }
 
-/** DELEX reads the value only with a condition. */
+/** DELEX reads the value only if the request has a condition. */
 function delexKeys(request: Request, into: KeyPositions): void {
   const reading = request.count > 2 ? keyFlags.readWrite | keyFlags.access : keyFlags.remove;
   into.add(1, reading | keyFlags.delete);
@@ -49,14 +50,17 @@ function bitfieldOnlyReads(request: Request): boolean {
   return true;
 }
 
-/** SORT: the key, and the last STORE target. What BY and GET read depends on the data. */
+/**
+ * SORT: the source key and the last STORE target. The keys that BY and GET read are not reported,
+ * because they depend on the data.
+ */
 function sortKeys(request: Request, into: KeyPositions): void {
   into.add(1, reads);
   let target = 0;
   for (let i = 2; i < request.count; i++) {
     if (argumentIs(request, i, 'limit')) i += 2;
     else if (argumentIs(request, i, 'get') || argumentIs(request, i, 'by')) i += 1;
-    // STORE's argument is not skipped, so `STORE store x` stores to x, as SORT itself does.
+    // STORE's argument is not skipped, so for `STORE store x` the reported target is x.
     else if (argumentIs(request, i, 'store') && i + 1 < request.count) target = i + 1;
   }
   if (target !== 0) into.add(target, overwrites);
@@ -91,8 +95,9 @@ function streamReadKeys(request: Request, into: KeyPositions): void {
 }
 
 /**
- * Fallback for a key count that the key spec rejected as not an integer. Like Redis, it uses the
- * argument's leading digits and reports the keys without access flags.
+ * Returns a finder for commands with a `numkeys` argument. It is the fallback when the key spec
+ * rejects that argument as not an integer. Like Redis, the finder uses the argument's leading
+ * digits and reports the keys without access flags.
  */
 function countedKeys(countAt: number, storeAt: number): KeyFinder {
   return (request, into) => {
@@ -143,7 +148,7 @@ function migrateKeys(request: Request, into: KeyPositions): void {
     into.add(i, keyFlags.readWrite | keyFlags.access | keyFlags.delete);
 }
 
-/** Indexed by the names that rows use. */
+/** The finders, by the names under which command definitions refer to them. */
 export const keyFinders = {
   bitfield: bitfieldKeys,
   counted: countedKeys(1, 0),

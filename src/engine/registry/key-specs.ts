@@ -1,11 +1,14 @@
 /**
- * Key specs locate the keys of a request. Rows declare them and COMMAND INFO shows them.
+ * Key specs locate the keys of a request. Command definitions declare them, and COMMAND INFO shows
+ * them.
  *
- * A spec says where to begin (at an index, after a keyword, or unknown) and what to take from there
- * (a range, or as many keys as a count argument gives). The command's key finder (key-finders.ts)
- * is used if a spec is `incomplete` or `unknown`, or has option-dependent flags (`variable_flags`).
- * It is also preferred to a keyword search, which cannot distinguish an option from a value with
- * the same spelling and does not see a repeated option.
+ * A spec says where the keys begin: at an index, after a keyword, or at an unknown position. It
+ * also says which arguments from there on are keys: a range, or as many as a count argument gives.
+ *
+ * Some commands also have a key finder, a function that parses the request (key-finders.ts). The
+ * finder is used if a spec is `incomplete` or `unknown`, or has option-dependent flags
+ * (`variable_flags`). The finder is also preferred to a keyword search, which cannot distinguish an
+ * option from a value with the same spelling and does not see a repeated option.
  *
  * (1) Every position found is less than the argument count. A request that contradicts its specs
  *     has no keys, and its handler reports the error.
@@ -17,7 +20,10 @@ import { assert } from '../../base/assert.ts';
 import { parseInt64, parseSafeInteger } from '../../base/number.ts';
 import { type FlagTable, maskOf } from './flag-words.ts';
 
-/** What a command does with a key. The bit values are internal; the words are protocol. */
+/**
+ * Flags that say how a command uses a key. The bit values are internal; clients see the names in
+ * `keyFlagWords`.
+ */
 export const keyFlags = {
   readOnly: 1 << 0,
   readWrite: 1 << 1,
@@ -59,9 +65,9 @@ export type BeginSearch =
   | { readonly by: 'unknown' };
 
 /**
- * `lastKey` is relative to the first key or, if negative, to the end of the request. A `limit` of n
- * > 1 takes 1/n of the remaining arguments. `countAt` and `firstKey` are relative to the begin
- * position.
+ * `lastKey` is relative to the first key or, if negative, to the end of the request. If `limit` is
+ * greater than 1, only the first 1/`limit` of the remaining arguments are keys. `countAt` and
+ * `firstKey` are relative to the position that `BeginSearch` found.
  */
 export type FindKeys =
   | {
@@ -166,11 +172,11 @@ export interface KeyTable {
 }
 
 /**
- * The argument indexes of a request's keys, with what the command does with each. Reused from
- * request to request.
+ * The argument indexes of a request's keys, and the `keyFlags` of each key. An instance is reused
+ * from request to request.
  */
 export class KeyPositions {
-  /** Valid up to `count`; replaced when it grows. */
+  /** Only the first `count` entries are valid. Both arrays are replaced when they need to grow. */
   indexes = new Int32Array(16);
   flags = new Int32Array(16);
   count = 0;
@@ -283,7 +289,8 @@ function takeKeys(spec: KeySpec, begin: number, request: Request, into: KeyPosit
   let last: number;
   if (find.by === 'range') {
     last = lastOfRange(find, first, request.count);
-    // An optional list of keys may be empty (PFMERGE): the keys of the other specs still count.
+    // A trailing list of keys can be empty, as in PFMERGE. The keys that earlier specs found remain
+    // valid.
     if (find.lastKey < 0 && first === request.count && into.count > 0) return true;
   } else {
     const count = readCount(request, first + find.countAt);

@@ -1,10 +1,11 @@
 /**
- * An immutable hash table for case-insensitive lookup of names by byte range. It finds commands on
- * the hot path, so it allocates nothing. It uses open addressing. A slot holds an entry number
- * starting at 1 (0 means free), and the name's length and first eight bytes, which distinguish most
- * names.
+ * An immutable hash table for case-insensitive lookup of a name given as a byte range. It finds
+ * commands on the hot path, so a lookup allocates nothing. The table uses open addressing. A slot
+ * holds an entry number, which starts at 1 because 0 marks a free slot. The slot also holds the
+ * name's length and its first eight bytes, which are enough to distinguish most names.
  *
- * (1) Case folding is not injective, so a hit is confirmed by comparing length and bytes.
+ * (1) The fast case folding also maps some unrelated bytes to the same value, so a match is
+ *     confirmed by comparing length and bytes.
  * (2) The load factor is at most 1/4, so a search for a missing name ends quickly.
  */
 import { asciiLower } from '../../base/ascii.ts';
@@ -25,15 +26,18 @@ interface NameIndex {
 }
 
 /**
- * Indexes, cached by their list of names. Servers in a process share them unless they rename
- * commands.
+ * A cache of the arrays that the constructor builds, keyed by the list of names. Servers in one
+ * process share these arrays unless they rename commands.
  */
 const indexes = new Map<string, NameIndex>();
 const indexesMax = 100;
 
 export class NameTable<T> {
   readonly #values: readonly T[];
-  /** Per slot: entry number and `provenBit`, length, first and second word of the folded name. */
+  /**
+   * Each slot has four integers: the entry number with `provenBit`, the name's length, and the
+   * first eight bytes of the case-folded name as two 32-bit words.
+   */
   readonly #slots: Int32Array;
   /** All names concatenated, in lower case. Entry i starts at #starts[i]. */
   readonly #names: Uint8Array;

@@ -1,8 +1,9 @@
 /**
- * The registry holds all commands of a server, compiled from the families' rows, and looks them up
- * by name.
+ * The registry holds all commands of a server and looks them up by name. It compiles them from
+ * command definitions, which are grouped into families of related commands.
  *
- * (1) Command names are unique, as are the subcommand names within a container.
+ * (1) Command names are unique, as are the subcommand names within a container command such as
+ *     CONFIG.
  * (2) `rename` affects only the name under which `find` finds a command. Displayed names, ids,
  *     statistics and `findOriginal` keep the original name.
  */

@@ -1,11 +1,11 @@
 /**
- * A bounded log of recent commands that were slow, large or had a large reply. Entries keep a
- * truncated copy of the request, with secrets redacted.
+ * A bounded log of recent commands that were slow, had a large request or had a large reply.
+ * Entries keep a truncated copy of the request, with secrets redacted.
  */
 import type { Args } from '../args.ts';
 import type { Session } from '../session.ts';
 
-/** How much of a request an entry keeps. */
+/** Limits on how much of a request is stored in an entry. */
 export interface EntryLimits {
   readonly argumentsMax: number;
   readonly argumentBytesMax: number;

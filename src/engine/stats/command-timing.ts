@@ -1,6 +1,7 @@
 /**
- * Coordinates the consumers of per-command timing: the slow log, the latency monitor, hot key
- * tracking and slot statistics. If none needs it, small commands are run and timed in groups.
+ * Coordinates the features that use command timings: the slow log, the latency monitor, hot key
+ * tracking and slot statistics. If none of them needs each command timed individually, small
+ * commands (constant-time and non-blocking) are run and timed in groups.
  */
 import { type Command, commandFlags } from '../command.ts';
 import type { Config } from '../config/config.ts';
@@ -9,22 +10,27 @@ import type { Session } from '../session.ts';
 import type { HotKeys } from './hot-keys.ts';
 import { enabledMetrics, SlotStats } from './slot-stats.ts';
 
-/** With a slow log or latency threshold below this, every command is timed individually. */
+/**
+ * If the slow log or latency threshold is below this value, every command is timed individually.
+ */
 const groupTimingUsMin = 1000;
-/** Commands are also timed individually if a large-request or large-reply threshold is this low. */
+/**
+ * Commands are also timed individually if the threshold for large requests or for large replies is
+ * at most the corresponding constant below.
+ */
 const groupRequestBytesMax = 4096;
 const groupReplyBytesMax = 8192;
 
 export class CommandTiming {
   /** The lower of the slow log and latency thresholds; infinite if both are disabled. */
   slowUs = 0;
-  /** Commands may be run and timed in groups. */
+  /** True if commands are allowed to be run and timed in groups. */
   allowsGroups = false;
-  /** `collect` must be called for every command. */
+  /** True if `collect` must be called for every command. */
   isCollecting = false;
   /** Created when slot statistics are first enabled, and kept if they are disabled again. */
   slotStats: SlotStats | undefined;
-  /** The latest hot key tracking session, active or not, until HOTKEYS RESET. */
+  /** The results of the latest HOTKEYS START, kept after tracking stops until HOTKEYS RESET. */
   latestHotKeys: HotKeys | undefined;
   #countsSlots = false;
   #hotKeys: HotKeys | undefined;
@@ -62,7 +68,7 @@ export class CommandTiming {
       logs.replyBytes > groupReplyBytesMax;
   }
 
-  /** The active hot key tracking session. */
+  /** The hot key tracker, or undefined if tracking is not active. */
   get hotKeys(): HotKeys | undefined {
     return this.#hotKeys;
   }

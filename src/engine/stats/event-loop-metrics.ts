@@ -8,7 +8,7 @@
 const samplesKept = 16;
 const secondUs = 1_000_000;
 
-/** The rate of a counter relative to another one, such as time or the event count. */
+/** The growth of a counter per unit of a base counter, such as time or the number of events. */
 class Rate {
   readonly #scale: number;
   readonly #samples = new Float64Array(samplesKept);
@@ -66,7 +66,7 @@ export class Metrics {
   eventUs = 0;
   eventUsMax = 0;
   commandsPerEventMax = 0;
-  /** Microseconds spent in ticks. */
+  /** Microseconds spent in periodic work, the equivalent of Redis's `serverCron`. */
   cronUs = 0;
   /** Microseconds spent writing the AOF. */
   logUs = 0;

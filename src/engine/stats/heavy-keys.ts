@@ -1,10 +1,11 @@
 /**
- * Finds the keys with the largest sums using a fixed-size table (the Space-Saving algorithm of
- * Metwally, Agrawal and El Abbadi). If the table is full, a new key replaces the one with the
- * smallest sum and inherits that sum.
+ * Sums an amount, such as CPU time, for each key and finds the keys with the largest sums. It uses
+ * a fixed-size table (the Space-Saving algorithm of Metwally, Agrawal and El Abbadi). If the table
+ * is full, a new key replaces the key with the smallest sum and inherits that sum.
  *
- * (1) The reported value is the sum minus the inherited part, which is a lower bound.
- * (2) A key whose sum exceeds the total divided by the table size is always in the table.
+ * (1) The value reported for a key excludes the inherited part, so it is a lower bound on the key's
+ *     true sum.
+ * (2) A key is always in the table if its sum exceeds `total` divided by the table size.
  */
 
 export interface HeavyKey {

@@ -6,8 +6,9 @@
  *
  * (1) Each command of a transaction counts separately. Commands called by a script are charged to
  *     the script's declared keys.
- * (2) The tables have `countersPerKey` entries per requested key and ignore names longer than
- *     `nameBytesMax`, so tracking uses at most a few megabytes.
+ * (2) The tables that sum time and bytes have `countersPerKey` entries for each key to be reported.
+ *     Key names longer than `nameBytesMax` are ignored. Tracking therefore uses at most a few
+ *     megabytes.
  */
 import type { Prng } from '../../base/prng.ts';
 import type { Args } from '../args.ts';
@@ -41,7 +42,7 @@ export interface Cost {
 
 /** The cost of one command. */
 export interface KeyedCost extends Readonly<Cost> {
-  /** The slot of its keys, or -1 if it was not needed. */
+  /** The hash slot of the command's keys, or -1 if the slot was not computed. */
   readonly slot: number;
 }
 
@@ -50,7 +51,7 @@ export class HotKeys {
   readonly byTime: HeavyKeys;
   readonly byBytes: HeavyKeys;
   readonly all: Cost = { us: 0, bytes: 0 };
-  /** Commands in the selected slots, and the sampled subset of those. */
+  /** The cost of all commands in the selected slots, and of those among them that were sampled. */
   readonly selected: Cost = { us: 0, bytes: 0 };
   readonly sampled: Cost = { us: 0, bytes: 0 };
   /** Microseconds that the tracking itself has taken. */

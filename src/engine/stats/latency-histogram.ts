@@ -36,7 +36,10 @@ export class LatencyHistogram {
     this.#total += calls;
   }
 
-  /** Sets this histogram to `now` minus `before`, clamping at 0 in case of a reset. */
+  /**
+   * Sets this histogram to `now` minus `before`. Counts are clamped at 0, because the statistics
+   * might have been reset in between.
+   */
   differ(now: LatencyHistogram, before: LatencyHistogram): void {
     this.#total = 0;
     for (let i = 0; i < buckets; i++) {
@@ -70,7 +73,10 @@ export class LatencyHistogram {
     return 0;
   }
 
-  /** Returns the cumulative call count for each limit. `limits` are ascending microseconds. */
+  /**
+   * Returns, for each limit, the number of calls that took at most that long. `limits` are in
+   * microseconds, in ascending order.
+   */
   atMost(limits: readonly number[]): number[] {
     let at = 0;
     let count = 0;

@@ -1,7 +1,12 @@
 /**
- * A breakdown of the server's memory usage, in bytes. `used` is the sum of the exact arena
- * allocations, client memory (actual buffers plus an estimate per session) and the buffer shared by
- * replicas. Any other memory that the JavaScript engine uses appears only in `resident`.
+ * A breakdown of the server's memory usage, in bytes. `used` is the sum of:
+ *
+ * - the exact allocations in the arena, the memory outside the JavaScript heap that holds the data;
+ * - the heap memory of data other than keys, such as search indexes;
+ * - client memory, which is the actual buffers plus an estimate per session;
+ * - the output buffer that all replicas share.
+ *
+ * Any other memory that the JavaScript engine uses appears only in `resident`.
  */
 import type { Host } from '../../platform/host.ts';
 import { memoryOf, overflowBytes } from '../client-line.ts';
@@ -56,7 +61,7 @@ export class MemoryWatch {
     return arena.usedBytes + auxiliary.heapBytes + this.#clientBytes() + this.#sharedBytes();
   }
 
-  /** Updates the peak. Must be called in every tick. */
+  /** Updates the peak. Must be called in every tick (round of periodic work). */
   sample(): void {
     this.#notePeak(this.usedBytes);
   }

@@ -8,15 +8,17 @@
  *     between MULTI and EXEC, and a blocking command appears when it first blocks.
  * (2) Commands flagged `admin` or `skip_monitor` are not shown.
  * (3) Requests of several MiB are truncated.
- * (4) A line for the session whose transaction is running is deferred until the transaction ends,
- *     so that it does not become part of the reply.
+ * (4) If a monitoring session runs a transaction itself, its lines are deferred until the
+ *     transaction ends, so that they do not become part of the EXEC reply.
  */
 import type { Args } from '../args.ts';
 import { type Command, commandFlags } from '../command.ts';
 import { quote } from '../config/split-args.ts';
 import type { Session } from '../session.ts';
 
-/** A line must fit in a string, so long arguments and long argument lists are truncated. */
+/**
+ * A line must fit in a JavaScript string, so long arguments and long argument lists are truncated.
+ */
 const shownBytesMax = 1024 * 1024;
 const lineLengthMax = 4 * 1024 * 1024;
 
@@ -30,7 +32,7 @@ export interface Shown {
   readonly args: Args;
   /** Unix milliseconds. */
   readonly nowMs: number;
-  /** The session whose reply may be half written. */
+  /** The session that is still executing a command, such as EXEC. Its reply might be incomplete. */
   readonly running: Session | undefined;
 }
 
@@ -39,7 +41,7 @@ export type Observer = (shown: Shown) => void;
 export class Monitors {
   readonly #sessions = new Set<Session>();
   #late: { readonly session: Session; readonly line: string }[] = [];
-  /** In-process observers of the same commands. */
+  /** In-process callbacks that receive the same commands as the monitoring sessions. */
   readonly #observers = new Set<Observer>();
   /** The number of monitors and observers. It is not a getter, because every command reads it. */
   count = 0;
@@ -71,7 +73,10 @@ export class Monitors {
     this.count = this.#sessions.size + this.#observers.size;
   }
 
-  /** `isForced` shows a command regardless of its flags, for commands that report themselves. */
+  /**
+   * `isForced` shows a command regardless of its flags. EVAL and FCALL use it to appear before the
+   * commands that their scripts call.
+   */
   show(shown: Shown, isForced = false): void {
     if (!isForced && (shown.command.flags & neverShown) !== 0) return;
     for (const observer of this.#observers) observer(shown);

@@ -4,7 +4,8 @@
  *
  * (1) Each command of a transaction counts separately. Commands called by a script are charged to
  *     the slot of the script's declared keys.
- * (2) Bytes are those of the request, encoded as a RESP array, and of the reply to its client.
+ * (2) `network-bytes-in` counts the request, encoded as a RESP array. `network-bytes-out` counts
+ *     the reply to the client.
  */
 import { slotCount } from '../../base/crc16.ts';
 import { integerLength } from '../../base/number.ts';
@@ -14,7 +15,7 @@ import type { Config } from '../config/config.ts';
 const slotMetrics = ['cpu-usec', 'network-bytes-in', 'network-bytes-out'] as const;
 export type SlotMetric = (typeof slotMetrics)[number];
 
-/** A header's type byte and CRLF. */
+/** The bytes of a RESP header other than its digits: the type byte and CRLF. */
 const headerBytes = 3;
 const lineEndBytes = 2;
 
@@ -48,7 +49,9 @@ function requestBytes(args: Args): number {
   return bytes;
 }
 
-/** The metrics that `cluster-slot-stats-enabled` selects. There is none for `mem`. */
+/**
+ * Returns the metrics that `cluster-slot-stats-enabled` selects. Its `mem` flag selects no metric.
+ */
 export function enabledMetrics(config: Config): SlotMetric[] {
   const flags = config.flags('cluster-slot-stats-enabled');
   return slotMetrics.filter(

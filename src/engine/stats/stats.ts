@@ -30,8 +30,8 @@ export class Stats {
   /** Errors sent to a primary, a replica or the AOF loader, none of which reads replies. */
   unexpectedErrors = 0;
   /**
-   * The number of error replies that are already attributed to a command. It keeps the errors of
-   * queued commands from also counting as a failure of EXEC.
+   * The number of error replies that are already attributed to a command. This count prevents the
+   * errors of queued commands from also counting as a failure of EXEC.
    */
   errorsAttributed = 0;
   connectionsReceived = 0;
@@ -41,7 +41,7 @@ export class Stats {
   evictedClients = 0;
   bytesIn = 0;
   bytesOut = 0;
-  /** Received from the primary, and sent to replicas. */
+  /** Bytes received from the primary, and bytes sent to replicas. */
   replicationBytesIn = 0;
   replicationBytesOut = 0;
   /** Full resyncs, accepted partial resyncs and refused partial resyncs. */
@@ -54,8 +54,8 @@ export class Stats {
   reads = 0;
   writes = 0;
   /**
-   * How many times client input was parsed, how many of those passes found a request, and how many
-   * requests they found in total.
+   * The number of parsing passes over client input, the number of passes that found at least one
+   * request, and the total number of requests found.
    */
   inputPasses = 0;
   pipelines = 0;
@@ -63,13 +63,18 @@ export class Stats {
   /** The number of request batches whose keys were prefetched, and the number of those keys. */
   prefetchBatches = 0;
   prefetchedKeys = 0;
-  /** Commands that entered the slow log, their total duration and the longest one. */
+  /** The number of commands that entered the slow log, and their total and maximum durations. */
   slowCommands = 0;
   slowUs = 0;
   slowUsMax = 0;
-  /** Total command time in microseconds. Commands in a transaction count only once. */
+  /**
+   * Total command time in microseconds. The commands of a transaction count only as part of EXEC.
+   */
   commandUs = 0;
-  /** Payload values that were checked for duplicates (`sanitize-dump-payload`). */
+  /**
+   * The number of values in RESTORE payloads that were checked for duplicate elements
+   * (`sanitize-dump-payload`).
+   */
   payloadsSanitized = 0;
   /** Changes to the data set since the last save. */
   dirty = 0;

@@ -1,7 +1,8 @@
 /**
- * Times commands for statistics. Reading the clock costs about as much as a small command (45 ns),
- * so consecutive small commands in one event are timed as a group and share the time evenly. All
- * other commands are timed individually.
+ * Times commands for statistics. Reading the clock costs about as much as a small command (45 ns).
+ * Consecutive small commands within one event, such as the arrival of client input, are therefore
+ * timed as a group. All other commands are timed individually. To settle a group is to read the
+ * clock and divide the elapsed time evenly among the group's commands.
  *
  * (1) Every microsecond of command time is counted exactly once.
  * (2) A group is settled before its statistics can be observed: before an individually timed
@@ -42,7 +43,7 @@ export class Stopwatch {
     this.#lastUs = us;
   }
 
-  /** Adds `calls` calls to the group. Returns true if that filled and settled the group. */
+  /** Adds `calls` calls to the group. If the group is then full, settles it and returns true. */
   ran(command: Command, calls: number): boolean {
     const { id } = command;
     const latest = this.#rows - 1;

@@ -1,4 +1,4 @@
-/** Directives: backups, which Redis does not have. */
+/** Directives for scheduled backups and for restoring them. Redis has none of these directives. */
 import { parseSchedule } from '../../../base/cron.ts';
 import type { Check, DirectiveTable } from '../directive.ts';
 
@@ -47,7 +47,10 @@ export const backupDirectives = {
   'backup-s3-access-key': secret,
   'backup-s3-secret-key': secret,
   'backup-s3-session-token': secret,
-  /** The metadata service that issues a role's credentials. By default none is contacted. */
+  /**
+   * The metadata service from which to get the credentials of an IAM role. By default, no such
+   * service is contacted.
+   */
   'backup-s3-role-from': { ...unset, check: checkRoleFrom, flags: ['protected'] },
   'backup-s3-endpoint': { ...unset, flags: ['protected'] },
   'backup-s3-region': unset,

@@ -1,4 +1,7 @@
-/** Validators used by the rows. Each returns an error message, or undefined if valid. */
+/**
+ * Validators for directive values. Each returns an error message, or undefined if the value is
+ * valid.
+ */
 import type { Check } from '../directive.ts';
 
 function isBaseName(path: string): boolean {

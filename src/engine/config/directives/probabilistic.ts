@@ -1,4 +1,7 @@
-/** The defaults of Bloom and cuckoo filters. In Redis they belong to the module `bf`. */
+/**
+ * Directives that set the default parameters of Bloom and cuckoo filters. In Redis, these
+ * directives belong to the `bf` module.
+ */
 import type { Check, DirectiveTable } from '../directive.ts';
 
 const capacityMax = 1_073_741_824;

@@ -83,15 +83,15 @@ export const processDirectives = {
   'shutdown-timeout': { kind: 'integer', default: 10 },
   'shutdown-on-sigint': onSignal,
   'shutdown-on-sigterm': onSignal,
-  /** For metrics scrapers and health probes; 0 disables HTTP. */
+  /** The HTTP port for metrics scrapers and health probes; 0 disables HTTP. */
   'http-port': { kind: 'integer', default: 0, max: 65_535 },
   'http-bind': { kind: 'text', default: '127.0.0.1' },
-  /** Serves the web console on the same port. */
+  /** Serves the web console on `http-port`. */
   'http-console': { kind: 'bool', default: false },
   /** Host names that browsers may use for this server, besides its addresses. */
   'http-names': { kind: 'text', default: '' },
   'http-tls': { kind: 'bool', default: false },
-  /** Upstash's REST API is served while either list has a token. */
+  /** The Upstash-compatible REST API is enabled if either of these two lists has a token. */
   'http-rest-tokens': restTokens,
   'http-rest-readonly-tokens': restTokens,
   'http-rest-origins': { kind: 'text', default: '', check: checkOrigins },

@@ -68,7 +68,10 @@ export const replicationDirectives = {
     unit: 'memory',
   },
   'repl-backlog-ttl': { kind: 'integer', default: 3600, max: int64Max },
-  /** Starling only: semi-synchronous writes. */
+  /**
+   * Starling only: the number of replicas that must acknowledge a write before the client gets its
+   * reply (semi-synchronous writes).
+   */
   'repl-sync-replicas': { kind: 'integer', default: 0 },
   'repl-sync-timeout-ms': { kind: 'integer', default: 10_000 },
   'repl-sync-on-timeout': { kind: 'enum', default: 'error', choices: ['error', 'fallback'] },

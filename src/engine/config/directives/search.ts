@@ -1,6 +1,6 @@
 /**
- * Directives of search. Those that tune the internals of Redis's implementation are hidden and have
- * no effect; they are accepted so that its configuration files load.
+ * Directives for search. The directives that tune the internals of Redis's search module are hidden
+ * and have no effect. They are accepted so that Redis configuration files load.
  */
 import { type DirectiveTable, int64Max } from '../directive.ts';
 

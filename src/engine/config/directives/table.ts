@@ -1,7 +1,7 @@
 /**
- * The table of all directives, and the types derived from it, which make a misspelt name or a name
- * of the wrong kind a compile error. Row order determines the order of CONFIG GET and of the lines
- * that CONFIG REWRITE appends.
+ * The table of all directives, with one row per directive. The types derived from the table make it
+ * a compile error to misspell a directive or to read it as the wrong type. The order of the rows
+ * determines the order of CONFIG GET and of the lines that CONFIG REWRITE appends.
  *
  * `include`, `rename-command`, `user`, `loadmodule`, `sentinel` and `MODULE.NAME` lines are not in
  * the table. `config-file.ts` handles them.

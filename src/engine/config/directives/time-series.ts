@@ -10,7 +10,10 @@ import {
 } from '../compaction-policy.ts';
 import { type DirectiveTable, int64Max, type TextRow } from '../directive.ts';
 
-/** Like an `enum` row, but with the module's error message. The first choice is the default. */
+/**
+ * Defines a directive that accepts one of `choices`. Unlike an `enum` directive, it rejects other
+ * values with the Redis module's error message. The first choice is the default.
+ */
 function oneOf(what: string, ...choices: string[]): TextRow {
   return {
     kind: 'text',
@@ -32,7 +35,7 @@ function checkValueDifference(text: string): string | undefined {
   return message.slice(0, messageLengthMax);
 }
 
-/** Six decimals, as in Redis, unless that would change the value. */
+/** Formats the value with six decimals, as Redis does, unless rounding would change it. */
 function normalizeValueDifference(text: string): string {
   const fixed = Number(text).toFixed(6);
   return Number(fixed) === Number(text) ? fixed : text;

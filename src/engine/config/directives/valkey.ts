@@ -1,7 +1,8 @@
 /**
- * Directives of Valkey 9 and Redis 8 that Redis 7.2 lacks, accepted so that their configuration
- * files load. They are hidden, and most have no effect (`server/idle-settings.ts`). The defaults
- * describe Starling's behaviour and may differ from Valkey's.
+ * Directives that Valkey 9 or Redis 8 has and Redis 7.2 lacks. They are accepted so that the
+ * configuration files of those servers load. They are hidden, and most have no effect
+ * (`server/idle-settings.ts`). The defaults describe Starling's behaviour and can differ from
+ * Valkey's.
  */
 import { type DirectiveTable, int64Max } from '../directive.ts';
 

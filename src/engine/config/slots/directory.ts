@@ -1,6 +1,7 @@
 /**
- * The slot of `dir`. Setting it changes the process's working directory immediately, so that
- * relative paths in later lines resolve against it. The slot stores the resulting absolute path.
+ * The slot (the object that holds a directive's run-time value) for `dir`. Setting `dir` changes
+ * the process's working directory immediately, so that relative paths in later configuration lines
+ * resolve against the new directory. The slot stores the resulting absolute path.
  */
 import { untilNul } from '../c-text.ts';
 import type { SpecialRow } from '../directive.ts';

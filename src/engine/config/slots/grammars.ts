@@ -1,7 +1,7 @@
 /**
- * The grammars of `bind`, `client-output-buffer-limit`, `replicaof`, `oom-score-adj-values`,
- * `notify-keyspace-events` and `latency-tracking-info-percentiles`. `save` and `dir` need more than
- * parsing and have their own files.
+ * Parses and formats the values of `bind`, `client-output-buffer-limit`, `replicaof`,
+ * `oom-score-adj-values`, `notify-keyspace-events` and `latency-tracking-info-percentiles`. `save`
+ * and `dir` also have their own syntax, but they need more than parsing and are in separate files.
  */
 import { asciiLower } from '../../../base/ascii.ts';
 import { formatMemory, parseLoose, parseMemory, untilNul } from '../c-text.ts';
@@ -51,7 +51,10 @@ const limitsDefault: ExactLimits = {
   pubsub: { hard: 32n * mebibyte, soft: 8n * mebibyte, seconds: 60 },
 };
 
-/** The classes in display order, each with its name in a file and its name in CONFIG GET. */
+/**
+ * The client classes in display order, each with its name in a configuration file and its name in
+ * CONFIG GET.
+ */
 const classes: readonly (readonly [ClientClass, string])[] = [
   ['normal', 'normal'],
   ['replica', 'slave'],

@@ -1,6 +1,7 @@
 /**
- * The slot of an integer directive. The value is stored as a BigInt because CONFIG GET must show
- * all 64 bits. Other code reads it as a number, which is exact up to 2^53.
+ * The slot (the object that holds a directive's run-time value) for an integer directive. The value
+ * is stored as a BigInt because CONFIG GET must show all 64 bits. Other code reads it as a number,
+ * which is exact up to 2^53.
  */
 import { formatMemory, isClamped, parseLoose, parseMemory, parseStrict } from '../c-text.ts';
 import { type CheckContext, type IntegerRow, int32Max } from '../directive.ts';
@@ -30,7 +31,7 @@ export class IntegerSlot implements Slot {
     return this.#exact;
   }
 
-  /** Rounded beyond 2^53; a percentage is negative. */
+  /** The value as a number, rounded if it exceeds 2^53. A percentage is negated: 10% is -10. */
   get value(): number {
     return this.#value;
   }
@@ -52,7 +53,7 @@ export class IntegerSlot implements Slot {
     return outcomeOf(this.#exact !== before, this.row);
   }
 
-  /** Clamps the value to the row's `clampedTo` range. */
+  /** Clamps the value to the `clampedTo` range in the directive's definition. */
   clamp(): void {
     const [min, max] = this.row.clampedTo ?? [this.#value, this.#value];
     if (this.#value < min) this.#put(BigInt(min));

@@ -1,4 +1,7 @@
-/** Slots for boolean, string, enum and flag-set directives. */
+/**
+ * Slots for boolean, string, enum and flag-set directives. A slot holds the run-time value of one
+ * directive, and its `row` is the directive's definition in the directive table.
+ */
 import { asciiLower } from '../../../base/ascii.ts';
 import { untilNul } from '../c-text.ts';
 import type { BoolRow, CheckContext, EnumRow, FlagsRow, TextRow } from '../directive.ts';
@@ -146,7 +149,7 @@ export class EnumSlot implements Slot {
 
 const noFlags = 'default';
 
-/** Flags are stored in the row's order, so that equal sets format identically. */
+/** Flags are stored in the order of `row.choices`, so that equal sets format identically. */
 export class FlagsSlot implements Slot {
   readonly name: string;
   readonly row: FlagsRow;

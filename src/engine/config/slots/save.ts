@@ -1,6 +1,7 @@
 /**
- * The slot of `save`: a list of save points. In a file, the first line replaces the defaults and
- * later lines append. CONFIG SET replaces the list. An empty argument clears it.
+ * The slot (the object that holds a directive's run-time value) for `save`. The value is a list of
+ * save points. In a configuration file, the first `save` line replaces the defaults and later lines
+ * add to the list. CONFIG SET replaces the list. An empty argument clears it.
  */
 import { parseLoose, untilNul } from '../c-text.ts';
 import { int32Max, type SpecialRow } from '../directive.ts';
@@ -22,7 +23,7 @@ export class SaveSlot implements Slot {
   readonly name = 'save';
   readonly row: SpecialRow;
   #points: readonly ExactSavePoint[] = savePointsDefault;
-  /** A `save` line has been read from a file, so further lines append. */
+  /** True once a `save` line has been read from a file. Further lines then add to the list. */
   #isFromFile = false;
 
   constructor(row: SpecialRow) {

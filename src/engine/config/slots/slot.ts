@@ -1,7 +1,8 @@
 /**
- * A slot holds the run-time value of one directive. It parses arguments, formats the value for
- * CONFIG GET, supports rollback and writes its line for CONFIG REWRITE. Each kind of row has one
- * slot class.
+ * A slot holds the run-time value of one directive; it is unrelated to cluster hash slots. It
+ * parses arguments, formats the value for CONFIG GET, supports rollback and writes its line for
+ * CONFIG REWRITE. Its `row` is the directive's definition in the directive table. There is one slot
+ * class for each kind of directive, such as boolean or integer.
  *
  * (1) A slot that rejects its arguments keeps its value.
  * (2) Setting a slot to the result of `get` leaves its value unchanged.
@@ -11,12 +12,18 @@ import type { CheckContext, DirectiveRow } from '../directive.ts';
 /** `same` means that nothing needs to be applied. `wrong` is the error message. */
 export type SetOutcome = 'changed' | 'same' | { readonly wrong: string };
 
-/** The source of the arguments. `save` lines in a file accumulate, while CONFIG SET replaces. */
+/**
+ * The source of the arguments. It matters for `save`: lines in a file add to the list of save
+ * points, but CONFIG SET replaces the list.
+ */
 export type Origin = 'file' | 'command';
 
 /** Receives the slots' lines during CONFIG REWRITE (`rewrite.ts`). */
 export interface RewriteLines {
-  /** Replaces the directive's next old line. If none is left, appends the line if `isForced`. */
+  /**
+   * Writes `line` over the directive's next line in the old file. If the directive has no old line
+   * left, `line` is appended only if `isForced` is true.
+   */
   put(directive: string, line: string, isForced: boolean): void;
   /** Removes the directive's remaining old lines. */
   drop(directive: string): void;
@@ -26,9 +33,12 @@ export interface Slot {
   readonly name: string;
   readonly row: DirectiveRow;
   set(args: readonly string[], origin: Origin, checkContext: CheckContext): SetOutcome;
-  /** The value in the form of CONFIG GET. */
+  /** Returns the value as CONFIG GET shows it. */
   get(): string;
-  /** Returns a function that restores the current value and returns an error message, if any. */
+  /**
+   * Saves the current value and returns a function that restores it. That function returns an error
+   * message if it fails.
+   */
   remember(): () => string | undefined;
   rewrite(lines: RewriteLines): void;
 }

@@ -1,4 +1,7 @@
-/** The generic slot for directives that have their own grammar (grammars.ts). */
+/**
+ * The slot (the object that holds a directive's run-time value) for "special" directives, which
+ * have their own syntax. A `Grammar` from grammars.ts parses and formats the value.
+ */
 import type { CheckContext, SpecialRow } from '../directive.ts';
 import type { Origin, RewriteLines, SetOutcome, Slot } from './slot.ts';
 
@@ -14,8 +17,8 @@ export interface Grammar<V> {
   format(value: V): string;
   rewrite(value: V, lines: RewriteLines): void;
   /**
-   * If set, the directive's hooks run only if its value changed. The hooks of other special
-   * directives run whenever they are set, as in Redis.
+   * If true, the hooks that apply the directive run only when its value changes. For other special
+   * directives, the hooks run every time the directive is set, as in Redis.
    */
   readonly isQuiet?: true;
 }
