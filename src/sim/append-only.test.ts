@@ -173,6 +173,25 @@ test('a truncated AOF prevents start-up with aof-load-truncated no', () => {
   assert.equal(server.content(incrementPath).length, cut);
 });
 
+test('an incomplete file that is not the last prevents every start-up, and is not changed', () => {
+  const { base, lengths, log, manifest } = recorded;
+  const incomplete = log.slice(0, lengths[20] + 3);
+  const next = 'appendonly.aof.2.incr.aof';
+  const entries = `${latin1(manifest, 0, manifest.length)}file ${next} seq 2 type i\n`;
+  const server = new SimServer(1);
+  server.start(on, (platform) => {
+    putFile(platform, basePath, base);
+    putFile(platform, incrementPath, incomplete);
+    putFile(platform, `/appendonlydir/${next}`, log.slice(0, lengths[1]));
+    return putFile(platform, manifestPath, latin1Bytes(entries));
+  });
+  assert.equal(server.isReady(), false);
+  assert(server.machine.lines.some((line) => line.includes('is not the last file')));
+  assert.deepEqual(server.content(incrementPath), incomplete);
+  server.start(on);
+  assert.equal(server.isReady(), false);
+});
+
 test('invalid data prevents start-up, and the AOF is left unchanged', () => {
   const { lengths, log } = recorded;
   const broken = log.slice();

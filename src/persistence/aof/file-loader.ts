@@ -52,6 +52,8 @@ export class FileLoader {
   readonly #host: LoaderHost;
   readonly #name: string;
   readonly #isBase: boolean;
+  /** True if no later file of the AOF contains data. */
+  readonly #isLast: boolean;
   readonly #path: string;
   readonly #done: (outcome: FileOutcome) => void;
   #file: File | undefined;
@@ -69,12 +71,13 @@ export class FileLoader {
   constructor(
     host: LoaderHost,
     directory: string,
-    { name, role }: LogFile,
+    { isLast, name, role }: LogFile & { readonly isLast: boolean },
     done: (outcome: FileOutcome) => void,
   ) {
     this.#host = host;
     this.#name = name;
     this.#isBase = role === 'b';
+    this.#isLast = isLast;
     this.#path = `${directory}/${name}`;
     this.#done = done;
     const { engine } = host;
@@ -335,7 +338,15 @@ export class FileLoader {
   /** Truncates an incomplete tail if that is allowed, and otherwise fails. */
   #cut(): void {
     const { config, log } = this.#host;
-    if (config.bool('aof-load-truncated') && this.#truncate()) {
+    const mayTruncate = config.bool('aof-load-truncated');
+    if (mayTruncate && !this.#isLast) {
+      // After a truncation, the next start would load all files without noticing the lost writes.
+      log('warning', `The append only file ${this.#name} ends with an incomplete command.`);
+      log('warning', 'Fatal error: the truncated file is not the last file');
+      this.#finish('failed');
+      return;
+    }
+    if (mayTruncate && this.#truncate()) {
       this.#finish('truncated');
       return;
     }

@@ -81,25 +81,22 @@ export class LogLoader {
     }
     const startUs = this.#host.engine.monotonicUs();
     const isLast = this.#sizes.slice(index + 1).every((size) => size === 0);
-    const loader = new FileLoader(this.#host, this.#directory, file, (outcome) => {
-      if (this.#loaded(file, outcome, isLast, startUs)) this.#load(index + 1);
+    const loader = new FileLoader(this.#host, this.#directory, { ...file, isLast }, (outcome) => {
+      if (this.#loaded(file, outcome, startUs)) this.#load(index + 1);
       else this.#finish();
     });
     loader.run();
   }
 
   /** Records a file's outcome. Returns true if loading may continue. */
-  #loaded(file: LogFile, outcome: FileOutcome, isLast: boolean, startUs: number): boolean {
+  #loaded(file: LogFile, outcome: FileOutcome, startUs: number): boolean {
     const { engine, log } = this.#host;
-    if (outcome === 'ok' || (outcome === 'truncated' && isLast)) {
+    if (outcome === 'ok' || outcome === 'truncated') {
       const kind = file.role === 'b' ? 'base' : 'incr';
       const seconds = (engine.monotonicUs() - startUs) / 1e6;
       log('notice', `DB loaded from ${kind} file ${file.name}: ${seconds.toFixed(3)} seconds`);
     }
-    if (outcome === 'truncated' && !isLast) {
-      log('warning', 'Fatal error: the truncated file is not the last file');
-    }
-    const isGood = outcome === 'ok' || outcome === 'empty' || (outcome === 'truncated' && isLast);
+    const isGood = outcome === 'ok' || outcome === 'empty' || outcome === 'truncated';
     if (!isGood) this.#outcome = 'failed';
     else if (outcome === 'truncated') this.#outcome = 'truncated';
     return isGood;
