@@ -1,9 +1,10 @@
 /**
- * The arguments of the running command: a reused view over (bytes, bounds). Nothing is copied and
- * no string is created unless a method says so. Index 0 is the command name.
+ * The arguments of the running command. `Args` is a reusable view of a request: `bytes` holds the
+ * data, and `bounds` holds the start and end offset of each argument. Nothing is copied and no
+ * string is created unless a method says so. Index 0 is the command name.
  *
- * (1) The bytes belong to the receive buffer or to a queued command and must not be kept after the
- *     handler returns.
+ * (1) The bytes belong to the receive buffer or to a queued command. A command handler must not
+ *     keep a reference to them after it returns.
  * (2) Parsing methods throw `ReplyError` with Redis's error text.
  */
 import { asciiLower } from '../base/ascii.ts';
@@ -88,13 +89,16 @@ export class Args {
     return true;
   }
 
-  /** Returns the argument as a Latin-1 string of at most `textBytesMax` bytes. For names. */
+  /**
+   * Returns the argument as a Latin-1 string. Throws if it is longer than `textBytesMax`. Intended
+   * for names.
+   */
   text(index: number): string {
     this.checkText(index);
     return latin1(this.bytes, this.start(index), this.end(index));
   }
 
-  /** Like `text`, but limited only by the maximum string length. For script input. */
+  /** Like `text`, but limited only by V8's maximum string length. Intended for script input. */
   longText(index: number): string {
     if (this.length(index) > stringBytesMax) fail(replyErrors.scriptTextTooLong);
     return latin1(this.bytes, this.start(index), this.end(index));
@@ -111,7 +115,7 @@ export class Args {
     return texts;
   }
 
-  /** Returns the argument in ASCII lower case. For option and subcommand names. */
+  /** Returns the argument in ASCII lower case. Intended for option and subcommand names. */
   word(index: number): string {
     return asciiLower(this.text(index));
   }
@@ -125,24 +129,29 @@ export class Args {
     return this.bytes.slice(this.start(index), this.end(index));
   }
 
-  /** Parses an int64 count or index, rounding beyond 2^53. Throws `error` if it is invalid. */
+  /**
+   * Parses an int64 that is used as a count or index. Values beyond 2^53 are rounded to the nearest
+   * double. Throws `error` if the argument is not a valid int64.
+   */
   integer(index: number, error: string = replyErrors.notInteger): number {
     const value = parseIntegerLossy(this.bytes, this.start(index), this.end(index));
     return Number.isNaN(value) ? fail(error) : value;
   }
 
-  /** An int64 within [min, max]. */
+  /** Like `integer`, but also throws `error` if the value is outside [min, max]. */
   integerIn(index: number, min: number, max: number, error: string): number {
     const value = this.integer(index, error);
     return value < min || value > max ? fail(error) : value;
   }
 
-  /** Parses a safe integer, or returns NaN. It is faster than `int64`, so try it first. */
+  /**
+   * Parses a safe integer, or returns NaN. Faster than `int64`, so callers should try this first.
+   */
   safeInteger(index: number): number {
     return parseSafeInteger(this.bytes, this.start(index), this.end(index));
   }
 
-  /** An exact int64. */
+  /** Parses an int64 without rounding. Throws `error` if the argument is not a valid int64. */
   int64(index: number, error: string = replyErrors.notInteger): bigint {
     return parseInt64(this.bytes, this.start(index), this.end(index)) ?? fail(error);
   }

@@ -1,4 +1,4 @@
-/** Authentication of sessions. */
+/** Authenticates a session (a client connection) as an ACL user. */
 import type { Engine } from './engine.ts';
 import type { Session } from './session.ts';
 

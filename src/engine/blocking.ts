@@ -1,21 +1,25 @@
 /**
- * Blocked sessions. A command that finds no data blocks on its keys. When one of them is created or
- * gains elements, the whole command is executed again as if it had just arrived. A paused session
- * blocks in the same way, without keys.
+ * Blocked sessions (client connections). A blocking command that finds no data waits on its keys.
+ * When one of those keys is created or gains elements, the key becomes "ready", and the whole
+ * command is executed again as if it had just arrived. A paused session, such as one delayed by
+ * CLIENT PAUSE, blocks in the same way but waits on no keys.
  *
  *   runs ──▶ no data ──▶ blocks ──▶ key ready ──▶ runs again (and may block again)
  *                           ├─────▶ deadline: timeout reply
  *                           └─────▶ CLIENT UNBLOCK or disconnect
  *
- * (1) Sessions blocked on a key are served in FIFO order. Each command runs again, so an element
- *     that one session pops is gone for the next, while an element that it only reads is not.
+ * (1) Sessions blocked on a key are served in FIFO order, by running their commands again. If a
+ *     command pops an element, the next session does not see that element. If the command only
+ *     reads the element, the next session sees it too.
  * (2) A blocked session's connection executes no further requests (`Carrier.setHeld`).
- * (3) Keys that become ready during a command are served after it, or after the whole transaction.
+ * (3) If a key becomes ready during a command, the sessions blocked on it are served after that
+ *     command. If the command is part of a transaction, they are served after the transaction.
  * (4) A command that requires its key to exist (`needsKey`) also runs again when the key is deleted
- *     or overwritten, so that it can reply with an error.
- * (5) A command may name a time at which data can become available without a key change
- *     (`retryAtMs`). It runs again then, along with all other sessions blocked on its keys.
- * (6) A session that blocks again after being served keeps its original deadline.
+ *     or overwritten, so that the command can reply with an error.
+ * (5) A command can specify a time at which data may become available although no key changes
+ *     (`retryAtMs`). At that time the command runs again, and so do the commands of all other
+ *     sessions blocked on the same keys.
+ * (6) If a command runs again and blocks again, it keeps its original deadline.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { Database } from '../keyspace/database.ts';
@@ -41,13 +45,13 @@ export interface BlockedState {
   readonly retryAtMs?: number | undefined;
   /** Writes the reply when the wait ends. Only for waits on something other than keys. */
   readonly ended?: (() => void) | undefined;
-  /** CLIENT UNBLOCK cannot end this wait. */
+  /** If true, CLIENT UNBLOCK cannot end this wait. */
   readonly ignoresClientUnblock?: boolean | undefined;
 }
 
 export interface WaitOptions {
   readonly type: ValueType;
-  /** The command must reply with an error if one of its keys is deleted. */
+  /** True if the command must reply with an error when one of its keys is deleted. */
   readonly needsKey?: boolean;
   /** Indexes of the first and the last key among the arguments. */
   readonly firstKey: number;
@@ -85,10 +89,10 @@ export class Blocking {
   /** Number of blocked sessions with `needsKey`. */
   #needing = 0;
   #ready = new Map<string, ReadyKey>();
-  /** A pause has ended and the paused sessions must be resumed. */
+  /** True if a pause has ended and the paused sessions have yet to be resumed. */
   #resumes = false;
   #isServing = false;
-  /** The deadline of the session being re-executed, for (6). */
+  /** The original deadline of the command that is running again. See (6). */
   #keptDeadlineMs: number | undefined;
 
   constructor(
@@ -116,7 +120,7 @@ export class Blocking {
     return this.#waiting.reduce((sum, keys) => sum + keys.size, 0);
   }
 
-  /** Number of keys whose deletion must wake a session (4). */
+  /** Number of keys whose deletion must wake a session. See (4). */
   get neededKeyCount(): number {
     let count = 0;
     for (const keys of this.#needing === 0 ? [] : this.#waiting) {
@@ -208,7 +212,7 @@ export class Blocking {
 
   /**
    * Schedules the paused commands to run after the command that ended the pause. If they ran during
-   * that command, their writes would be counted and propagated as its own.
+   * that command, their writes would be counted and propagated as part of that command.
    */
   resumePaused(): void {
     this.#resumes = this.#paused.size > 0;
@@ -238,7 +242,10 @@ export class Blocking {
     return this.#needing > 0;
   }
 
-  /** Signals that a key was deleted or overwritten. `ref` is its old record. */
+  /**
+   * Signals that a key was deleted or overwritten. `ref` refers to the old record, the memory block
+   * that holds the key.
+   */
   keyRemoved(database: number, ref: number): void {
     const { arena } = this.#keyspace;
     const start = arena.base(ref) + keyAt(arena, ref);
@@ -283,7 +290,10 @@ export class Blocking {
     this.#isServing = false;
   }
 
-  /** Times out expired waits and marks keys due for a retry. The caller must then call `serve`. */
+  /**
+   * Times out the waits whose deadline has passed. If a session's `retryAtMs` has passed, marks its
+   * keys as ready. The caller must call `serve` afterwards.
+   */
   expire(nowMs: number, timedOut: (session: Session) => void): void {
     if (this.#sessions.size === 0) return;
     for (const session of [...this.#sessions]) {

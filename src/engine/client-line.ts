@@ -1,26 +1,26 @@
 /**
- * Formats a session for CLIENT LIST, CLIENT INFO and the log. The fields and their order match
- * Redis. Starling's sessions share their request and reply buffers, so some fields need a
- * definition:
+ * Formats a session (a client connection) for CLIENT LIST, CLIENT INFO and the log. The fields and
+ * their order match Redis. Unlike Redis's clients, sessions use common request and reply buffers,
+ * and each session is charged for a share of them. Some fields therefore need a definition:
  *
- *   qbuf        bytes of received requests that have not finished, including the running one but
- *               excluding the complete arguments of a partial request
- *   qbuf-free   free space in the session's own buffer or, during a read, in its share of the
- *               common buffer (`engine/clients/query-buffer.ts`)
- *   argv-mem    bytes of those complete arguments, or of the arguments of the running or blocked
- *               command
- *   multi-mem   bytes held by queued commands
+ *   qbuf        bytes of received requests that have not finished, including the running request.
+ *               If a request is only partly received, its complete arguments are not counted here.
+ *   qbuf-free   free space in the session's own query buffer. During a read, the free space in its
+ *               share of the common receive buffer (`engine/clients/query-buffer.ts`).
+ *   argv-mem    bytes of the complete arguments of a partly received request, or of the arguments
+ *               of the running or blocked command
+ *   multi-mem   bytes held by commands queued in a transaction
  *   rbs, rbp    the session's share of the common reply buffers, and its recent peak usage
  *               (`engine/clients/reply-share.ts`)
- *   obl         unsent reply bytes, if they fit that share
- *   oll, omem   unsent replies that exceed that share, as a number of buffers and in bytes; output
- *               limits apply to omem
- *   tot-mem     the total, plus an estimate of the session's JavaScript heap usage
+ *   obl         unsent reply bytes, if they fit in `rbs`
+ *   oll, omem   unsent replies if they exceed `rbs`, as a number of buffers (oll) and in bytes
+ *               (omem); output limits apply to omem
+ *   tot-mem     the session's buffers and arguments, plus an estimate of its JavaScript heap usage
  *   events      r: the socket is being read; w: the client is not keeping up with its replies
  *   io-thread   the thread that serves the socket, 0 for the main thread; as in Redis 8, but shown
  *               only if I/O threads are enabled
  *
- * Fields from later versions come last, so that parsers written for Redis 7.2 keep working.
+ * Fields that were added after Redis 7.2 come last, so that parsers written for 7.2 keep working.
  */
 import { replyLargeBufferBytes } from '../resp/limits.ts';
 import { untilNul } from './config/c-text.ts';
@@ -64,7 +64,7 @@ export function clientLine(engine: Engine, session: Session): string {
 
 /**
  * Returns the number of unsent reply bytes if they exceed the session's share of the common reply
- * buffers, or else 0. Output limits are checked against this number.
+ * buffers. Otherwise returns 0. Output limits are checked against this number.
  */
 export function overflowBytes({ carrier }: Session): number {
   const { outputBytes } = carrier;

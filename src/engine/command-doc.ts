@@ -1,6 +1,7 @@
 /**
- * Types for the COMMAND DOCS data. Each family keeps its docs in a file next to its rows. The docs
- * are typed against the rows, so an undocumented command does not compile.
+ * Types for the COMMAND DOCS data. Each command family (a group of related commands) keeps its docs
+ * in a file next to its command table rows, which declare arity, flags and keys. The type of the
+ * docs is derived from the rows, so a command without docs is a compile error.
  */
 import type { CommandRows } from './command.ts';
 
@@ -22,13 +23,13 @@ export interface ArgumentDoc {
   readonly display?: string;
   /** Index of the key spec that covers this argument. */
   readonly keySpec?: number;
-  /** The keyword that precedes the argument, or the keyword itself for a pure token. */
+  /** The keyword that precedes the argument. For a `pure-token`, this keyword is the argument. */
   readonly token?: string;
   readonly since?: string;
   readonly deprecatedSince?: string;
   readonly optional?: true;
   readonly multiple?: true;
-  /** The token is repeated before each occurrence. */
+  /** True if the token is repeated before each occurrence of the argument. */
   readonly multipleToken?: true;
   /** The parts of a `block` or the alternatives of a `oneof`. */
   readonly arguments?: readonly ArgumentDoc[];
@@ -43,7 +44,7 @@ export interface CommandDoc {
   readonly subcommands?: Readonly<Record<string, CommandDoc>>;
 }
 
-/** Exactly one entry per row, nested for subcommands. */
+/** The docs of a family: exactly one entry per command, with nested entries for subcommands. */
 export type DocsOf<Rows extends CommandRows> = {
   readonly [Name in keyof Rows]: Rows[Name] extends { readonly subcommands: infer Subcommands }
     ? CommandDoc & { readonly subcommands: { readonly [Sub in keyof Subcommands]: CommandDoc } }

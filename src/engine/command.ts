@@ -1,16 +1,18 @@
 /**
- * Commands: the table row that declares a command, and the compiled form used on the hot path.
+ * The two representations of a command: the command table row that declares it, and the compiled
+ * `Command` object that is used on the hot path.
  *
- * - A row is written for reading: flags and categories are words, and subcommands are nested. It
- *   lists only explicit ACL categories; those implied by the flags are added here.
- * - `family` joins a family's rows with its handlers. A row without a handler, or a handler without
- *   a row, does not compile.
- * - The registry returns `Command` objects, which have bit masks, the legacy key triple and a dense
- *   id for statistics.
+ * - A row is meant to be easy to read: flags and ACL categories are words, and subcommands are
+ *   nested. A row omits the ACL categories that its flags imply; this file adds them.
+ * - A family is a group of related commands. The function `family` pairs the rows of a family with
+ *   their handlers. A row without a handler, or a handler without a row, is a compile error.
+ * - The command registry returns `Command` objects. They hold flags and categories as bit masks,
+ *   the legacy key positions (first key, last key and step), and a sequential id for statistics.
  *
- * (1) A container such as CONFIG has no `run` unless its row sets `runsWithoutSubcommand`, as
- *     COMMAND does.
- * (2) A command's name and id never change. Renaming affects only the lookup.
+ * (1) A container command (one with subcommands, such as CONFIG) has no `run` handler unless its
+ *     row sets `runsWithoutSubcommand`, as the row of COMMAND does.
+ * (2) A command's name and id never change. Renaming a command changes only the name by which it is
+ *     looked up.
  */
 import { assert } from '../base/assert.ts';
 import type { Context } from './context.ts';
@@ -23,10 +25,11 @@ import type { RequestBatch } from './request-batch.ts';
 export type Handler = (ctx: Context) => void;
 
 /**
- * Runs the requests [first, first + count) of a batch, which have the same command, key and
- * argument count. The effect must be the same as running them one by one. Returns how many leading
- * requests it ran; the rest are executed individually. Every request that it ran must have modified
- * the key. It must not throw a reply error.
+ * Runs the pipelined requests [first, first + count) of a batch. These requests all have the same
+ * command, key and argument count. The effect must be the same as running them one by one. The
+ * handler can stop early: it returns the number of requests that it ran, and the rest are executed
+ * individually. Every request that the handler ran must have modified the key. The handler must not
+ * throw a reply error.
  */
 export type BatchHandler = (
   ctx: Context,
@@ -43,25 +46,25 @@ export interface SubcommandRow {
   readonly arity: number;
   /** Words from `commandFlagWords`. */
   readonly flags: string;
-  /** Words from `categoryWords` that the flags do not imply. */
+  /** ACL categories, as words from `categoryWords`. Those that the flags imply are omitted. */
   readonly categories: string;
   readonly since: string;
   readonly keys?: readonly KeySpec[];
   readonly keyFinder?: KeyFinderName;
   /** Hints for cluster clients. */
   readonly tips?: readonly string[];
-  /** `deprecated`, `syscmd`. */
+  /** The flags that COMMAND DOCS reports: `deprecated` or `syscmd`. */
   readonly docFlags?: string;
   readonly deprecatedSince?: string;
   readonly replacedBy?: string;
-  /** The command takes constant time although it lacks the `fast` flag. */
+  /** True if the command takes constant time although it lacks the `fast` flag. */
   readonly isConstant?: true;
 }
 
 export interface CommandRow extends SubcommandRow {
   readonly group: CommandGroup;
   readonly subcommands?: Readonly<Record<string, SubcommandRow>>;
-  /** The container is also a command without a subcommand; its handler is `self`. */
+  /** True if the container can also run without a subcommand. The handler for that is `self`. */
   readonly runsWithoutSubcommand?: true;
 }
 
@@ -93,7 +96,7 @@ export const commandFlags = {
   touchesArbitraryKeys: 1 << 28,
 } as const;
 
-/** The flags that COMMAND INFO shows, in its order. */
+/** The flags that COMMAND INFO shows, in the order in which it shows them. */
 export const shownFlagWords: FlagTable = [
   ['write', commandFlags.write],
   ['readonly', commandFlags.readonly],
@@ -151,7 +154,7 @@ export const aclCategories = {
   scripting: 1 << 20,
 } as const;
 
-/** In the order used by COMMAND INFO and ACL CAT. */
+/** The ACL categories, in the order used by COMMAND INFO and ACL CAT. */
 const categoryTable: [word: string, bit: number][] = [
   ['keyspace', aclCategories.keyspace],
   ['read', aclCategories.read],
@@ -177,7 +180,10 @@ const categoryTable: [word: string, bit: number][] = [
 ];
 export const categoryWords: FlagTable = categoryTable;
 
-/** Adds the ACL category of a registered type, after the category `after` or else at the end. */
+/**
+ * Adds the ACL category of a value type from `types/registry.ts`. The new category is listed after
+ * the category named `after`, or last if there is no such category.
+ */
 export function addAclCategory(word: string, after?: string): void {
   if (categoryTable.some(([known]) => known === word)) return;
   assert(categoryTable.length < 32, 'categories: they fit a 32-bit mask');
@@ -191,8 +197,8 @@ export function addAclCategory(word: string, after?: string): void {
 export type CommandRows = Readonly<Record<string, CommandRow>>;
 
 /**
- * Exactly one handler per row, nested for subcommands. A container that also runs without a
- * subcommand has one more handler, `self`.
+ * The handlers of a family: exactly one per command, with nested entries for subcommands. A
+ * container that also runs without a subcommand has one more handler, `self`.
  */
 export type HandlersOf<Rows extends CommandRows> = {
   readonly [Name in keyof Rows]: Rows[Name] extends { readonly subcommands: infer Subcommands }
@@ -206,7 +212,7 @@ export type HandlersOf<Rows extends CommandRows> = {
 
 /** A row with its handler, for the registry. */
 export interface CommandDefinition {
-  /** Lower case. A subcommand's name does not include its container. */
+  /** The name in lower case. A subcommand's name does not include the name of its container. */
   readonly name: string;
   readonly row: SubcommandRow;
   readonly group: CommandGroup;
@@ -216,7 +222,7 @@ export interface CommandDefinition {
   readonly subcommands: readonly CommandDefinition[];
 }
 
-/** Joins the rows of a family with its handlers. */
+/** Pairs each row of a command family with its handler. */
 export function family<const Rows extends CommandRows>(
   rows: Rows,
   handlers: HandlersOf<NoInfer<Rows>>,
@@ -255,9 +261,9 @@ function handlerOf(value: unknown): Handler {
 
 /** The compiled command. */
 export class Command {
-  /** Lower case, with its container: `config|set`. */
+  /** The name in lower case. A subcommand's name includes its container: `config|set`. */
   readonly name: string;
-  /** Dense index over all commands and subcommands, starting at 0 in family order. */
+  /** Commands and subcommands are numbered consecutively from 0, in the order of their families. */
   readonly id: number;
   readonly arity: number;
   /** Bits of `commandFlags`. */
@@ -265,23 +271,32 @@ export class Command {
   /** Bits of `aclCategories`, including those implied by the flags. */
   readonly categories: number;
   readonly isWrite: boolean;
-  /** The gates that apply to this command (gates/gates.ts). Set by the registry. */
+  /**
+   * A bit mask of the gates that apply to this command, set by the registry. A gate is a check that
+   * can refuse or queue a command before it runs, such as ACL (see gates/gates.ts).
+   */
   gates = 0;
-  /** Takes constant time and never blocks, so it is not worth timing individually. */
+  /**
+   * True if the command takes constant time and never blocks. Such a command is not worth timing
+   * individually.
+   */
   readonly isSmall: boolean;
   readonly keySpecs: readonly KeySpec[];
   readonly keyFinder: KeyFinder | undefined;
-  /** The legacy key triple: first index, last index (negative counts from the end) and step. */
+  /**
+   * The legacy key positions: the argument indexes of the first and last key, and the step between
+   * keys. A negative `lastKey` counts from the end.
+   */
   readonly firstKey: number;
   readonly lastKey: number;
   readonly keyStep: number;
   readonly run: Handler | undefined;
-  /** Batch handler for commands that are often pipelined in long runs. */
+  /** The batch handler, for a command that is often repeated many times in a pipeline. */
   readonly runSimilar: BatchHandler | undefined;
   readonly parent: Command | undefined;
   /** Empty unless the command is a container. */
   readonly subcommands: readonly Command[];
-  /** A container's subcommands by their own names. */
+  /** A container's subcommands, keyed by name without the container's name. */
   readonly subcommandNames: NameTable<Command> | undefined;
   readonly group: CommandGroup;
   readonly row: SubcommandRow;
@@ -322,7 +337,10 @@ function tableOf(
   return new NameTable(definitions.map(({ name }, i) => [name, commands[i]] as const));
 }
 
-/** Adds the categories implied by the flags. A core command that is not @fast is @slow. */
+/**
+ * Adds the categories implied by the flags. A command that is not @fast is @slow, unless it has the
+ * `module` flag.
+ */
 function withImplied(explicit: number, flags: number): number {
   let categories = explicit;
   if ((flags & commandFlags.write) !== 0) categories |= aclCategories.write;
@@ -343,13 +361,13 @@ interface LegacyKeys {
   readonly first: number;
   readonly last: number;
   readonly step: number;
-  /** The triple does not cover all keys. */
+  /** True if `first`, `last` and `step` do not cover all of the command's keys. */
   readonly movable: boolean;
 }
 
 /**
- * Reduces key specs to the first key, last key and step that older clients use, by joining adjacent
- * index ranges.
+ * Reduces key specs to the three numbers that older clients use: first key, last key and step.
+ * Adjacent index ranges are joined into one.
  */
 function legacyKeys(specs: readonly KeySpec[]): LegacyKeys {
   if (specs.length === 0) return { first: 0, last: 0, step: 0, movable: false };
@@ -380,7 +398,7 @@ function joinedKeys(specs: readonly KeySpec[]): LegacyKeys {
     if ((flags & keyFlags.incomplete) !== 0) movable = true;
     first = first === 0 ? begin.index : Math.min(first, begin.index);
     const end = find.lastKey < 0 ? find.lastKey : begin.index + find.lastKey;
-    // Compare as unsigned, so that an index counted from the end exceeds any other.
+    // Compare as unsigned, so that a negative index (counted from the end) beats a positive one.
     last = Math.max(last >>> 0, end >>> 0) | 0;
   }
   if (first === 0) return { first: 0, last: 0, step: 0, movable: true };

@@ -1,7 +1,8 @@
 /**
  * The interface that command handlers use. An engine reuses one context for all commands, so a
- * handler must not keep references to its contents. To keep the context small, command families
- * that control the server receive their dependencies through a closure at registration.
+ * handler must not keep references to the context's contents. To keep the context small, the
+ * handlers that control the server get their other dependencies from a closure, which is created
+ * when they are registered.
  */
 import type { Database } from '../keyspace/database.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -34,7 +35,10 @@ export class Context {
     return this.keyspace.nowMs;
   }
 
-  /** Looks up the key at argument `index` for reading. Returns its record, or 0 if missing. */
+  /**
+   * Looks up the key at argument `index` for reading. Returns a reference to its record (the memory
+   * block that holds the key), or 0 if the key does not exist.
+   */
   read(index: number): number {
     const { args } = this;
     return this.keyspace.read(this.db, args.bytes, args.start(index), args.end(index));
@@ -46,7 +50,9 @@ export class Context {
     return ref === 0 || typeOf(this.keyspace.arena, ref) === type ? ref : wrongType();
   }
 
-  /** Looks up the key at argument `index` for writing. Returns its record, or 0 if missing. */
+  /**
+   * Looks up the key at argument `index` for writing. Returns its record, or 0 if there is none.
+   */
   write(index: number): number {
     const { args } = this;
     return this.keyspace.write(this.db, args.bytes, args.start(index), args.end(index));
@@ -74,8 +80,9 @@ export class Context {
   }
 
   /**
-   * Signals that the key at argument `index` was modified: notifies WATCH and client-side caches,
-   * publishes `event` under its class (`eventClasses`) and counts one change.
+   * Signals that the key at argument `index` was modified. Notifies WATCH and client-side caches,
+   * publishes the keyspace event `event`, and adds 1 to the dirty counter. `eventClass` is the
+   * event's notification class, one of `eventClasses`.
    */
   changed(index: number, eventClass: number, event: string): void {
     const { args } = this;
@@ -107,14 +114,18 @@ export class Context {
     this.engine.stats.dirty += changes;
   }
 
-  /** True if a replica or the AOF consumes propagated commands. If not, skip `propagateAs`. */
+  /**
+   * True if a replica or the AOF consumes propagated commands. If false, a handler can skip its
+   * calls to `propagateAs`.
+   */
   get isFed(): boolean {
     return this.engine.feed !== undefined;
   }
 
   /**
-   * Blocks the command on its keys. It is executed again when one of them holds `type`. If blocking
-   * is not allowed, as in a transaction, replies with `denied`.
+   * Blocks the command on its keys. The command is executed again when one of the keys holds a
+   * value of type `options.type`. If blocking is not allowed, as in a transaction, sends the null
+   * reply that `options.denied` selects instead.
    */
   block(options: WaitOptions & { readonly denied: 'nullArray' | 'null' }): void {
     const { args, command, engine, reply, session } = this;
@@ -124,8 +135,9 @@ export class Context {
   }
 
   /**
-   * Propagates the given command to replicas and the AOF instead of the running one. May be called
-   * several times. Each part is a Latin-1 string, bytes or an integer.
+   * Propagates the given command to replicas and the AOF instead of the running command. A handler
+   * can call this several times to propagate several commands. Each of `parts` is a Latin-1 string,
+   * a byte array or an integer.
    */
   propagateAs(...parts: (string | Uint8Array | number)[]): void {
     this.engine.propagateAs(this.db.index, parts);

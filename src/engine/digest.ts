@@ -1,20 +1,26 @@
 /**
- * DEBUG DIGEST of a value and of the whole data set. Equal data has equal digests regardless of
- * encoding and history, and the digests match Redis's.
+ * Computes DEBUG DIGEST for a value and for the whole data set. Equal data has equal digests,
+ * regardless of its encoding and of how it was written. The digests match Redis's.
+ *
+ * Two operations add bytes to a digest:
  *
  *   xor   digest = digest ^ SHA1(bytes)             for unordered data
  *   mix   digest = SHA1(digest ^ SHA1(bytes))       for ordered data
  *
- *   data set   for each non-empty database: mix(number), then for each key xor(digest of:
- *              mix(key), value)
- *   value      mix(type), then by type:
- *                string            mix
- *                list              mix of each element
- *                set               xor of each member
- *                sorted set, hash  xor of each pair's digest: mix(first) mix(second), and
- *                                  xor("!!hexpire!!") if the field has a TTL
- *                registered type   its own method
+ * They are applied as follows:
+ *
+ *   data set   for each non-empty database: mix(database number), then xor the digest of each key
+ *   key        mix(key name), then add the value
+ *   value      mix(type number), then by type:
+ *                string            mix(string)
+ *                list              mix each element
+ *                set               xor each member
+ *                sorted set, hash  xor the digest of each pair
+ *                stream            mix the ID, fields and values of each entry
+ *                any other type    the type's own `digest` method
  *              and finally xor("!!expire!!") if the key has a TTL
+ *   pair       mix(member or field), mix(score or value), then xor("!!hexpire!!") if the pair is a
+ *              hash field with a TTL
  *
  * Type and database numbers are 32-bit big-endian. Scores use the shortest representation that
  * round-trips.
@@ -46,7 +52,7 @@ export class Digester {
     this.#fields = new HashCursor(keyspace.arena);
   }
 
-  /** Returns the digest of all keys, including expired ones that are not deleted yet. */
+  /** Returns the digest of all keys, including expired keys that have not been deleted yet. */
   dataSet(): string {
     const { databases } = this.#keyspace;
     const all = new Digest();
@@ -69,7 +75,10 @@ export class Digester {
     return all.hex;
   }
 
-  /** Returns the digest of a record's value and TTL flag, or all zeros if `ref` is 0. */
+  /**
+   * Returns the digest of the value of the key that `ref` refers to. The digest also reflects
+   * whether the key has a TTL. Returns all zeros if `ref` is 0.
+   */
   value(ref: number): string {
     const digest = new Digest();
     if (ref !== 0) this.#addValue(digest, ref);

@@ -1,9 +1,9 @@
 /**
- * The nodes of a deployment and the operations on them. A plan describes an operation for the user
- * to confirm, and holds the commands that perform it.
+ * The nodes of a deployment, and plans for failovers and slot migrations. A plan describes an
+ * operation so that the user can confirm it, and holds the commands that perform it.
  *
- * (1) A plan is based on the last known state. If that has changed since, the commands fail on the
- *     server.
+ * (1) A plan is based on the last known topology. If the topology has changed since then, the
+ *     plan's commands fail on the server.
  */
 import { bytes, counted } from './units.ts';
 
@@ -13,7 +13,7 @@ export interface TopologyNode {
   readonly id: string;
   readonly address: string;
   readonly role: 'primary' | 'replica' | 'sentinel';
-  /** The ID of its primary. */
+  /** The ID of the node that this node replicates from, or null if there is none. */
   readonly primary: string | null;
   readonly offset: number | null;
   readonly lag: number | null;
@@ -29,7 +29,7 @@ export interface Move {
   readonly from: string;
   readonly to: string;
   readonly slots: readonly SlotRange[];
-  /** From 0 to 1. */
+  /** The progress of the slot migration, from 0 to 1. */
   readonly done: number | null;
 }
 
@@ -63,8 +63,8 @@ export interface Branch {
 }
 
 /**
- * Builds the replication trees. A node is listed under its primary, or as a root if that is
- * unknown.
+ * Builds the replication trees. Each node is listed under its primary. A node that has no primary
+ * among `nodes` becomes the root of a tree.
  */
 export function branchesOf(nodes: readonly TopologyNode[]): Branch[] {
   const known = new Set(nodes.map((node) => node.id));
@@ -82,7 +82,7 @@ export function branchesOf(nodes: readonly TopologyNode[]): Branch[] {
     return { node, followers: followers.sort(byAddress).map(branch) };
   };
   const trees = roots.sort(bySlot).map(branch);
-  // Nodes in a replication cycle have no root.
+  // Nodes in a replication cycle cannot be reached from any root, so they are listed separately.
   const lost = nodes.filter((node) => !seen.has(node.id));
   return [...trees, ...lost.map((node) => ({ node, followers: [] }))];
 }
@@ -109,12 +109,18 @@ export function slotText(slots: readonly SlotRange[]): string {
   return slots.map(([from, to]) => (from === to ? `${from}` : `${from}–${to}`)).join(', ');
 }
 
-/** Returns the primaries that own slots, in slot order. The position selects a node's colour. */
+/**
+ * Returns the primaries that own slots, in slot order. A node's index in the result determines its
+ * colour on the page.
+ */
 export function ownersOf(nodes: readonly TopologyNode[]): TopologyNode[] {
   return nodes.filter((node) => node.slots.length > 0).sort(bySlot);
 }
 
-/** Returns the last `wanted` slots, so that the remaining ones form few ranges. */
+/**
+ * Returns the last `wanted` slots. Taking slots from the end avoids splitting the remaining slots
+ * into more ranges.
+ */
 export function lastSlots(slots: readonly SlotRange[], wanted: number): SlotRange[] {
   const taken: SlotRange[] = [];
   let left = wanted;

@@ -1,4 +1,4 @@
-/** Formats numbers with units, short enough for a table and unambiguous. */
+/** Formats numbers with their units. The results are unambiguous and short enough for a table. */
 
 export type Unit =
   | 'count'
@@ -9,7 +9,7 @@ export type Unit =
   | 'perSecond'
   | 'bytesPerSecond';
 
-/** Shown instead of a value that is not known, which must never look like zero. */
+/** The placeholder for an unknown value. An unknown value must never be displayed as zero. */
 export const unknown = '–';
 
 export function shown(value: number | undefined, unit: Unit): string {
@@ -41,7 +41,7 @@ export function count(value: number): string {
   return `${digits(value / 1e9)} G`;
 }
 
-/** `1 key`, `2 keys` */
+/** Formats a number followed by a noun in the singular or plural: `1 key`, `2 keys`. */
 export function counted(value: number, noun: string, plural = `${noun}s`): string {
   return `${count(value)} ${value === 1 ? noun : plural}`;
 }
@@ -116,12 +116,12 @@ export function day(ms: number): string {
   return [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(two).join('-');
 }
 
-/** Returns the width of a timestamp column, given its oldest value. */
+/** Returns the CSS width of a timestamp column, given the oldest timestamp in the column. */
 export function momentWidth(oldestMs: number | undefined, nowMs = Date.now()): string {
   return day(oldestMs ?? nowMs) === day(nowMs) ? '6.3rem' : '11rem';
 }
 
-/** Formats a timestamp, with the date if it differs from that of `nowMs`. */
+/** Formats a timestamp. The date is included unless the timestamp is on the same day as `nowMs`. */
 export function moment(ms: number, nowMs = Date.now()): string {
   return day(ms) === day(nowMs) ? timeOfDay(ms) : `${day(ms)} ${timeOfDay(ms)}`;
 }

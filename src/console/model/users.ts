@@ -1,4 +1,4 @@
-/** Parses the users of ACL LIST and the denials of ACL LOG. */
+/** Parses the replies to ACL LIST (the users) and ACL LOG (the denied requests). */
 import { bytesOf, fieldsOf, listOf, numberOf, type Reply } from './reply.ts';
 
 export interface AclUser {

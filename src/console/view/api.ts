@@ -1,10 +1,10 @@
 /**
- * The client for the server's console API (docs/internals/console.md). No other file sends
- * requests.
+ * The browser's client for the server's console API (docs/internals/console.md). All of the
+ * console's HTTP requests are sent from this file.
  *
  * (1) Every failure is an `ApiError` with a readable message.
- * (2) If a response shows that the session has ended, `sessionEnded` is called once and the page
- *     returns to the login form.
+ * (2) If a response shows that the login session has ended, `sessionEnded` is called once and the
+ *     page returns to the login form.
  */
 import type { HistoryPart } from '../model/history.ts';
 import { errorOf, type Reply } from '../model/reply.ts';
@@ -63,7 +63,7 @@ async function ask<Answer>(path: string, body?: unknown): Promise<Answer> {
   throw new ApiError(text, response.status, Number(answer.retryAfter ?? 0));
 }
 
-/** Returns the current session, or the login requirements if there is none. */
+/** Returns the current session. If the user is not logged in, returns the login requirements. */
 export async function readSession(): Promise<Session | Needs> {
   const response = await fetch('/api/session').catch(() => undefined);
   if (response === undefined) throw new ApiError('The server is not responding.');
@@ -75,7 +75,7 @@ export function logIn(user: string, password: string): Promise<unknown> {
   return ask('login', { user, password });
 }
 
-/** Logs in with the token from a console link that a program printed. */
+/** Logs in with the token from the link that `startServer({ console: true })` prints. */
 export function logInByToken(token: string): Promise<unknown> {
   return ask('login', { token });
 }
@@ -85,7 +85,7 @@ export function logOut(): Promise<unknown> {
 }
 
 export interface CommandTarget {
-  /** `host:port` of another node. Default: the node that serves the page. */
+  /** `host:port` of the node to run commands on. The default is the node that serves the page. */
   readonly node?: string | undefined;
   readonly database?: number | undefined;
 }
@@ -118,7 +118,7 @@ export async function run(
   return replies;
 }
 
-/** Runs one command and returns its reply. Throws on an error reply. */
+/** Runs one command and returns its reply. Throws if the reply is an error. */
 export async function runOne(command: Command, target: CommandTarget = {}): Promise<Reply> {
   const [reply] = await run([command], target);
   const error = errorOf(reply);

@@ -1,4 +1,4 @@
-/** Applies an edit to a value, completely or not at all. */
+/** Applies a user's edit to the value of a key. The edit is applied completely or not at all. */
 import { type Change, changedText, commandsOf } from '../model/edits.ts';
 import { bytesOf, errorOf, listOf, numberOf, type Reply } from '../model/reply.ts';
 import { ApiError, type CommandTarget, run, runAll, runOne } from './api.ts';
@@ -10,9 +10,10 @@ export interface Target {
 }
 
 /**
- * Refuses the edit if the value has changed since it was read. If the user may not run scripts, the
- * check and the write are separate requests, so a write by another client between them can be
- * overwritten. If the edit consists of one command, returns that command's reply.
+ * Applies the edit, or throws if the value has changed since it was read. If the user lacks
+ * permission to run scripts, the check and the write are separate requests. In that case the edit
+ * can overwrite a change that another client makes between the two requests. If the edit consists
+ * of one command, returns that command's reply.
  */
 export async function makeChange(target: Target, change: Change, may: May): Promise<Reply> {
   const { name, target: commandTarget } = target;
@@ -33,7 +34,10 @@ export async function makeChange(target: Target, change: Change, may: May): Prom
   return replies[0];
 }
 
-/** Adds the command that restores the TTL of a hash field, if it has one. */
+/**
+ * HSET clears the TTL of a hash field. If the edited field has a TTL, this adds a command to the
+ * edit that sets the TTL again.
+ */
 async function withTtl(
   { name, target: commandTarget }: Target,
   change: Change,
@@ -44,7 +48,7 @@ async function withTtl(
   const command = ['HPEXPIRETIME', name, 'FIELDS', '1', keepsTtl.from];
   const [reply] = await run([command], commandTarget);
   const error = errorOf(reply);
-  // An older server has no field TTLs.
+  // A server that lacks HPEXPIRETIME does not support field TTLs.
   if (error?.startsWith('ERR unknown command')) return change;
   if (error !== undefined) throw new ApiError(`Cannot read the TTL of the field: ${error}`);
   const [time] = listOf(reply);

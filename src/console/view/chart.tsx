@@ -1,6 +1,6 @@
 /**
- * A time series chart, drawn with uPlot. All charts share one cursor. Dragging selects a range,
- * which is passed to `chosen`.
+ * A time series chart, drawn with uPlot. All charts share one cursor. Dragging across a chart
+ * selects a time range, which is passed to the `chosen` callback.
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -18,9 +18,9 @@ export interface ChartProps {
   /** Timestamps in seconds. */
   readonly times: readonly number[];
   readonly lines: readonly Line[];
-  /** The y axis extends at least to this value, such as a limit. */
+  /** The y axis extends at least to this value, for example the `maxmemory` limit. */
   readonly top?: number;
-  /** The latest samples could not be read. */
+  /** True if the latest samples could not be read. */
   readonly isStale: boolean;
   readonly chosen?: (fromMs: number, toMs: number) => void;
 }
@@ -67,7 +67,7 @@ export function Chart({ chosen, isStale, lines, times, title, top = 0, unit }: C
     };
   }, [names, unit, top]);
   useEffect(() => plot.current?.setData(data), [times, lines]);
-  // The last sample before a failure is not the current value.
+  // If the latest read failed, the last sample is out of date, so show no current value.
   const index = at ?? (isStale ? -1 : times.length - 1);
   return (
     <figure class="chart">

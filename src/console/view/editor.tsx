@@ -1,6 +1,6 @@
 /**
- * Input fields for byte strings. Values that cannot be typed are shown with escapes (text.ts), and
- * the user can switch any field to that mode.
+ * Input fields for byte strings. A value that contains bytes that cannot be typed is shown with
+ * escape sequences (see model/text.ts). The user can also turn on escape sequences for any field.
  */
 import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';

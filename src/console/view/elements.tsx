@@ -1,4 +1,7 @@
-/** The elements of a container value, loaded page by page as the user scrolls. */
+/**
+ * Lists the elements of a collection, such as a hash, list, set or stream. The elements are loaded
+ * page by page as the user scrolls.
+ */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Container, Element, Page } from '../model/containers.ts';

@@ -37,7 +37,7 @@ export function Events({ query }: ViewProps): VNode {
     async () => {
       const to = range.to ?? Date.now();
       const from = range.from ?? to - Number(range.minutes) * 60_000;
-      // An end time of 0 makes the server use its own clock, because the browser's may be behind.
+      // An end time of 0 means now on the server's clock. The browser's clock may be behind.
       return { from, to, ...(await readEvents(from, range.to ?? 0)) };
     },
     [range],
@@ -110,7 +110,10 @@ interface KindsProps {
   readonly choose: (kind: string) => void;
 }
 
-/** A filter with a count per event kind, so that a failover is not lost among slow commands. */
+/**
+ * Tabs that filter the events by kind and show a count for each kind. They make a rare event, such
+ * as a failover, easy to find among many slow commands.
+ */
 function Kinds({ choose, chosen, events }: KindsProps): VNode {
   const counts = new Map<string, number>();
   for (const { kind } of events) counts.set(kind, (counts.get(kind) ?? 0) + 1);

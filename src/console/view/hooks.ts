@@ -34,7 +34,7 @@ export function useRoute(): Route {
   useEffect(() => {
     const changed = (): void => setRoute(readRoute());
     addEventListener('hashchange', changed);
-    // Effects run after painting, and the address may have changed since the first render.
+    // Effects run after painting, so the URL may have changed before the listener was added.
     changed();
     return () => removeEventListener('hashchange', changed);
   }, []);
@@ -50,8 +50,9 @@ export interface Loaded<Value> {
 }
 
 /**
- * Calls `read`, and repeats it every `everyMs` while the page is visible. With 0, it repeats only
- * when `inputs` change or `again` is called. Results for outdated inputs are discarded.
+ * Calls `read`, and calls it again every `everyMs` while the page is visible. If `everyMs` is 0,
+ * the call is repeated only when `inputs` change or `again` is called. Results for outdated inputs
+ * are discarded.
  */
 export function useLoaded<Value>(
   read: () => Promise<Value>,

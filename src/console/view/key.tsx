@@ -32,13 +32,13 @@ export interface OpenKey {
   readonly target: CommandTarget;
   readonly type: string;
   readonly size: number;
-  /** Replaced each time the key is read, which makes the child components reload their data. */
+  /** A new object each time the key is read. Child components reload their data when it changes. */
   readonly revision: object;
   /** Reads the key again. */
   readonly changed: () => void;
 }
 
-/** The command that reads a whole value of each type, for "Copy as command". */
+/** For each type, the command that reads the whole value. Used by the "Copy as command" button. */
 const readers: Readonly<Record<string, (name: string) => string[]>> = {
   string: (name) => ['GET', name],
   hash: (name) => ['HGETALL', name],

@@ -30,7 +30,7 @@ export function Keys({ query, session }: ViewProps): VNode {
   const [tab, setTab] = useState(query.get('tab') ?? 'all');
   const [database, setDatabase] = useState(Number(query.get('db') ?? 0));
   const [open, setOpen] = useState<FoundKey | undefined>(keyOf(query));
-  // A link from one key to another changes the URL while this view stays open.
+  // Following a link to another key changes the URL without remounting this view.
   const linked = useRef(query);
   useEffect(() => {
     const key = keyOf(query);
@@ -97,7 +97,7 @@ function useNodes(isCluster: boolean): ReturnType<typeof useLoaded<(string | und
     async () => {
       if (!isCluster) return [undefined];
       const { nodes } = await readTopology();
-      // A dead primary that was replaced still has its role, but no slots and no keys.
+      // A failed primary that was replaced is still listed as a primary, but has no slots or keys.
       return nodes
         .filter(({ role, slots }) => role === 'primary' && slots.length > 0)
         .map((node) => node.address)
@@ -223,8 +223,9 @@ interface Filter {
 }
 
 /**
- * Typed input is debounced. The filter is kept separately from the text of the input field, because
- * a prefix chosen from the list may contain bytes that cannot be typed.
+ * Holds the state of the key filter. Typed input is debounced. The filter is stored separately from
+ * the text of the input field, because a prefix chosen from the list may contain bytes that cannot
+ * be typed.
  */
 function useFilter(query: URLSearchParams): {
   text: string;
@@ -320,7 +321,7 @@ function Prefixes({
   );
 }
 
-/** Loads the details of rows shortly after they scroll into view. */
+/** Loads the type, TTL and memory usage of keys shortly after they scroll into view. */
 function useDetails(database: number): {
   details: ReadonlyMap<string, KeyDetails>;
   seen: (rows: readonly KeyRow[]) => void;

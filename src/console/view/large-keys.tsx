@@ -1,6 +1,6 @@
 /**
- * The largest keys, found by scanning all keys, and the hot keys, which the server samples for a
- * few seconds with HOTKEYS.
+ * The lists of the largest keys and of the hot keys. The largest keys are found by scanning all
+ * keys. The hot keys come from HOTKEYS, which makes the server sample its load for a few seconds.
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -16,7 +16,7 @@ import { Action, Bytes, Empty, Failure, Incomplete } from './parts.tsx';
 import { type FoundKey, skippedNode, totalKeys } from './scan.ts';
 import { Table } from './table.tsx';
 
-/** About 1 ms of server time per step. */
+/** The COUNT of each SCAN call. Measuring this many keys takes about 1 ms of server time. */
 const stepKeys = 300;
 const keptMax = 100;
 const measuredSeconds = 10;
@@ -103,8 +103,9 @@ export function LargeKeys({ open, target, show }: RankedProps): VNode {
 }
 
 /**
- * A Lua script that runs one step of the scan. Sending a separate command per key would take 100
- * times as long. The script returns only keys that use at least ARGV[3] bytes.
+ * A Lua script that calls SCAN once and measures the keys that SCAN returns. Sending a separate
+ * command per key would take 100 times as long. The script returns only keys that use at least
+ * ARGV[3] bytes.
  */
 const script = `local reply = redis.call('SCAN', ARGV[1], 'COUNT', ARGV[2])
 local least, found = tonumber(ARGV[3]), {}
@@ -116,7 +117,7 @@ for _, name in ipairs(reply[2]) do
 end
 return { reply[1], #reply[2], found }`;
 
-/** Scans all keys and reports progress to `show`, which returns false to cancel. */
+/** Scans all keys and reports progress to `show`. The scan is cancelled if `show` returns false. */
 async function rank(
   { database, nodes }: KeyScope,
   show: (ranking: Ranking) => boolean,

@@ -8,7 +8,7 @@ import { ErrorMessage } from './parts.tsx';
 
 export interface LoginProps {
   readonly needsPassword: boolean;
-  /** Why the user was returned to this page. */
+  /** A message that explains why the user was sent back to the login page, or an empty string. */
   readonly reason: string;
   readonly done: () => void;
 }

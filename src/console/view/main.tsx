@@ -41,7 +41,10 @@ function Root(): VNode {
   }
 }
 
-/** Returns the login token from the URL and removes it, so that it does not stay in the history. */
+/**
+ * Returns the login token from the URL. Also removes the token from the URL, so that it does not
+ * stay in the browser's history.
+ */
 function takeToken(): string | undefined {
   const token = /^#token=(.+)$/.exec(location.hash)?.[1];
   if (token !== undefined) history.replaceState(null, '', linkTo('overview'));
@@ -50,7 +53,7 @@ function takeToken(): string | undefined {
 
 async function stateOfSession(): Promise<State> {
   const token = takeToken();
-  // An expired token falls through to the login form.
+  // If the token has expired, ignore the error. A user without a session gets the login form.
   if (token !== undefined) await logInByToken(token).catch(() => {});
   const session = await readSession();
   if (!('user' in session)) return { is: 'outside', needs: session };

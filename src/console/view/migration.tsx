@@ -1,6 +1,7 @@
 /**
- * The outcome of a slot migration that was started on this page. CLUSTER MIGRATESLOTS replies OK
- * before it has contacted the target, so only the job's state shows whether anything moves.
+ * Shows the status of a slot migration that was started on this page. CLUSTER MIGRATESLOTS replies
+ * OK before the source node has contacted the target, so the reply does not show that the migration
+ * works. The page therefore polls the state of the migration job.
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

@@ -1,6 +1,7 @@
 /**
- * The dialog for adding a node. In a cluster it sends CLUSTER MEET and optionally makes the node a
- * replica. Otherwise it shows the command that the user must run on the new server.
+ * The dialog for adding a node. In a cluster, the dialog sends CLUSTER MEET and optionally makes
+ * the new node a replica. Outside a cluster, it shows the REPLICAOF command that the user must run
+ * on the new server.
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -109,7 +110,10 @@ function targetOf(address: string): [string, string] {
   return [address.slice(0, colon), address.slice(colon + 1)];
 }
 
-/** Adds the node to the cluster and, once it is known here, makes it a replica of `primary`. */
+/**
+ * Adds the node at `address` to the cluster and waits until it appears in the topology. Then makes
+ * it a replica of `primary`, unless `primary` is empty.
+ */
 async function join(address: string, primary: string): Promise<void> {
   await runOne(['CLUSTER', 'MEET', ...targetOf(address)]);
   // MEET replies OK even if nothing listens at the address.
@@ -120,7 +124,7 @@ async function join(address: string, primary: string): Promise<void> {
       const [reply] = await run([['CLUSTER', 'REPLICATE', primary]], { node: address });
       const error = errorOf(reply);
       if (error === undefined) return;
-      // The new node learns of the primary through gossip, so it may not know the primary yet.
+      // The new node learns of the primary through gossip, so retry while the primary is unknown.
       if (!error.startsWith('ERR Unknown node')) throw new Error(error);
     }
     await new Promise((done) => setTimeout(done, checkIntervalMs));

@@ -26,7 +26,7 @@ export interface NodeProps {
   readonly topology: Topology;
   readonly session: Session;
   readonly close: () => void;
-  /** Called with the operation that was started. */
+  /** Called when an operation starts. `what` is a failover's status message or a slot migration. */
   readonly started: (what: string | Migration) => void;
 }
 
@@ -121,7 +121,7 @@ function FailoverPart({ close, node, session, started, topology }: NodeProps): V
   return <PlanPart plan={plan} label="Fail over" session={session} done={done} />;
 }
 
-/** Returns the Sentinel name of the primary at this address. */
+/** Returns the name under which Sentinel monitors the primary at this address. */
 async function groupAt(address: string): Promise<string> {
   const groups = listOf(await runOne(['SENTINEL', 'MASTERS'])).map(fieldsOf);
   const found = groups.find(

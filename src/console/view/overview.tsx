@@ -1,4 +1,6 @@
-/** The overview: what needs attention, metrics over time, and time spent per command. */
+/**
+ * The Overview view: problems that need attention, metrics over time, and time spent per command.
+ */
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { type CommandTime, commandTimes } from '../model/command-time.ts';
@@ -69,7 +71,10 @@ export function Overview({ query }: ViewProps): VNode {
   );
 }
 
-/** Loads the history: one row per second for short ranges, and one per minute for long ones. */
+/**
+ * Loads the history of the server's metrics. It has one sample per second for short time ranges,
+ * and one sample per minute for long ranges.
+ */
 function useHistory(rangeMs: number): { value: History; error: string | undefined } {
   const isShort = rangeMs <= secondsMs;
   const all = useRef({ isShort, history: new History() });
@@ -121,7 +126,7 @@ function useInfo(): Loaded<Observation> {
   );
 }
 
-/** Returns the recent slow commands, without the console's own. */
+/** Returns the recent slow commands, excluding those that the console itself sent. */
 function recentSlowCommands(slow: readonly SlowCommand[], sinceMs: number): SlowCommand[] {
   return slow.filter((command) => command.atMs > sinceMs && command.client !== 'console');
 }
@@ -286,7 +291,7 @@ function Watched({ info }: { info: Info }): VNode {
 }
 
 function Facts({ info }: { info: Info }): VNode {
-  // Other fields, such as `db0_distrib_lists_items`, have the same prefix.
+  // Keep only `dbN` fields. Others, such as `db0_distrib_lists_items`, also start with `db`.
   const databases = [...info.rows('db')].filter(([index]) => /^\d+$/.test(index));
   const keys = databases.reduce((sum, [, row]) => sum + Number(row.get('keys')), 0);
   const role = info.text('role') === 'slave' ? 'replica' : 'primary';

@@ -1,4 +1,4 @@
-/** Chooses one page of a long list. */
+/** The controls for moving between the pages of a long list. */
 import type { VNode } from 'preact';
 import { grouped } from '../model/units.ts';
 

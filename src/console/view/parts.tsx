@@ -1,7 +1,8 @@
 /**
  * Small components that all views share.
  *
- * (1) User data is rendered through `Bytes` or as a text child. No component accepts markup.
+ * (1) User data is rendered through `Bytes` or as a text node, never as HTML. No component accepts
+ *     markup.
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
@@ -72,7 +73,10 @@ export function CopyButton({ text, label }: { text: string; label: string }): VN
   );
 }
 
-/** Falls back to `execCommand`, because the Clipboard API requires HTTPS or localhost. */
+/**
+ * Copies text to the clipboard. Uses `execCommand` if the Clipboard API is unavailable, because
+ * that API requires HTTPS or localhost.
+ */
 async function copyText(text: string): Promise<void> {
   if (navigator.clipboard !== undefined) return navigator.clipboard.writeText(text);
   const field = document.createElement('textarea');
@@ -118,7 +122,7 @@ export function Empty({ children }: { children: ComponentChildren }): VNode {
   return <p class="notice quiet">{children}</p>;
 }
 
-/** Appears after a short delay, so that fast responses cause no flicker. */
+/** A loading notice. It appears after a short delay, so that fast responses cause no flicker. */
 export function Loading({ what }: { what: string }): VNode {
   return (
     <p class="notice quiet late" role="status">
@@ -168,7 +172,10 @@ export interface ActionProps {
   readonly isOff?: boolean;
 }
 
-/** A button for an asynchronous action. It is disabled while running and shows any error. */
+/**
+ * A button that runs an asynchronous action. The button is disabled while the action runs. If the
+ * action fails, the error is shown next to the button.
+ */
 export function Action({ isOff = false, kind, label, run }: ActionProps): VNode {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState('');

@@ -1,4 +1,7 @@
-/** Shows a plan: its effects, warnings and commands, and a button that runs it. */
+/**
+ * Asks the user to confirm a failover or a slot migration. Shows the operation's effects, warnings
+ * and commands (its `Plan`), and a button that runs the commands.
+ */
 import type { VNode } from 'preact';
 import { unicodeText } from '../../base/byte-text.ts';
 import { promptCommand, shellCommand } from '../model/text.ts';

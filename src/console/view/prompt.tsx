@@ -222,7 +222,10 @@ function HintLine({ hint }: { hint: Hint }): VNode {
   );
 }
 
-/** Reads this browser tab's history. Commands that may contain passwords are not stored. */
+/**
+ * Reads this browser tab's command history. Commands that might contain a password are not stored
+ * in the history.
+ */
 function readPast(): string[] {
   try {
     return JSON.parse(sessionStorage.getItem(historyKey) ?? '[]') as string[];

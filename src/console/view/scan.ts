@@ -1,6 +1,6 @@
 /**
- * Searches keys with SCAN, never KEYS. The search runs in short steps, pauses after each batch of
- * matches, and stops when the view is closed.
+ * Searches for keys with SCAN, never with KEYS. The search runs in short steps of one SCAN call
+ * each. It pauses after each batch of matches, and stops when the view is closed.
  *
  * (1) The server's cost for a step does not depend on the pattern.
  * (2) The search reports how many keys it has scanned, because the result may be partial.
@@ -37,7 +37,7 @@ export interface Scan {
   readonly skipped: readonly Missing[];
 }
 
-/** About 1 ms of server time per step. */
+/** The COUNT of each SCAN call. Scanning this many keys takes about 1 ms of server time. */
 const stepKeys = 2000;
 /** The search pauses after this many matches, until the user continues it. */
 const batchFinds = 20_000;
@@ -120,7 +120,7 @@ async function scanKeys(
         return { cursor: '0', names: [] };
       },
     );
-    // Keep results that arrive after a stop, so that they stay consistent with the cursor.
+    // Keep these keys even if the search was stopped meanwhile, as the cursor moves past them.
     for (const name of names) {
       if (position.names.has(name)) continue;
       position.names.add(name);
@@ -134,7 +134,7 @@ async function scanKeys(
   tell('done');
 }
 
-/** NaN if a node does not report its size. */
+/** Returns the total number of keys on the nodes, or NaN if DBSIZE fails on any of them. */
 export async function totalKeys(targets: readonly CommandTarget[]): Promise<number> {
   const sizes = await Promise.all(
     targets.map((target) => runOne(['DBSIZE'], target).catch(() => null)),
@@ -142,7 +142,10 @@ export async function totalKeys(targets: readonly CommandTarget[]): Promise<numb
   return sizes.reduce<number>((sum, size) => sum + numberOf(size), 0);
 }
 
-/** Records a failed cluster node, so the search can continue. Rethrows outside a cluster. */
+/**
+ * Returns a description of a cluster node that could not be scanned, so that the search can
+ * continue with the other nodes. Outside a cluster, rethrows `error`.
+ */
 export function skippedNode(node: string | undefined, error: unknown): Missing {
   if (node === undefined) throw error;
   return { node, why: textOf(error).replace(/^ERR /, '') };

@@ -1,4 +1,7 @@
-/** The Search view: the indexes of a database, and the definition and failures of one of them. */
+/**
+ * The Search view: the search indexes of a database, and the definition and indexing failures of
+ * the selected index.
+ */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { byteText } from '../../base/byte-text.ts';

@@ -1,6 +1,6 @@
 /**
- * The plot of a time series key. Unlike the server's metrics in `chart.tsx`, its values have any
- * sign and magnitude, and its timestamps need not be dates.
+ * Plots the samples of a time series key. Unlike the server metrics that `chart.tsx` draws, the
+ * samples can have any sign and magnitude, and their timestamps need not be dates.
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -22,7 +22,7 @@ export function SeriesPlot({ points, zoom }: PlotProps): VNode {
   useEffect(() => {
     const element = container.current;
     if (element === null) return;
-    // A double cannot tell very large timestamps apart, so those are plotted as offsets.
+    // Very large timestamps lose precision as doubles, so plot them as offsets from `period.from`.
     const origin = isDate(period.to) ? 0n : period.from;
     const selected = (chart: uPlot): void => {
       const { left, width } = chart.select;

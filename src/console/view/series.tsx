@@ -1,4 +1,7 @@
-/** A time series key: its settings, labels and rules, and a plot of a chosen range. */
+/**
+ * Shows a time series key: its settings, labels and compaction rules, and a plot of a chosen time
+ * range.
+ */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import {
@@ -17,7 +20,7 @@ import type { OpenKey } from './key.tsx';
 import { Bytes, Empty, Fact, Failure, KeyLink, Loading, Tabs } from './parts.tsx';
 import { SeriesPlot } from './series-plot.tsx';
 
-/** Keyed by milliseconds. */
+/** The labels of the selectable time ranges, keyed by their length in milliseconds. */
 const ranges = {
   0: 'All',
   300000: '5 min',
@@ -46,7 +49,7 @@ export function Series({ keyed }: { keyed: OpenKey }): VNode {
 
 function Settings({ info, keyed: { target } }: { info: SeriesInfo; keyed: OpenKey }): VNode {
   const { labels, retentionMs, rules, source } = info;
-  // The links use this key's node, because in a cluster both keys of a rule are in the same slot.
+  // The links use this key's node, because a rule's source and destination share a cluster slot.
   return (
     <dl>
       <Fact name="Samples">{grouped(info.samples)}</Fact>

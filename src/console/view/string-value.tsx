@@ -75,7 +75,7 @@ export function StringValue({ keyed }: { keyed: OpenKey }): VNode {
   );
 }
 
-/** Keeps line breaks, and escapes only the bytes between them. */
+/** Shows a multi-line value. Line breaks stay as they are; other unprintable bytes are escaped. */
 export function TextOf({ max, value }: { max: number; value: string }): VNode {
   return (
     <>

@@ -1,8 +1,8 @@
 /**
  * A virtualized table: only the visible rows are in the DOM.
  *
- * (1) All rows have the same height, the CSS variable `--row`.
- * (2) If rows can be opened, Up and Down move the focus between them.
+ * (1) All rows have the same height, which is set by the CSS variable `--row`.
+ * (2) If the rows are clickable (`open` is set), the Up and Down keys move the focus between them.
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** The light or dark theme. It follows the system setting until the user chooses one. */
+/** Selects the light or dark theme. The system setting applies until the user chooses a theme. */
 
 const key = 'theme';
 const darkSystem = matchMedia('(prefers-color-scheme: dark)');

@@ -26,9 +26,9 @@ import { AddNode } from './node-adding.tsx';
 import { Bytes, Empty, Failure, Loading } from './parts.tsx';
 
 const everyMs = 1000;
-/** With more nodes than this, the page offers a filter and does not animate. */
+/** With more nodes than this, the page offers a filter and does not animate role changes. */
 const fewNodes = 40;
-/** The maximum number of shards shown. The filter finds the others. */
+/** The maximum number of shards shown. The user can find the other shards with the filter. */
 const groupsMax = 200;
 
 export function TopologyView({ session }: ViewProps): VNode {
@@ -146,13 +146,16 @@ function useMoving(latest: Topology | undefined): Topology | undefined {
       setShown(latest);
       return new Promise<void>((done) => setTimeout(done));
     });
-    // These reject if the next change supersedes the transition.
+    // These promises reject if another topology change interrupts the transition.
     for (const end of [finished, ready]) end.catch(() => {});
   }, [latest]);
   return shown ?? latest;
 }
 
-/** In a large deployment, unhealthy shards come first. In a small one the order is stable. */
+/**
+ * Returns the shards that match the filter. With more than `fewNodes` nodes, unhealthy shards come
+ * first. Otherwise a shard's health does not affect the order.
+ */
 function drawnBranches(nodes: readonly TopologyNode[], filter: string): Branch[] {
   const found = branchesOf(nodes).filter((branch) => holds(branch, filter));
   if (nodes.length <= fewNodes) return found;

@@ -1,4 +1,6 @@
-/** The Users view: each user's permissions, a tester based on ACL DRYRUN, and the ACL log. */
+/**
+ * The Users view: each user's permissions, a form that tests them with ACL DRYRUN, and the ACL log.
+ */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { byteText, unicodeText } from '../../base/byte-text.ts';
