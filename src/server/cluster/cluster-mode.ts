@@ -1,9 +1,10 @@
 /**
- * Runs the cluster state machine: feeds it inputs and performs its effects.
+ * Runs the cluster state machine. The machine does no I/O: for each input it returns a list of
+ * actions, called effects, which this class performs.
  *
  *   bus, timer, commands ──▶ run ──▶ machine ──▶ effects ──▶ disk, bus, replication, keyspace
  *
- * (1) Effects are performed in order, those of one input before those of the next.
+ * (1) Effects are performed in order. All effects of one input precede those of the next input.
  * (2) The process exits if nodes.conf cannot be written, because after a restart the node would
  *     have forgotten its commitments, such as votes.
  */
@@ -59,7 +60,7 @@ export class ClusterMode implements ClusterService {
   readonly #effects: Effect[] = [];
   #isPerforming = false;
   readonly #redirects: Redirects;
-  /** The cluster version at which blocked clients were last checked. */
+  /** The value of `cluster.version` when blocked clients were last checked for redirection. */
   #versionSeen = -1;
   #prefers: EndpointType = 'ip';
   #fanOut: FanOut | undefined;
@@ -177,7 +178,8 @@ export class ClusterMode implements ClusterService {
       return false;
     }
     log.write('notice', `Node configuration loaded, I'm ${this.cluster.myself.id}`);
-    // The file holds the settings that the previous run announced, so apply the current ones.
+    // The file holds the values that the previous run announced. Replace them with the values from
+    // the current configuration.
     this.run(() => this.cluster.ticks.introduce());
     const { primary } = this.cluster.myself;
     // Set `replicaof` before loading, so that the server loads its data set as a replica.
@@ -191,7 +193,7 @@ export class ClusterMode implements ClusterService {
 
   /**
    * Joins the cluster once the data set is loaded. `isNew` means that the node has never been a
-   * member, so no replica can have replaced it.
+   * member, so no replica can have been promoted while the node was down.
    */
   start(isNew: boolean): void {
     this.cluster.health.isNew = isNew;
@@ -315,7 +317,10 @@ export class ClusterMode implements ClusterService {
     platform.host.exit(1);
   }
 
-  /** Records in the journal what happened to writes that only this node has. */
+  /**
+   * Records an event in the cluster journal (this node's log of incidents). These events concern
+   * writes that were lost, could not be saved, or depend on confirmation by replicas.
+   */
   note(
     event: 'writes-lost' | 'writes-unsaved' | 'writes-unconfirmed' | 'writes-confirmed',
     detail: string,
@@ -329,7 +334,7 @@ export class ClusterMode implements ClusterService {
     return imports.open.map(({ name, ranges }) => `${name} ${slotRangesText(ranges)}`);
   }
 
-  /** The same imports as command arguments. */
+  /** The unfinished slot imports, each as a list of command arguments. */
   get slotImportWords(): string[][] {
     const { imports } = this.cluster.slotMigrations;
     return imports.open.map(({ name, ranges }) => {

@@ -9,11 +9,14 @@ import type { Server } from '../server.ts';
 
 export class ServerDataState implements DataState {
   readonly #server: Server;
-  /** The link's `lastIoMs` as last seen by `check`. */
+  /** The `lastIoMs` of the link to the primary, as last seen by `check`. */
   #heardAtMs = 0;
   #heardMs = Number.NEGATIVE_INFINITY;
   #nowMs = 0;
-  /** The state before the primary changed its address, kept until the new link is up. */
+  /**
+   * The replication state before the primary changed its address. It remains in effect until the
+   * link to the new address is up.
+   */
   #beforeMove: Pick<DataState, 'isStalled' | 'isSynced'> | undefined;
 
   constructor(server: Server) {
@@ -26,7 +29,7 @@ export class ServerDataState implements DataState {
     const { link } = this.#server.replication;
     if (link === undefined) return;
     if (link.state !== 'connected') {
-      // The link came up and went down between two ticks, so count the primary as just heard.
+      // The link came up and went down between two ticks. Record that the primary was heard now.
       const isMissed = link.downSinceMs > 0 && this.#heardMs === Number.NEGATIVE_INFINITY;
       if (isMissed) this.#heardMs = nowMs;
       return;
@@ -44,8 +47,8 @@ export class ServerDataState implements DataState {
   }
 
   /**
-   * Called before reconnecting to the same primary. Saves the current state, because the primary
-   * may fail before the new link is up.
+   * Called before reconnecting to the same primary at a new address. Remembers the replication
+   * state, because the primary may fail before the new link is up.
    */
   primaryMoves(): void {
     this.#beforeMove = { isStalled: this.isStalled, isSynced: this.isSynced };
@@ -70,7 +73,7 @@ export class ServerDataState implements DataState {
     return this.#databases.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** 0 while loading, so that clients are not directed to this node. */
+  /** The replication offset. It is 0 while loading, so that clients are not sent to this node. */
   get offset(): number {
     const { engine, replication } = this.#server;
     return engine.isLoading ? 0 : replication.offset;
@@ -93,7 +96,7 @@ export class ServerDataState implements DataState {
     return link.syncFailures.reason !== undefined || this.#beforeMove?.isStalled === true;
   }
 
-  /** Called for every slot when the node's role changes. */
+  /** Counts the slot's keys in all databases. A role change may call this for every slot. */
   keysInSlot(slot: number): number {
     let sum = 0;
     for (const database of this.#databases) sum += database.sizeOfSlot(slot);

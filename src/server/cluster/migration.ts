@@ -14,7 +14,8 @@ export function migrationOf(server: Server): Migration {
     },
     get mayDeleteKeys() {
       if (server.replication.isReplica) return 'never';
-      // A failover compares replication offsets, so no deletion may change them during a pause.
+      // A failover pauses writes to compare replication offsets. A deletion would change our
+      // offset, so it must wait until the pause ends.
       return engine.pause.holdsCommand(engine.keyspace.nowMs, true) ? 'later' : 'yes';
     },
   });

@@ -1,9 +1,9 @@
 /**
  * Prevents two processes from sharing one nodes.conf, which would give them the same node ID.
  *
- * The lock is a Unix socket next to the file, on which the process listens until it exits. A socket
- * that refuses connections was left by a killed process and is ignored. On Windows the lock is a
- * named pipe, which disappears with its process.
+ * The lock is a Unix socket next to the file. The process listens on this socket until it exits. If
+ * the socket refuses connections, a killed process left it behind, and it does not count as a lock.
+ * On Windows the lock is a named pipe, which disappears with its process.
  */
 import { Failure } from '../../platform/failure.ts';
 import type { Connection, ConnectionHandler } from '../../platform/network.ts';

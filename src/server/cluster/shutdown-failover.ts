@@ -4,8 +4,8 @@ import { encodeRequest } from '../../resp/request-writer.ts';
 import type { Server } from '../server.ts';
 
 /**
- * Asks a replica to take over, and returns false if none can. If it returns true, the caller must
- * pause writes in the same event.
+ * Asks a replica to take over, and returns false if no replica can. If the result is true, the
+ * caller must pause writes before it returns to the event loop.
  */
 export function requestFailover({ cluster, log, replication }: Server): boolean {
   if (cluster === undefined) return false;

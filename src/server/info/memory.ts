@@ -1,6 +1,7 @@
 /**
- * The Memory section of INFO. The allocator fields describe the arena. Lua objects live on the
- * JavaScript heap, where they cannot be measured separately, so only script sources are counted.
+ * The Memory section of INFO. The `allocator_*` fields describe the arena, which is the memory
+ * outside the JavaScript heap that holds the data set. Lua objects live on the JavaScript heap,
+ * where they cannot be measured separately, so the script fields count only source code.
  */
 import {
   humanBytes,
@@ -113,7 +114,8 @@ function buffers(
     ['mem_not_counted_for_evict', aof.bufferBytes + forReplicas],
     ['mem_replication_backlog', shared - forReplicas],
     ['mem_total_replication_buffers', shared],
-    // The stream follows the RDB payload on one connection, so a replica buffers none of it.
+    // Always 0: the replication stream is sent after the RDB payload on the same connection, so a
+    // replica does not buffer the stream during the transfer.
     ['mem_replica_full_sync_buffer', 0],
     ['mem_clients_slaves', forReplicas],
     ['mem_clients_normal', clients],
@@ -126,7 +128,7 @@ function buffers(
     ['mem_cluster_links', cluster?.bus.heldBytes ?? 0],
     ['mem_aof_buffer', aof.bufferBytes],
     ['mem_allocator', 'starling-arena'],
-    // Tables grow one segment at a time, without a second table.
+    // Always 0: a hash table grows one segment at a time, so rehashing needs no second table.
     ['mem_overhead_db_hashtable_rehashing', 0],
     ['active_defrag_running', activeDefrag.cpuPercent],
     ['lazyfree_pending_objects', reclaimer.pendingObjects],

@@ -1,6 +1,7 @@
 /**
- * The Persistence section of INFO. Redis's fields about the forked child describe the running
- * snapshot: its copy-on-write size and its progress.
+ * The Persistence section of INFO. Starling takes snapshots without forking. The fields that
+ * describe the forked child in Redis report the copy-on-write size and the progress of the running
+ * snapshot instead.
  */
 
 import { type InfoField, type InfoSection, percent } from '../../engine/info/info.ts';

@@ -68,7 +68,7 @@ function place(config: Config): InfoField[] {
   return zone === '' ? [] : [['availability_zone', zone]];
 }
 
-/** Present while a shutdown is waiting for replicas. */
+/** Returns a field that is present only while a shutdown is waiting for replicas. */
 function ending({ endsInMs }: Runtime): InfoField[] {
   return endsInMs === undefined ? [] : [['shutdown_in_milliseconds', endsInMs]];
 }

@@ -64,7 +64,7 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
     );
   }
   const priority = config.integer('replica-priority');
-  // Sentinels never promote a replica whose priority is 0.
+  // A replica that must not be promoted reports priority 0, which Sentinels never select.
   if (replication.isPromotable) fields.push(['slave_priority', priority]);
   else fields.push(['slave_priority', 0], ['slave_priority_configured', priority]);
   if (replication.isStalled) fields.push(['slave_stalled', 1]);
@@ -124,7 +124,7 @@ function syncFields({ config, replication: { link, syncWrites } }: Server): Info
   ];
 }
 
-/** The reason for the last full sync, whether to a replica or from the primary. */
+/** The reason and time of the last full sync, which this server either sent or received. */
 function latestFullFields({ replication }: Server): InfoField[] {
   const { latestFull } = replication.journal;
   if (latestFull === undefined) return [];

@@ -1,4 +1,6 @@
-/** Connects the AOF and its rewrite to the server, and turns them on and off. */
+/**
+ * Connects the append-only file (AOF) and AOF rewriting to the server. Turns the AOF on and off.
+ */
 import { AppendOnlyLog } from '../../persistence/aof/log.ts';
 import { LogRewrite, type RewriteHost } from '../../persistence/aof/rewrite.ts';
 import { type SwitchedLog, switchOff, switchOn } from '../../persistence/aof/switch.ts';
@@ -23,7 +25,10 @@ export class ServerAof {
     this.#switched = { log: this.log, rewrite: this.rewrite, host };
   }
 
-  /** True if buffered writes need an fsync that later writes could share (group commit). */
+  /**
+   * True if buffered writes are waiting for an fsync under `appendfsync always`. By waiting
+   * briefly, the server can cover further writes with the same fsync (group commit).
+   */
   get gathers(): boolean {
     const { stream, writer } = this.log;
     return writer.syncsAlways && stream.length > 0;
@@ -69,7 +74,10 @@ export class ServerAof {
     if (config.bool('appendonly') && this.log.state === 'off') switchOn(this.#switched, false);
   }
 
-  /** A disabled AOF never blocks writes, even if its last write or a late fsync failed. */
+  /**
+   * Refuses write commands while the AOF has an error. A disabled AOF never causes a refusal, even
+   * if its last write failed or an fsync failed after the AOF was turned off.
+   */
   #problemChanged(): void {
     const { state, writer } = this.log;
     this.#server.refusals.cannotAppend(state === 'off' ? undefined : writer.problem?.message);

@@ -1,12 +1,12 @@
 /**
  * Loads the data set at start-up and for DEBUG RELOAD.
  *
- *   a valid file       it is loaded
+ *   a valid file       the file is loaded
  *   no file            the data set is empty
- *   anything else      the process exits, rather than start empty when there was data
+ *   anything else      the process exits, because starting empty would hide a loss of data
  *
- * (1) At start-up, loading runs in slices, one per event. Clients are served in between, and
- *     commands that need data get a LOADING error.
+ * (1) At start-up, loading is split into short steps, called slices. Clients are served between
+ *     slices, and commands that need data get a LOADING error.
  */
 
 import { keyDelayUs } from '../../persistence/key-pace.ts';
@@ -16,17 +16,17 @@ import { auxTaker } from '../../persistence/rdb-notes.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
 
-/** `key-load-delay` accumulates to at least this much before the loader sleeps. */
+/** The loader adds up the `key-load-delay` of each key and sleeps once the sum reaches this. */
 const waitUsMin = 1000;
 /** The polling interval for a file that is still being downloaded. */
 const arrivalUs = 1000;
 
 export interface RdbLoadOptions {
-  /** True at start-up, when the server continues the file's replication history. */
+  /** True at start-up, when the server resumes from the replication ID and offset in the file. */
   readonly starts: boolean;
   /** True to overwrite existing keys. */
   readonly replaces: boolean;
-  /** A file to load instead of `dbfilename`. */
+  /** A file to load instead of `dbfilename`. A restore from a backup is still writing it. */
   readonly arriving?: ArrivingFile | undefined;
 }
 

@@ -21,13 +21,14 @@ export function rdbFormat(
 ): RdbWriterOptions {
   const { config, engine, memory, platform } = server;
   const { nowMs } = engine.keyspace;
-  // An AOF base has no fields for the replication ID and offset, so record them among the
-  // ancestors: the replication histories that the data set came from.
+  // An AOF base has no fields for the replication ID and offset. Add them to the data set's
+  // ancestors instead, which list the replication histories that the data set came from.
   if (use === 'base') server.replication.descend();
   const isValkey = versionMax === rdbVersions.valkey90;
   const isOldest = config.enumeration('rdb-version') === '10' || versionMax === rdbVersions.redis70;
   const wanted = isOldest ? rdbVersions.redis70 : rdbVersions.redis72;
-  // Older formats keep the state of XNACK and IDMP too, but in a form that only Starling reads.
+  // The state that XNACK and IDMP add to streams calls for the Redis 8.8 format. Older formats can
+  // store that state too, but only in a form that Redis cannot read.
   const hasStreamState =
     versionMax === rdbVersions.redis88 && !isOldest && engine.keyspace.values.streams.needRedis88;
   const required = hasStreamState ? rdbVersions.redis88 : requiredVersion(engine.keyspace);
@@ -56,7 +57,7 @@ export function rdbFormat(
   };
 }
 
-/** The oldest RDB version that can hold the data, if that is newer than Redis 7.2's. */
+/** The oldest RDB version that can hold the data, or undefined if Redis 7.2's is sufficient. */
 function requiredVersion({ hasTimedHashes, values }: Keyspace): RdbVersion | undefined {
   const versions: RdbVersion[] = hasTimedHashes ? [rdbVersions.redis74] : [];
   for (const { rdb, tag } of typeCodecs) {

@@ -1,15 +1,15 @@
 /**
  * Saves the data set as an RDB file: on demand, at save points and at shutdown.
  *
- *   save            blocks until the file is written (SAVE, FLUSHALL)
- *   saveInBackground      a background job writes a snapshot (BGSAVE, save points)
- *   saveLast        either of the two, while the server is frozen (SHUTDOWN)
+ *   save              blocks until the file is written (SAVE, FLUSHALL)
+ *   saveInBackground  a job on another thread writes a snapshot (BGSAVE, save points)
+ *   saveLast          blocks or uses a job, while no data can change (SHUTDOWN)
  *
  *   idle ──▶ writing ──▶ rename, directory fsync ──▶ idle
  *               └──▶ cancelled ──▶ idle, once the job has stopped
  *
- * (1) The main thread renames the file, and only if the job was not cancelled, so an older snapshot
- *     never replaces a newer one.
+ * (1) A job writes a temporary file. The main thread renames that file only if the job was not
+ *     cancelled, so an older snapshot never replaces a newer one.
  * (2) `dirty` counts unsaved changes, including those made while a background save was running.
  */
 import { assert } from '../../base/assert.ts';
@@ -33,17 +33,22 @@ import { rdbFormat } from './rdb-format.ts';
 const retrySeconds = 5;
 /** Units of work per step of a foreground save. A unit is one key or a part of a large value. */
 const unitsAtOnce = 1000;
-/** Saving a data set up to this size is faster than starting a thread. */
+/**
+ * Up to this size, saving the data set on the main thread takes less time than starting a thread.
+ */
 const smallBytesMax = 4 * 1024 * 1024;
 const cancelledLine = 'Background saving terminated by signal 10';
 
 /**
- * The result of `saveInBackground`. `saving`: a save is already running. `rewriting`: another kind
- * of snapshot is running. `failed`: no thread was available.
+ * The result of `saveInBackground`. Apart from `started`, it gives the reason for not starting:
+ *
+ * - `saving`: a save is already running.
+ * - `rewriting`: a snapshot is running for another purpose, such as an AOF rewrite.
+ * - `failed`: no thread was available.
  */
 export type SaveStart = 'started' | 'saving' | 'rewriting' | 'failed';
 
-/** How a job ended. `failed` carries the log message. */
+/** How a background save ended. For a failure, `line` is the message to log. */
 type SaveEnd =
   | { readonly is: 'saved' }
   | { readonly is: 'cancelled' }
@@ -55,25 +60,25 @@ interface BackgroundSave {
   readonly plan: RdbFilePlan;
   readonly ended: (end: SaveEnd) => void;
   isCancelled: boolean;
-  /** A newer snapshot has been saved in the meantime. */
+  /** True if a foreground save has written newer data since this job started. */
   isOutdated: boolean;
 }
 
 export class Saving {
   /** The Unix time of the last successful save, or of start-up. */
   lastSaveSeconds: number;
-  /** The number of saves started. */
+  /** The number of background saves attempted. */
   saves = 0;
   /** The duration of the last job in seconds, or -1 before the first. */
   latestSeconds = -1;
   /** The copy-on-write memory of the last successful background save. */
   latestCopiedBytes = 0;
-  /** A background save starts as soon as no other snapshot is running. */
+  /** True if a background save is to start as soon as no other snapshot is running. */
   isScheduled = false;
   readonly #server: Server;
   failuresInARow = 0;
   #failure: string | undefined;
-  // These use the monotonic clock, because the wall clock can be set back.
+  // The next two times use the monotonic clock, because the wall clock can be set back.
   #savedAtSeconds: number;
   #triedAtSeconds = Number.NEGATIVE_INFINITY;
   #running: BackgroundSave | undefined;
@@ -180,8 +185,8 @@ export class Saving {
   }
 
   /**
-   * Performs the final save, synchronously or in a job. The caller must prevent all changes until
-   * `done` is called.
+   * Performs the final save at shutdown, synchronously or in a job. The caller must prevent all
+   * changes to the data until `done` is called.
    */
   saveLast(done: (isSaved: boolean) => void): void {
     const { engine, platform } = this.#server;
@@ -192,7 +197,7 @@ export class Saving {
     const { disk, host } = platform;
     const temporary = `temp-${host.fileMark}.rdb`;
     // Create the file now for programs that watch the directory, since a thread takes a while to
-    // start. If this fails, the job fails too and reports the error.
+    // start. If the file cannot be created, the job will fail too and report the error.
     const file = disk.openNow(pathIn(host.currentDirectory(), temporary), 'write');
     if (!(file instanceof Failure)) file.closeNow();
     const failed = this.#start(this.#plan(temporary), (end) => {
@@ -390,7 +395,10 @@ function unsynced(failure: Failure | undefined): string | undefined {
   return failure === undefined ? undefined : directorySyncWarning(failure);
 }
 
-/** Redis's log line. The snapshot's copied pages correspond to a fork's copy-on-write memory. */
+/**
+ * Formats Redis's log line about the copy-on-write memory of a fork. Starling does not fork, so it
+ * reports the size of the pages that were copied for the snapshot.
+ */
 function copiedLine(bytes: number): string {
   const megabytes = Math.floor(bytes / 2 ** 20);
   return `Fork CoW for RDB: current ${megabytes} MB, peak ${megabytes} MB, average ${megabytes} MB`;

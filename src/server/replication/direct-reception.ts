@@ -6,7 +6,8 @@
  *   swapdb        into temporary databases, which are swapped in when complete
  *
  * (1) With `swapdb`, the current data set and functions stay intact until the new ones are
- *     complete. They are served meanwhile if they are an earlier state of the same history.
+ *     complete. Clients can read the current data during the load if it has the same replication ID
+ *     as the payload.
  */
 
 import type { SavedAuxiliary } from '../../keyspace/auxiliary.ts';
@@ -26,7 +27,7 @@ export interface DirectPlan {
 }
 
 export class DirectReception implements Reception {
-  /** The payload's auxiliary data, applied when the databases are swapped. */
+  /** The payload's auxiliary data, such as search index definitions. It is applied at the swap. */
   readonly #auxiliary: SavedAuxiliary[] = [];
   readonly target = 'to parser';
   problem: string | undefined;
@@ -36,7 +37,7 @@ export class DirectReception implements Reception {
   readonly #server: Server;
   readonly #plan: DirectPlan;
   readonly #databases: Database[] = [];
-  /** The incoming functions. The current ones remain callable until the swap. */
+  /** The functions in the payload. The server's current functions stay callable until the swap. */
   readonly #functions = new Functions();
   #reader: RdbReader | undefined;
   #isOver = false;
@@ -166,7 +167,7 @@ export class DirectReception implements Reception {
       this.reason = unsaved;
       return false;
     }
-    // This must come after `replaces`, which reads lost writes from the AOF.
+    // Stop the AOF only after `replaces`, which can refuse the swap if lost writes cannot be saved.
     aof.suspend();
     log.write('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
     for (const db of keyspace.databases) {

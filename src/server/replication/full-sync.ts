@@ -1,11 +1,13 @@
 /**
- * A full sync: one snapshot, shared by all replicas that were waiting for it.
+ * The primary's side of a full sync. A background job serializes one snapshot, which is shared by
+ * all replicas that were waiting for it.
  *
- *   disk      a job writes a file, which is then sent to each replica    $1234\r\n…
- *   sockets   a job produces pieces, each sent to all replicas           $EOF:<mark>\r\n…<mark>
+ *   disk      the job writes a file, which is then sent to each replica  $1234\r\n…
+ *   sockets   the job produces pieces of RDB data, sent to all replicas  $EOF:<mark>\r\n…<mark>
  *
- * (1) The offset is that of the snapshot, and the stream after it starts with SELECT.
- * (2) The job waits when the slowest replica is a fixed number of pieces behind.
+ * (1) `offset` is the replication offset at which the snapshot was taken. The replication stream
+ *     after that offset starts with SELECT.
+ * (2) A diskless job waits when the slowest replica is a fixed number of pieces behind.
  * (3) A diskless job is cancelled when its last replica disconnects.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -160,7 +162,8 @@ export class SocketSync implements FullSync {
     const { engine, log, platform, snapshots } = this.#server;
     const { rdbVersion, wantsNoKeys } = this.#copy;
     const made = rdbFormat(this.#server, 'replicas', rdbVersion);
-    // A payload with only functions never needs a newer version than was requested.
+    // The keys may require a newer RDB version than the replica requested. A payload that contains
+    // only functions has no keys, so it uses the requested version.
     const format = wantsNoKeys ? { ...made, version: rdbVersion } : made;
     const roots = wantsNoKeys ? [] : rootsOf(engine.keyspace);
     this.#push(latin1Bytes(`$EOF:${this.#mark}\r\n`));
@@ -211,7 +214,7 @@ export class SocketSync implements FullSync {
     for (const { connection } of this.#replicas.keys()) connection.wake();
   }
 
-  /** Lets the job reuse the released pieces. */
+  /** Lets the job reuse the memory of pieces that have been sent to every replica. */
   #released(pieces: number): void {
     // The first piece is the `$EOF` header, which does not come from the job.
     const made = this.#isHeadReleased ? pieces : pieces - 1;

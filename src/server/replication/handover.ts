@@ -1,6 +1,7 @@
 /**
- * Performs FAILOVER: pauses writes, then replicates from the target. The target's reply to PSYNC
- * decides whether this server remains its replica.
+ * Performs FAILOVER on the primary. It pauses writes, waits for the target replica to catch up, and
+ * then becomes a replica of the target. The target's reply to PSYNC decides whether this server
+ * remains a replica or becomes the primary again.
  */
 import { Failover, type FailoverPlan, isSame, nameOf } from '../../replication/failover.ts';
 import type { Server } from '../server.ts';
@@ -18,9 +19,9 @@ export class Handover {
   }
 
   /**
-   * True if blocked clients are disconnected instead of getting an error. In a failover by Redis
-   * Sentinel they never get an error, and some applications depend on that. Celery workers, for
-   * example, exit on an unknown error but reconnect after a closed connection.
+   * True if blocked clients are disconnected instead of getting an error. When Redis Sentinel
+   * performs a failover, blocked clients never get an error, and some applications depend on that.
+   * Celery workers, for example, exit on an unknown error but reconnect after a closed connection.
    */
   get closesWaiting(): boolean {
     return this.#isForSentinel && this.failover.isHandingOver;
@@ -40,7 +41,10 @@ export class Handover {
     return undefined;
   }
 
-  /** The checks are in Redis's order, which determines the error when several apply. */
+  /**
+   * Returns the error that prevents the failover, if any. The checks run in the same order as in
+   * Redis, so that the client gets the same error when several apply.
+   */
   #refusalOf({ beforeMs, isForced, target, timeoutMs }: FailoverPlan): string | undefined {
     const { isReplica, replicas } = this.#replication;
     const { nowMs } = this.#server.engine.keyspace;
@@ -85,7 +89,8 @@ export class Handover {
 
   /**
    * Handles the target's reply to PSYNC. `leads` means that the target refused because it is
-   * already a primary. If Sentinels requested the failover, this server then remains its replica.
+   * already a primary. A refusal aborts the failover, with one exception: if Sentinels requested
+   * the failover and the answer is `leads`, this server remains the target's replica.
    */
   answered(answer: 'accepted' | 'refused' | 'leads'): void {
     if (!this.failover.isHandingOver) return;

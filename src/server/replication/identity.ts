@@ -1,4 +1,7 @@
-/** What a replica says about itself in the handshake with its primary. */
+/**
+ * Collects the credentials, address and node IDs that a replica sends to its primary in the
+ * handshake.
+ */
 import type { HandshakePlan } from '../../replication/handshake.ts';
 import { ownPort } from '../clients/tls.ts';
 import type { Server } from '../server.ts';

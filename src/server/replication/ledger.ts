@@ -1,11 +1,13 @@
 /**
- * The ledger of lost writes. Before a server replaces its data with that of a primary whose history
- * has diverged, it saves its writes since the divergence to a replayable file.
+ * The ledger is a set of files that hold lost writes. If a server's history has diverged from that
+ * of its new primary, a full sync discards the writes that the server made since the divergence.
+ * The server first saves those writes to a file from which they can be replayed.
  *
  *   lost-writes-<unix ms>-<diverged at>-<first>-<end>-<commands>.aof
  *
- * The name holds three stream offsets and the command count. Bytes between the first two offsets
- * were no longer in the backlog, so their commands are unknown.
+ * The name holds three replication offsets and the number of commands. The file covers the stream
+ * from <first> to <end>. The bytes from <diverged at> to <first> were no longer in the backlog, so
+ * their commands are unknown.
  *
  *   full sync offered ──▶ prepare: write and fsync a temporary file
  *                             │ on failure the sync is refused and retried later
@@ -39,7 +41,7 @@ import { SlotFiles } from './slot-files.ts';
 
 const filesMax = 32;
 const namesMax = 16;
-/** The file's name until the data is replaced. An earlier file of this name is overwritten. */
+/** The name of the temporary file that `prepare` writes. An earlier file is overwritten. */
 const preparedName = 'temp-lost-writes.aof';
 const namePattern = /^lost-writes-(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.aof$/;
 
@@ -51,8 +53,8 @@ export class Ledger {
   lostCommands = 0;
   missingBytes = 0;
   /**
-   * The number of lost commands that cannot be saved at present. Until they can, the server keeps
-   * its data and refuses a full sync.
+   * The number of lost commands that cannot be saved at present. Until they are saved, the server
+   * keeps its data and refuses a full sync.
    */
   unsavedCommands = 0;
   /**
@@ -63,11 +65,11 @@ export class Ledger {
   #hasBeenReplica = false;
   /** Former replication IDs, each valid up to an offset. */
   readonly #names: StreamPosition[] = [];
-  /** After an unclean shutdown, the RDB file's offset. Writes after it are unknown. */
+  /** The RDB file's offset, set after an unclean shutdown. Writes past this offset are unknown. */
   #unknownSince: number | undefined;
-  /** The writes that replacing the data will lose. Their commands are saved in `preparedName`. */
+  /** The writes that the pending full sync will discard. `prepare` has saved their commands. */
   #lost: LostWrites | undefined;
-  /** The file's contents, if the directory is not writable. */
+  /** The contents of the prepared file, kept in memory if the directory is not writable. */
   #heldText: string | undefined;
   readonly #held = new HeldFiles();
   readonly #left = new LeftSlots();
@@ -98,7 +100,7 @@ export class Ledger {
     if (history.offset > 0) yield [history.id, history.offset];
   }
 
-  /** Called when this server starts its own stream at the current offset. */
+  /** Called when this server, as a primary, starts a replication stream at the current offset. */
   begins(): void {
     this.unsavedCommands = 0;
     this.#beginAt(-1);
@@ -130,7 +132,10 @@ export class Ledger {
     this.#unknownSince = this.#replication.history.offset;
   }
 
-  /** Warns about unrecoverable writes, once another server has become the primary. */
+  /**
+   * Warns that the writes made between the last save and an unclean shutdown cannot be recovered.
+   * Called once another server has become the primary.
+   */
   warnOfUnrecoverableWrites(): void {
     const offset = this.#unknownSince;
     if (offset === undefined) return;
@@ -153,14 +158,17 @@ export class Ledger {
     return this.#replication.history.offset > 0 || this.#isFromLog;
   }
 
-  /** True if the data may have come from the AOF, whose tail holds more than the backlog. */
+  /**
+   * True if the data may have been loaded from the AOF. In that case, the end of the AOF holds
+   * writes that are not in the backlog.
+   */
   get #isFromLog(): boolean {
     return !this.#hasBeenReplica && this.#server.aof.log.state === 'on';
   }
 
   /**
-   * Saves the writes that a full sync from a primary with this lineage would lose. Returns an error
-   * message if that fails, in which case the data must be kept.
+   * Saves the writes that a full sync would discard. `theirs` lists the primary's replication IDs
+   * and offsets. Returns an error message if saving fails, in which case the data must be kept.
    */
   prepare(theirs: Lineage | undefined): string | undefined {
     this.cancel();
@@ -198,8 +206,8 @@ export class Ledger {
   }
 
   /**
-   * Commits the file just before the data is replaced. Returns an error message if the data must be
-   * kept instead.
+   * Gives the prepared file its final name, just before the data set is replaced. Returns an error
+   * message if that fails, in which case the data set must not be replaced.
    */
   keep(): string | undefined {
     const lost = this.#lost;
@@ -256,7 +264,7 @@ export class Ledger {
     return lostWrites(this.#server.engine.registry, backlog, this.landmarks, part);
   }
 
-  /** Saves the keys of slots that another node has taken over, before they are deleted. */
+  /** Saves the keys of slots that another node has taken over, before the keys are deleted. */
   leaves(slots: readonly number[]): void {
     const { cluster, engine } = this.#server;
     this.#replication.flushStream();
@@ -270,7 +278,8 @@ export class Ledger {
       const where = this.#held.read(name) === undefined ? 'saved in' : 'kept in memory as';
       const outcome = failed === undefined ? `are ${where} ${name}` : `CANNOT BE SAVED: ${failed}`;
       this.#warn(`Lost writes: ${what}, ${outcome}. They are deleted from this node.`);
-      // Journal each file only once, because an operator may reassign many slots one by one.
+      // Add only one cluster journal entry per file. An operator may reassign many slots one by
+      // one, and those slots share a file.
       if (isMore) return;
       const detail = failed === undefined ? `file=${name}` : `error=${failed}`;
       cluster?.note('writes-lost', `keys=${keys} ${detail}`);
@@ -333,7 +342,7 @@ export class Ledger {
     }
   }
 
-  /** Returns advice with the shell command that previews or replays the file. */
+  /** Returns a hint for the log, with the shell command that previews or replays the file. */
   #adviceFor(name: string): string {
     const { link } = this.#replication;
     if (link === undefined) return '';
@@ -348,7 +357,7 @@ export class Ledger {
       : `To replay them, overwriting any later writes: ${to} --pipe < ${file}`;
   }
 
-  /** Records a failed save. Only the first of a series of failures is journaled. */
+  /** Records a failed save. Of consecutive failures, only the first goes to the cluster journal. */
   #stuck(commands: number, detail: string): void {
     if (this.unsavedCommands === 0) {
       this.#server.cluster?.note('writes-unsaved', `commands=${commands} ${detail}`);

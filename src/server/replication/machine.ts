@@ -1,4 +1,4 @@
-/** The server side of the replication commands. */
+/** The server operations behind the replication commands, such as REPLICAOF, PSYNC and WAIT. */
 import { asciiLower } from '../../base/ascii.ts';
 import type { Session } from '../../engine/session.ts';
 import type { DiskRequirement, ReplicationMachine, RoleReply } from '../../replication/commands.ts';

@@ -1,6 +1,6 @@
 /**
  * The replica's side of one full sync: receives the RDB payload, to disk or directly into memory,
- * and loads it. The link owns the connection and handles success or failure.
+ * and loads it. `PrimaryLink` owns the connection and reacts to the sync's success or failure.
  */
 import { Failure } from '../../platform/failure.ts';
 import { isUnwritable } from '../../replication/held-files.ts';
@@ -9,7 +9,7 @@ import type { Server } from '../server.ts';
 import { DirectReception } from './direct-reception.ts';
 import { FileReception, type Reception } from './reception.ts';
 
-/** The position in the primary's history that the payload is a snapshot of. */
+/** The replication ID and offset at which the primary took the snapshot. */
 export interface SyncPoint {
   readonly id: string;
   readonly offset: number;
@@ -23,7 +23,7 @@ export interface ReceiverOwner {
   /** The whole payload has arrived, and loading begins. */
   loading(): void;
   keepAlive(): void;
-  /** The primary's data set is loaded, and its stream continues in this database. */
+  /** The primary's data set is loaded. `database` is selected for the commands that follow. */
   loaded(database: number): void;
 }
 
@@ -73,7 +73,7 @@ export class PayloadReceiver {
     });
   }
 
-  /** Takes bytes[at, end) up to the end of the payload; returns the position after them. */
+  /** Consumes the payload bytes in bytes[at, end). Returns the index of the first unused byte. */
   take(bytes: Uint8Array, at: number, end: number): number {
     const { transfer } = this;
     const next = transfer.take(bytes, at, end);

@@ -39,7 +39,10 @@ const newline = 10;
 const lineBytesMax = 16 * 1024;
 const keepAlive = Uint8Array.of(newline);
 const nothing = new Uint8Array(0);
-/** The maximum stream data that is buffered during a pause. The rest waits on the primary. */
+/**
+ * The most stream data to buffer while clients are paused. At this limit the link stops reading, so
+ * further data stays in the primary's buffers.
+ */
 const heldBytesMax = 16 * 1024 * 1024;
 
 export interface LinkOptions {
@@ -53,13 +56,18 @@ export interface LinkOptions {
 export class PrimaryLink {
   readonly host: string;
   readonly port: number;
-  /** True if the server started from an RDB file of this primary and has been its replica since. */
+  /**
+   * True if the server resumed replication from its RDB file at start-up and still uses that link.
+   */
   readonly startedWithFile: boolean;
-  /** False while the local data has been dropped for a full sync. */
+  /** False from when the local data is dropped for a full sync until a sync succeeds. */
   hasOwnData = true;
   /** The replication history that the primary reported. */
   lineage: Lineage | undefined;
-  /** True if the primary reported that it can replay lost writes. */
+  /**
+   * True if the primary reported that it can replay lost writes, which are writes that a full sync
+   * discarded on another server.
+   */
   canReplay = false;
   readonly session: Session;
   readonly #stateMachine: LinkStateMachine;
@@ -72,11 +80,13 @@ export class PrimaryLink {
   #attempt = 0;
   #handshake: Handshake | undefined;
   #line = '';
-  /** The primary refused a pipelined handshake, so later ones wait for each reply. */
+  /**
+   * True once the primary has refused a pipelined handshake. Later handshakes wait for each reply.
+   */
   #avoidsPipelining = false;
-  /** Stream data that arrived during a pause is waiting to be applied. */
+  /** True if stream data that arrived while clients were paused is waiting to be applied. */
   #isHeld = false;
-  /** Send an ACK when the AOF is fsynced up to this offset; -1 if none is owed. */
+  /** An ACK is due once the AOF is fsynced up to this offset. It is -1 if no ACK is pending. */
   #owedOffset = -1;
   readonly #fence = new Fence();
   #receiver: PayloadReceiver | undefined;
@@ -120,7 +130,7 @@ export class PrimaryLink {
     return this.#stateMachine.downSinceMs;
   }
 
-  /** True if a primary may know our replication ID and offset. */
+  /** True if our replication ID and offset are valid, so a partial resync may be attempted. */
   get known(): boolean {
     return this.#stateMachine.known;
   }
@@ -275,7 +285,8 @@ export class PrimaryLink {
     const { handover } = this.#server.replication;
     if (outcome.is === 'refused') {
       handover.answered(outcome.leads ? 'leads' : 'refused');
-      // Reconnect with a plain PSYNC, unless this server is no longer a replica of the target.
+      // The target refused PSYNC FAILOVER. If this server is still the target's replica, reconnect
+      // with a plain PSYNC.
       if (this.#server.replication.link !== this) return;
       this.#abandon();
       this.connect();
@@ -291,7 +302,7 @@ export class PrimaryLink {
     }
   }
 
-  /** Records the primary's reply to PSYNC in the journal. */
+  /** Records the primary's reply to PSYNC in the journal, which lists recent resyncs. */
   #record(outcome: Exclude<HandshakeOutcome, { readonly is: 'failed' | 'refused' }>): void {
     const { engine, replication } = this.#server;
     const { history, journal } = replication;
@@ -354,7 +365,7 @@ export class PrimaryLink {
     this.#connection?.resume();
   }
 
-  /** Schedules a retry after a payload that could not be stored or loaded. */
+  /** Schedules another full sync, because the payload could not be stored or loaded. */
   #retry(reason: string): void {
     this.#do(this.#stateMachine.fullSyncFailed(reason, this.#server.engine.keyspace.nowMs));
   }
@@ -366,7 +377,7 @@ export class PrimaryLink {
     this.#receiver = undefined;
     this.#stateMachine.online();
     this.hasOwnData = true;
-    // The primary has everything that was written so far.
+    // The sync succeeded, so this server has no writes that the primary lacks.
     replication.ledger.ownSince = undefined;
     this.#carrier.isDestroyed = false;
     this.session.isClosing = false;
@@ -383,7 +394,8 @@ export class PrimaryLink {
       if (this.#stream.pendingBytes > heldBytesMax) this.#connection?.pause();
       return;
     }
-    // Commands must behave as they did on the primary, which propagates expiry itself.
+    // Commands must behave as they did on the primary, so no key expires while they run. The
+    // primary sends a deletion for each expired key.
     engine.keyspace.settings.expiry = 'off';
     const isGood = this.#stream.take(bytes, at, end);
     loading.expiryMode = this.#server.replication.isReplica ? 'hide' : 'delete';
@@ -403,8 +415,9 @@ export class PrimaryLink {
   }
 
   /**
-   * Called on every tick. Reconnects without waiting for `tick`, and handles the end of a pause or
-   * of a fence (see `fence`).
+   * Called on every server tick, which is more often than the once-a-second `tick` below. Retries
+   * an unreachable primary, lifts an expired fence (see `fence`), and applies the data that was
+   * buffered during a client pause.
    */
   poll(): void {
     const { keyspace, pause } = this.#server.engine;
@@ -418,7 +431,10 @@ export class PrimaryLink {
     this.#takeStream(nothing, 0, 0);
   }
 
-  /** Stops acknowledging writes for `forMs` while a new primary is elected. 0 lifts the fence. */
+  /**
+   * Fences this replica: it acknowledges no writes for `forMs`, while a new primary is elected. A
+   * `forMs` of 0 lifts the fence.
+   */
   fence(forMs: number): void {
     const { engine, replication } = this.#server;
     const { history } = replication;
@@ -450,7 +466,10 @@ export class PrimaryLink {
     this.#send(encodeRequest(['REPLCONF', 'ACK', ...offsets]));
   }
 
-  /** Answers REPLCONF GETACK. A second ACK follows the next fsync, for clients in WAITAOF. */
+  /**
+   * Answers REPLCONF GETACK. If the AOF is not yet fsynced up to the current offset, a second ACK
+   * follows once it is, because a client may be blocked in WAITAOF on the primary.
+   */
   answer(): void {
     this.acknowledge();
     const { aof, replication } = this.#server;

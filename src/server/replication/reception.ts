@@ -33,7 +33,7 @@ export interface Reception {
   readonly reason: string;
   /** The database in which the stream after the payload starts, or -1 if unspecified. */
   readonly database: number;
-  /** Starling's own aux fields from the payload. */
+  /** The RDB aux fields in the payload that are specific to Starling. */
   readonly memos: readonly Memo[];
   /** Called after the transfer header. `totalBytes` is 0 if the size is unknown. */
   begins(totalBytes: number): void;
@@ -54,7 +54,10 @@ export interface LoadListener {
   keepAlive(): void;
   /** Returns false if the sync has been cancelled. */
   isWanted(): boolean;
-  /** Called in the event that installs the data, so no client sees it with a stale offset. */
+  /**
+   * Reports the outcome. It is called right after loading ends and before any client runs, so no
+   * client sees the new data with the old replication offset.
+   */
   done(isLoaded: boolean): void;
 }
 
@@ -68,7 +71,10 @@ export class FileReception implements Reception {
   readonly #file: File;
   readonly #path: string;
   #isOpen = true;
-  /** Checks the RDB header on arrival, so that no data is dropped for an unsupported format. */
+  /**
+   * Checks the RDB header as soon as it arrives, so that the current data is not dropped for a
+   * payload in an unsupported format.
+   */
   readonly #head: RdbReader;
   #headBytes = 0;
 
@@ -140,8 +146,9 @@ export class FileReception implements Reception {
   }
 
   /**
-   * Renames the file to `dbfilename` only if it loaded. An unloadable file would prevent a restart,
-   * whereas the old file holds an earlier state of the data.
+   * Renames the received file to `dbfilename` if it was loaded, and deletes it otherwise. An
+   * unloadable file would prevent a restart, whereas the old RDB file at least holds an earlier
+   * state of the data.
    */
   #settle(isLoaded: boolean): void {
     const { config, platform } = this.#server;
@@ -164,7 +171,7 @@ export class FileReception implements Reception {
     new SyncFile(this.#server).received();
   }
 
-  /** Flushes the current data and loads the file in slices. */
+  /** Flushes the current data and loads the file in short steps, serving clients in between. */
   #load(talk: LoadListener): void {
     const { aof, config, engine } = this.#server;
     aof.suspend();

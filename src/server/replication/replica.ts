@@ -1,13 +1,15 @@
 /**
- * The primary's state for one replica, and the data that its connection sends after the replies.
+ * The primary's state for one replica. It also supplies the RDB payload and the replication stream
+ * to the replica's connection, which sends them after any pending command replies.
  *
  *   waiting ──▶ transfer: RDB payload ──▶ sent ──▶ online: the stream, from the backlog
  *      └─── partial resync ────────────────────────────▲
  *
- * (1) From `transfer` on, the backlog keeps everything after `offset` and whatever the connection
- *     is still sending. Nothing is copied for a replica, however slow it is.
- * (2) In `sent`, a diskless payload is complete but the stream waits for the replica's ACK, because
- *     the replica recognizes the EOF mark only if nothing follows it.
+ * (1) From the `transfer` state on, the backlog keeps all data after `offset`, as well as the data
+ *     that the connection is still sending. A replica has no copy of the stream in an output buffer
+ *     of its own, however slow it is.
+ * (2) In the `sent` state, a diskless payload is complete but the stream waits for the replica's
+ *     ACK, because the replica recognizes the EOF mark only if nothing follows it.
  */
 import type { Stats } from '../../engine/stats/stats.ts';
 import type { Connection } from '../../platform/network.ts';
@@ -38,7 +40,9 @@ export interface ReplicaOptions {
   readonly preferences: Preferences;
   readonly history: History;
   readonly stats: Stats;
-  /** The replica used SYNC and therefore never acknowledges. */
+  /**
+   * True if the replica used SYNC instead of PSYNC. Such a replica never sends acknowledgements.
+   */
   readonly isOld: boolean;
   readonly nowMs: number;
   /** Called when the whole payload has been sent. */
@@ -55,7 +59,10 @@ export class Replica implements Outflow {
   isLoaded = false;
   /** The offset up to which the stream has been sent. */
   offset = 0;
-  /** The acknowledged offsets: applied, and fsynced to the AOF (-1 if not reported). */
+  /**
+   * The offsets that the replica has acknowledged. `ackOffset` is how far it has applied the
+   * stream. `syncedOffset` is how far it has fsynced its AOF, or -1 if it has not reported that.
+   */
   ackOffset = 0;
   syncedOffset = -1;
   /** When the replica was last heard from. */
@@ -65,7 +72,7 @@ export class Replica implements Outflow {
   payload: Payload | undefined;
   /** When the connection last accepted part of the payload. */
   progressMs: number;
-  /** The start of the stream data that the connection has not finished sending. */
+  /** The offset of the first stream byte that the connection has taken but not yet sent. */
   #takenOffset = Number.POSITIVE_INFINITY;
   readonly #remoteHost: string;
   readonly #history: History;
@@ -98,7 +105,7 @@ export class Replica implements Outflow {
     return this.preferences.port;
   }
 
-  /** Returns true if both are connections of the same replica. */
+  /** Returns true if this object and `other` are connections from the same replica server. */
   isSame(other: Replica): boolean {
     return this.port !== 0 && this.port === other.port && this.host === other.host;
   }

@@ -56,7 +56,10 @@ export class Replicas {
     return this.#all.values();
   }
 
-  /** The number of loaded replicas that were heard from within `min-replicas-max-lag`. */
+  /**
+   * The number of replicas that have loaded the data set and were heard from within
+   * `min-replicas-max-lag`.
+   */
   get goodCount(): number {
     const lagMax = this.#server.config.integer('min-replicas-max-lag');
     let count = 0;
@@ -179,7 +182,9 @@ export class Replicas {
     return true;
   }
 
-  /** Records the kind of sync and its reason in the journal and the statistics. */
+  /**
+   * Records the kind of sync and its reason in the statistics and the journal of recent resyncs.
+   */
   #record(
     { name }: Replica,
     wanted: { readonly id: string; readonly offset: number },
@@ -280,7 +285,8 @@ export class Replicas {
 
   #isDiskless(waiting: readonly Replica[]): boolean {
     const takesMark = waiting.every(({ preferences }) => preferences.takesMarkedEnd);
-    // A payload tailored to these replicas must never become this server's RDB file.
+    // A disk-based sync overwrites this server's RDB file. Avoid that if the payload has no keys or
+    // uses Valkey's format.
     const isTheirs = waiting.some(
       ({ preferences: { rdbVersion, wantsNoKeys } }) =>
         wantsNoKeys || rdbVersion === rdbVersions.valkey90,
@@ -352,7 +358,8 @@ export class Replicas {
     const { session } = connection;
     this.#all.delete(session);
     if (this.#all.size === 0) this.noneSinceMs = this.#nowMs;
-    // After this error Redis waits a second before it retries; after others it retries at once.
+    // A Redis replica waits a second before it retries after NOMASTERLINK. After other errors it
+    // retries at once.
     session.reply.error(`NOMASTERLINK This replica cannot load the data set: ${why}`);
     connection.close('afterReplies');
     return false;
@@ -400,7 +407,8 @@ export class Replicas {
   }
 
   /**
-   * Marks the replica as loaded. A replica that used SYNC never confirms this, so it is assumed.
+   * Records that the replica has loaded the data set. A replica that used SYNC never confirms this,
+   * so it counts as loaded once the payload is sent.
    */
   #loaded(replica: Replica): void {
     replica.isLoaded = true;
@@ -429,7 +437,10 @@ export class Replicas {
     replica.connection.wake();
   }
 
-  /** Disconnects a replica whose request generated a reply. */
+  /**
+   * Disconnects a replica that sent a command which produced a reply. A reply cannot be sent,
+   * because the connection carries the replication stream.
+   */
   refuseReply(connection: ClientConnection, reply: string): void {
     const { session } = connection;
     const name = session.lastCommand?.name ?? '<unknown>';
@@ -447,10 +458,12 @@ export class Replicas {
   }
 
   /**
-   * Sends new stream data before the turn's replies. A replica on the same machine then works while
-   * clients are still waiting, instead of competing with them for a core. This raises write
-   * throughput by 20%. Under load, a replica receives about 50 KB each time it wakes up. Collecting
-   * 256 KB before sending would cut its wake-ups to a quarter, but does not raise throughput.
+   * Sends new stream data to the replicas, before clients get the replies of this event loop
+   * iteration. A replica on the same machine can then work while the clients are still waiting,
+   * instead of competing with them for a core. This order raises write throughput by 20%.
+   *
+   * Under load, a replica receives about 50 KB each time it wakes up. Collecting 256 KB before
+   * sending would cut its wake-ups to a quarter, but would not raise throughput.
    */
   sendStream(): void {
     for (const replica of this.#all.values()) {

@@ -1,11 +1,12 @@
 /**
- * A server's replication state: its role, its history, its primary and its replicas.
+ * A server's replication state: its role, its history (replication IDs, offset and backlog), its
+ * primary and its replicas. A turn is one iteration of the event loop.
  *
  *   primary   changes ──▶ stream ──▶ at the end of the turn: backlog ──▶ replicas
  *   replica   its primary's stream ──▶ applied ──▶ backlog, the same bytes ──▶ its own replicas
  *
- * (1) A primary without a backlog encodes nothing, so replication is free until the first replica
- *     connects.
+ * (1) A primary without a backlog does not encode its writes, so replication costs nothing until
+ *     the first replica connects.
  * (2) A turn's stream data is in the backlog before any of the turn's replies is sent.
  * (3) A replica never adds its own commands to the stream.
  */
@@ -34,8 +35,8 @@ import { Waits } from './waits.ts';
 const ping = latin1Bytes('*1\r\n$4\r\nPING\r\n');
 const getAck = encodeRequest(['REPLCONF', 'GETACK', '*']);
 /**
- * While an RDB file is loading, DELs for its expired keys collect in the stream. They are moved to
- * the backlog when they reach this size.
+ * While an RDB file is loading, a DEL for each expired key is added to the stream buffer. The
+ * buffer is moved to the backlog when it reaches this size.
  */
 const flushedBytes = 64 * 1024;
 const secondMs = 1000;
@@ -69,11 +70,11 @@ export class Replication {
   #nextSecondUs = 0;
   /** Seconds since start-up, counted from 1. */
   #seconds = 1;
-  /** True if the server continues the history of the file it loaded. */
+  /** True if the server took over the replication ID and offset of the file that it loaded. */
   #isResumed = false;
   /** False after the old data has been dropped, until the primary's data has been loaded. */
   hasData = true;
-  /** Set on a replica that only makes backups. Such a replica must not confirm any write. */
+  /** Set on a replica that only makes backups, so that it does not acknowledge any write. */
   withholdsAcks = false;
   /**
    * True once the server has synced with a primary since start-up. Until then an empty data set may
@@ -125,12 +126,12 @@ export class Replication {
     return this.link !== undefined;
   }
 
-  /** True if this server's data is good enough to replace the primary's. */
+  /** True if this server's data set is complete enough for the server to be promoted. */
   get isPromotable(): boolean {
     const { history, link } = this;
     if (link === undefined || link.state === 'connected') return true;
     if (!this.hasData || link.syncFailures.reason !== undefined) return false;
-    // An empty data set at offset 0 is complete if it came from an empty primary.
+    // After a successful sync, even an empty data set at offset 0 is a copy of the primary's.
     if (this.#hasSynced || link.downSinceMs > 0) return true;
     // A server that has just started may have no data yet.
     return (
@@ -138,7 +139,7 @@ export class Replication {
     );
   }
 
-  /** Whether replication stopped at a command that failed, leaving consistent but stale data. */
+  /** True if replication stopped at a failed command. The data is consistent but stale. */
   get isStalled(): boolean {
     return this.hasData && this.link?.syncFailures.isFinal === true;
   }
@@ -189,7 +190,7 @@ export class Replication {
     this.ledger.landmarks.trim(backlog.start);
   }
 
-  /** Offsets are compared during a pause, so a GETACK must not change them. */
+  /** False during a pause, when offsets must not change, unless FAILOVER is waiting for an ACK. */
   get #mayAsk(): boolean {
     const { keyspace, pause } = this.#server.engine;
     return this.handover.failover.isWaiting || !pause.holds(keyspace.nowMs);
@@ -197,9 +198,9 @@ export class Replication {
 
   /**
    * Appends REPLCONF GETACK, twice during a failover. A replica answers with the offset at which
-   * the GETACK begins. With a single GETACK, an ACK that was already in flight could carry that
-   * same offset. The answer to the second GETACK includes the first in its offset, and so proves
-   * that the replica has the whole stream.
+   * the GETACK begins. With a single GETACK, an older ACK with the same offset could be mistaken
+   * for the answer. The answer to the second GETACK has a higher offset, which includes the first
+   * GETACK, and so proves that the replica has the whole stream.
    */
   #ask(): void {
     this.#wantsAcks = false;
@@ -220,7 +221,7 @@ export class Replication {
     this.#hasGrown = true;
   }
 
-  /** Appends complete, applied units of the primary's stream to the backlog. */
+  /** Appends commands from the primary to the backlog once applied. Transactions arrive whole. */
   applied(bytes: Uint8Array, start: number, end: number): void {
     const { history, ledger, link } = this;
     history.backlog?.append(bytes, start, end);
@@ -290,7 +291,7 @@ export class Replication {
     return this.#server.config.integer('repl-backlog-size');
   }
 
-  /** Attaches the stream to the change feed, or detaches it, to match the role and backlog. */
+  /** Subscribes the stream to data changes on a primary with a backlog; otherwise unsubscribes. */
   #updateFeed(): void {
     const wants = !this.isReplica && this.history.backlog !== undefined;
     if (wants === this.#isFed) return;
@@ -311,8 +312,8 @@ export class Replication {
   /** Makes this server a replica of `host:port`. */
   replicateFrom(host: string, port: number): void {
     const { link } = this;
-    // A primary may resync partially with its former replica. A replica that stopped at a failing
-    // command needs a full sync, or it would get that command again.
+    // A primary may try a partial resync from its former replica. A replica that stopped at a
+    // failing command needs a full sync, or it would get that command again.
     const knows = link === undefined || (link.known && !link.syncFailures.isFinal);
     this.#followFrom(host, port, { knows, startsWithFile: false });
   }
@@ -384,8 +385,8 @@ export class Replication {
   }
 
   /**
-   * Writes `pings` to the AOF, where the next start-up reads them, and records the replication ID
-   * and offset of the AOF entries that follow.
+   * Writes each of `pings` to the AOF as the argument of a PING, for the next start-up to read.
+   * Also records the replication ID and offset of the AOF entries that follow.
    */
   #noteInLog(pings: readonly string[], { id, offset }: StreamPosition): void {
     const { aof, feed } = this.#server;
@@ -448,8 +449,8 @@ export class Replication {
   }
 
   /**
-   * Sends messages to all replicas as PING arguments. Returns false on a replica and during a
-   * failover, when the offset must not change.
+   * Sends each text to all replicas as the argument of a PING. Sends nothing and returns false on a
+   * replica, and also during a failover, when the offset must not change.
    */
   annotate(texts: readonly string[]): boolean {
     if (this.isReplica || !this.handover.failover.isIdle) return false;
@@ -487,7 +488,7 @@ export class Replication {
       this.#followFrom(primary.host, primary.port, had);
       return;
     }
-    // Until a stream exists again, AOF entries belong to no replication history.
+    // Until a backlog is created, new AOF entries have no replication ID or offset.
     const pings = this.divergence.ancestorPings;
     if (pings.length > 0 && !this.#isFed) this.#noteInLog(pings, { id: noId, offset: 0 });
   }
@@ -505,7 +506,7 @@ export class Replication {
     }
   }
 
-  /** Continues the loaded data's history. Returns true if the server is a primary. */
+  /** Resumes from the loaded replication ID and offset. Returns true if the server is a primary. */
   #resume(): boolean {
     const { id, offset } = this.origin;
     this.#isResumed = true;
@@ -528,7 +529,7 @@ export class Replication {
    */
   initReplicationId(id: string): void {
     this.origin.id = id;
-    // A partial resync from offset 0 is impossible.
+    // Start at 1, because a partial resync from offset 0 is impossible.
     this.origin.offset = 1;
     this.#resume();
   }
@@ -558,7 +559,7 @@ export class Replication {
 
   /**
    * Invalidates the replication history before the data set is dropped. Returns an error message if
-   * the data must be kept because its lost writes cannot be saved.
+   * writes that the new primary lacks cannot be saved to a file. The data must then be kept.
    */
   forget(): string | undefined {
     const { link } = this;

@@ -1,24 +1,26 @@
 /**
- * The pieces of one diskless RDB payload, sent to several replicas at their own pace.
+ * Holds the pieces (consecutive byte ranges) of one diskless RDB payload while they are sent to
+ * several replicas, each at its own pace. For example:
  *
- *   pieces   … 4 5 6 7 8        fast replica: sending 8, has sent 4 to 7
- *              ^                slow replica: sending 5, has sent 4
+ *   pieces   … 4 5 6 7 8        4 to 7 have been sent to the fast replica, 8 is being sent
+ *              ^                4 has been sent to the slow replica, 5 is being sent
  *              released         so 4 is no longer needed
  *
- * (1) The producer reuses a piece's memory, so the piece is released only when every replica has
- *     sent it. A replica signals that by asking for the next piece.
+ * (1) The producer reuses a piece's memory, so a piece is released only after it has been sent to
+ *     every replica. Each replica has a reader. When a reader is asked for the next piece, the
+ *     previous piece has been sent.
  */
 import type { Payload, PayloadPiece } from './replica.ts';
 
 export class SharedPieces {
   readonly #pieces: Uint8Array[] = [];
-  /** The number of pieces before the first of `#pieces`. */
+  /** The number of pieces that have been released and removed from the front of `#pieces`. */
   #dropped = 0;
   #isWhole = false;
   readonly #readers = new Set<PieceReader>();
   readonly #released: (pieces: number) => void;
 
-  /** @param released receives the number of newly released pieces, which are the oldest. */
+  /** @param released Called with the number of pieces just released. The oldest go first. */
   constructor(released: (pieces: number) => void) {
     this.#released = released;
   }
@@ -32,7 +34,7 @@ export class SharedPieces {
     this.#pieces.push(piece);
   }
 
-  /** Returns a reader at the first piece. No piece may have been released yet. */
+  /** Returns a reader that starts at the first piece. Call it before any piece is released. */
   read(asked: () => void): PieceReader {
     const reader = new PieceReader(this, asked);
     this.#readers.add(reader);

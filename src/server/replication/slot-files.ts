@@ -1,9 +1,9 @@
 /**
- * Saves the keys of slots as commands when another node takes the slots over. That node may have
- * the same data, older data or none.
+ * Saves the keys of slots to a file of commands when another node takes the slots over. That node
+ * does not necessarily have the same data: its data may be older, or it may have none.
  *
- *   few keys    written synchronously; slots lost one after another share a file
- *   many        written by a snapshot job, so the keys can be deleted meanwhile
+ *   few keys    written synchronously; slots that are lost one after another share a file
+ *   many keys   written from a snapshot in the background, so the keys can be deleted meanwhile
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
@@ -32,7 +32,7 @@ export type Saved = (name: string, failed: string | undefined, isMore: boolean) 
 
 export class SlotFiles {
   readonly #server: Server;
-  /** Holds the contents in memory if the file cannot be written. */
+  /** Keeps a file's contents in memory if the file cannot be written. */
   readonly #held: HeldFiles;
   /** Returns the name for a new file with this number of keys. */
   readonly #nameOf: (keys: number) => string;
@@ -52,7 +52,7 @@ export class SlotFiles {
     else this.#share(text, keys, saved);
   }
 
-  /** Returns the commands, or undefined if they exceed `textBytesMax`. */
+  /** Returns the commands that recreate the keys, or undefined if they exceed `textBytesMax`. */
   #textOf(databases: RdbFilePlan['databases']): string | undefined {
     const pieces: string[] = [];
     let length = 0;

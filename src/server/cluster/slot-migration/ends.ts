@@ -1,6 +1,6 @@
 /**
- * Holds this server's end of each slot migration, as source or as target. It performs the steps
- * that the state machine requests and reports the results back.
+ * Manages this server's side (its "end") of each slot migration, as the source or as the target.
+ * Performs the steps that the cluster state machine requests and reports their results to it.
  */
 
 import type { ClusterNode } from '../../../cluster/node.ts';
@@ -96,7 +96,10 @@ export class SlotEnds implements MigrationEnds {
     }
   }
 
-  /** Resumes paused clients immediately, but not inside the command that ended the migration. */
+  /**
+   * Resumes paused clients. If a command ended the migration, this is deferred until that command
+   * has finished.
+   */
   #release(): void {
     const { engine, platform } = this.#server;
     const release = (): void => engine.blocking.resumePaused();
@@ -156,16 +159,16 @@ export class SlotEnds implements MigrationEnds {
     return this.#exports.get(job)?.pendingBytes ?? 0;
   }
 
-  // Turns and ticks.
+  // Work done in each event loop iteration (turn) and on each timer tick.
 
-  /** True if an export has changes to send at the end of the turn. */
+  /** True if an outgoing migration has changes to send at the end of the turn. */
   get isFed(): boolean {
     if (this.#exports.size === 0) return false;
     for (const end of this.#exports.values()) if (end.isFed) return true;
     return false;
   }
 
-  /** Sends the turn's changes to the targets. */
+  /** Sends the changes made during this turn to the migration targets. */
   endTurn(): void {
     for (const end of this.#exports.values()) end.flush();
   }

@@ -4,7 +4,8 @@
  *   AUTH ─▶ ESTABLISH ─▶ the keys of a snapshot ─▶ the changes since then ─▶ PAUSED
  *
  * (1) Data is sent in the order in which it was queued. Changes wait until the snapshot is sent.
- * (2) The target sends its requests over the same connection. Only AUTH and ESTABLISH get a reply.
+ * (2) The target sends its own requests over the same connection. Of the source's commands, only
+ *     AUTH and ESTABLISH get a reply.
  * (3) The source sends probe messages, called *marks*, which a Starling target echoes. Their
  *     round-trip time measures the target's lag. Writes are paused only once the lag is short.
  */
@@ -29,12 +30,12 @@ const waitingBytesMax = 512 * 1024 * 1024;
 const connectMsMax = 5000;
 /**
  * The target has caught up if a mark returns within this time. Under load, round trips take longer,
- * so the threshold grows by `moreUs` with each mark.
+ * so the threshold grows by `moreUs` with each mark that returns too late.
  */
 const caughtUpRoundTripUs = 2000;
 const moreUs = 100;
 
-/** Events for the state machine. */
+/** Receives the events of an export and passes them to the cluster state machine. */
 export interface ExportListener {
   opened(): void;
   answered(error: string | undefined): void;
@@ -47,7 +48,7 @@ export interface ExportListener {
 
 interface Piece {
   readonly bytes: Uint8Array;
-  /** True if the snapshot job must be notified when the piece has been sent. */
+  /** True if the bytes come from the snapshot job, which must be notified once they are sent. */
   readonly isCounted: boolean;
 }
 
@@ -66,10 +67,10 @@ export class ExportEnd {
   /** True once the snapshot is complete and changes may be sent. */
   #streams = false;
   #isDraining = false;
-  /** The number of snapshot pieces whose memory the connection still uses. */
+  /** The number of snapshot pieces that were passed to the connection but are not yet sent. */
   #leaving = 0;
   #isClosed = false;
-  // Marks: see (3).
+  // State for measuring the target's lag with marks: see (3).
   #isAwaited = false;
   #sendsMarksBack = false;
   #marks = 0;
@@ -177,7 +178,8 @@ export class ExportEnd {
   copy(): void {
     const { clock } = this.#server.platform;
     this.#server.snapshots.whenIdle(() => {
-      // Use a separate event: the code that ended the other snapshot may start another one.
+      // Start from a new callback, because the code that ended the previous snapshot may still
+      // start a snapshot of its own.
       clock.soon(() => this.#during(() => this.#copyNow()));
     });
   }
@@ -239,7 +241,7 @@ export class ExportEnd {
     return this.#streams && this.#stream !== undefined && this.#stream.length > 0;
   }
 
-  /** Sends the buffered changes. Called at the end of a turn. */
+  /** Sends the buffered changes. Called at the end of each event loop iteration. */
   flush(): void {
     const stream = this.#stream;
     if (stream === undefined || stream.length === 0 || !this.#streams) return;

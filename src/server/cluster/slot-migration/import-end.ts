@@ -1,11 +1,13 @@
 /**
- * The target side of a slot migration: the connection on which ESTABLISH arrived. Its commands run
- * like a primary's replication stream, bypassing the checks that apply to clients.
+ * The target side of a slot migration. It reads the connection on which the source sent CLUSTER
+ * SYNCSLOTS ESTABLISH. The source's commands run like a primary's replication stream, bypassing the
+ * checks that apply to clients.
  *
- * (1) The source receives no replies, only the protocol's requests.
+ * (1) The source gets no replies to its commands. This node sends it only the requests of the
+ *     migration protocol.
  * (2) A command that fails aborts the migration. Otherwise the source would go on to delete data
  *     that this node does not have.
- * (3) During a pause nothing is applied, and incoming data is buffered.
+ * (3) While clients are paused, incoming data is buffered instead of applied.
  */
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
 import { syncSlots } from '../../../cluster/slot-migration/step.ts';
@@ -109,7 +111,7 @@ export class ImportEnd implements Inflow {
       this.#listener.lost(refusal);
       return;
     }
-    // Only the source expires these keys.
+    // Do not expire keys while running the source's commands. The source decides when they expire.
     settings.expiry = 'off';
     const isGood = this.#stream.take(bytes, 0, bytes.length);
     loading.expiryMode = this.#server.replication.isReplica ? 'hide' : 'delete';

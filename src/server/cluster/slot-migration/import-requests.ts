@@ -1,6 +1,6 @@
 /**
  * Asks the owner of some slots to migrate them to this node. The requesting client blocks until the
- * migration starts, and receives its ID.
+ * migration starts, and then receives the migration's ID.
  */
 
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
@@ -99,7 +99,10 @@ export class ImportRequests {
   }
 }
 
-/** Rewords authentication errors, which the client would take to be about its own connection. */
+/**
+ * Rewords an authentication error from the source node. Otherwise the client would think that its
+ * own credentials were refused.
+ */
 function sourceError(text: string): string {
   if (!/^(NOAUTH|NOPERM)|unauthenticated/.test(text)) return text;
   return `ERR The source node refused this node's credentials, set masteruser and masterauth: ${text}`;

@@ -1,6 +1,6 @@
 /**
- * Deletes the keys of whole slots in the background. It works in short slices, which together use
- * at most half of the main thread's time.
+ * Deletes the keys of whole slots in the background. The work is split into short time slices,
+ * which together use at most half of the main thread's time.
  */
 import type { SlotJob } from '../../../cluster/slot-migration/job.ts';
 import type { Server } from '../../server.ts';
@@ -8,7 +8,7 @@ import type { Server } from '../../server.ts';
 const budgetUs = 1000;
 const keysPerClockCheck = 32;
 const delayMs = 1;
-/** The retry interval during a pause, when no key may be deleted. */
+/** The retry interval while clients are paused. No key may be deleted during a pause. */
 const pausedMs = 10;
 
 export interface CleanerOwner {
@@ -37,7 +37,7 @@ export class SlotCleaner {
   }
 
   #slice(job: SlotJob, from: number): void {
-    // This node may have become a replica, in which case its primary cleans up.
+    // This node may have become a replica, in which case its primary deletes the keys.
     if (job.state !== 'cleaning-up') return;
     const { keyspace, monotonicUs, pause, stats } = this.#server.engine;
     if (pause.holds(keyspace.nowMs)) {
