@@ -26,7 +26,10 @@ const backups = [
   ...['--backup-changes-every', '2', '--backup-schedule', '15s'],
 ];
 const waitUsMax = 600_000_000;
-/** Offsets within each second at which a write is made, and at which the data is sampled. */
+/**
+ * The offsets within each second at which writes are made. The data is sampled at the offset
+ * `checkIntervalMs`.
+ */
 const writesMs = [250, 650];
 const checkIntervalMs = 950;
 
@@ -138,7 +141,7 @@ export class BackupGroup {
     return Math.floor(this.world.wallMs / 1000);
   }
 
-  /** Runs until the next time that is `ms` into a second. */
+  /** Runs the simulation until the next time that is `ms` milliseconds past a full second. */
   #until(ms: number): void {
     let isOver = false;
     const waitUs = (1_000_000 + ms * 1000 - (this.world.nowUs % 1_000_000)) % 1_000_000;
@@ -185,7 +188,7 @@ export class BackupGroup {
     return [...this.#bucket.files.keys()].map((key) => key.slice('orders/'.length));
   }
 
-  /** Returns the seconds of the run, except the last few, that no backup covers. */
+  /** Returns the simulated seconds that no backup covers. The last few seconds are not checked. */
   missingSeconds(): number[] {
     const names = this.bucketFiles;
     const spans = spansOf(backupFiles(names.map((name) => ({ name, sizeBytes: 0 }))));
@@ -196,7 +199,7 @@ export class BackupGroup {
     return [...this.digests.keys()].filter((one) => one < this.#second - 5 && !isThere(one));
   }
 
-  /** Restores a new server to that second and returns its digest. */
+  /** Starts a new server from the backup as of `second`, and returns the digest of its data set. */
   restoredDigest(second: number): string {
     const machine = this.world.addMachine(`restored ${second}`);
     const found: Server[] = [];
@@ -214,7 +217,7 @@ function digestOf({ engine }: Server): string {
   return new Digester(engine.keyspace).dataSet();
 }
 
-/** A fault scenario. `missing` is the number of seconds that the backup may lose. */
+/** A fault scenario. `missing` is the number of seconds that the backup is allowed to lose. */
 export interface FaultScenario {
   readonly name: string;
   readonly missing: number;

@@ -1,4 +1,4 @@
-/** A synchronous client for tests: each call runs the world until the reply arrives. */
+/** A synchronous client for tests: each call runs the simulation until the reply arrives. */
 
 import { assert } from '../base/assert.ts';
 import { latin1 } from '../base/bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * A simulated S3 bucket in virtual time, used as a platform's `web`. It responds as S3 does, with
- * random latency and random failures.
+ * A simulated S3 bucket in virtual time, which takes the place of a platform's HTTP client (`web`).
+ * It responds as S3 does, with random latency and random failures.
  */
 
 import { latin1, latin1Bytes } from '../base/bytes.ts';
@@ -26,15 +26,15 @@ export class SimBucket {
   damages = 0;
   /** Page size of listings. S3 uses 1000. */
   keysOnPage = 3;
-  /** Uploads fail because the storage is full. */
+  /** If true, uploads fail because the storage is full. */
   isFull = false;
-  /** How far the bucket's clock is ahead. */
+  /** How far the bucket's clock is ahead of the server's clock. */
   skewMs = 0;
   /** The valid session token, or empty to accept any. */
   token = '';
-  /** Objects can be listed but not read, as in an archive storage class. */
+  /** If true, objects can be listed but not read, as in an archive storage class. */
   isArchive = false;
-  /** No request gets a response. */
+  /** If true, every request fails with ECONNREFUSED. */
   isUnreachable = false;
   readonly #random: Prng;
   #uploadCount = 0;
@@ -43,7 +43,10 @@ export class SimBucket {
     this.#random = new Prng(seed);
   }
 
-  /** Returns the `Web` for one run of a server. */
+  /**
+   * Returns an HTTP client that sends its requests to this bucket. Each server process needs its
+   * own client.
+   */
   web(clock: Clock): Web {
     return {
       digest: sha256Hex,

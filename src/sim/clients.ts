@@ -25,14 +25,14 @@ export interface Exchange {
 }
 
 export interface ClientPlan {
-  /** Read again before each connection attempt. */
+  /** The server's address. It is read again before each connection attempt. */
   readonly server: ConnectTo;
   readonly requests: number;
   /** Maximum number of outstanding requests. */
   readonly pipelineMax: number;
   /** Upper bound on the random delay between the last reply and the next requests. */
   readonly restMsMax?: number;
-  /** Aligns the next requests to multiples of this interval. */
+  /** If set, the next requests are delayed until the time is a multiple of this interval. */
   readonly beatMs?: number;
   nextRequest(random: Prng): readonly RequestWord[];
   /** Called for each request that gets a reply. */

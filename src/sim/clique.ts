@@ -1,7 +1,10 @@
 /** Finds a group of simulated machines that can all reach each other. */
 import type { Machine } from './machine.ts';
 
-/** Greedily finds a large fully connected subset. Without partitions, that is all members. */
+/**
+ * Greedily finds a large subset of members that can all reach each other. If there is no network
+ * partition, the result contains all members.
+ */
 export function largestClique<Member extends { readonly machine: Machine }>(
   members: readonly Member[],
 ): readonly Member[] {

@@ -3,7 +3,10 @@ import { assert } from '../base/assert.ts';
 import { type Clock, delayMsMax } from '../platform/clock.ts';
 import type { Life } from './machine.ts';
 
-/** Keeps a loop of zero-delay timers from stopping virtual time. */
+/**
+ * The minimum delay of a timer. Without it, a loop of zero-delay timers would keep virtual time
+ * from advancing.
+ */
 const delayUsMin = 1;
 
 export function simClock(life: Life): Clock {

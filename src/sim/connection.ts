@@ -1,15 +1,18 @@
 /**
- * One end of a simulated connection.
+ * One end of a simulated connection. The window limits the number of bytes that have been sent but
+ * not yet read by the peer.
  *
  *     write → pending (caller's buffer) → in flight (copied, up to the window) → waiting → received
  *
- * (1) Bytes that fit the window are copied immediately. Pending bytes are read from the caller's
- *     buffer later, so a caller that reuses it too early sends wrong bytes, as on a real system.
- * (2) Writes are split at random, and waiting pieces are merged at random.
- * (3) The receive buffer is poisoned after each call, so a handler that keeps a reference reads
- *     garbage.
- * (4) End of stream arrives after the data. Data that reaches a destroyed end causes a reset, which
- *     is delivered even to a paused reader.
+ * (1) Bytes that fit in the window are copied immediately. The rest are pending and are read from
+ *     the caller's buffer later. A caller that reuses its buffer too early therefore sends wrong
+ *     bytes, as on a real system.
+ * (2) Writes are split into pieces at random, and pieces that are waiting to be read are merged at
+ *     random.
+ * (3) The receive buffer is overwritten after each call to `handler.received`, so a handler that
+ *     keeps a reference to the buffer reads garbage.
+ * (4) The end of the stream arrives after the data. Data that reaches a destroyed connection causes
+ *     a reset, which is delivered to the sender even if it has paused reading.
  */
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
@@ -18,7 +21,7 @@ import type { Life } from './machine.ts';
 
 const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
-/** Poison byte for a buffer that the program may no longer read. */
+/** The byte that overwrites a buffer once the program is no longer allowed to read it; see (3). */
 const spoiled = 0xdb;
 
 /** A range of the caller's buffer that has not been fully sent. */
@@ -42,19 +45,22 @@ export class SimConnection implements Connection {
   #isClosed = false;
   #isEnding = false;
   #isPaused = false;
-  /** False on a client until it has been notified that it is connected. */
+  /** False on the connecting side until the program has been notified of the connection. */
   #isEstablished = true;
   #isDeliveryDue = false;
 
   readonly #pending: Pending[] = [];
-  /** True if the pending bytes were written inside `batchWrites` and have not been tried yet. */
+  /**
+   * True if the pending bytes were written inside the network's `batchWrites`, and no attempt to
+   * send them has been made yet.
+   */
   #isPostponed = false;
   #pendingBytes = 0;
   /** Bytes sent from this end that are in flight or waiting at the peer. */
   #inFlightBytes = 0;
   /** Deliveries in flight, oldest first. */
   readonly #flight: (() => void)[] = [];
-  /** Keeps pieces from arriving out of order. */
+  /** The arrival time of the last piece sent. No later piece is scheduled to arrive before it. */
   #lastArrivalUs = 0;
 
   readonly #waiting: Uint8Array[] = [];
@@ -74,7 +80,10 @@ export class SimConnection implements Connection {
     peer.#peer = this;
   }
 
-  /** On the connecting side, holds back delivery until `run` has reported the connection. */
+  /**
+   * Calls `run` after `delayUs` to report the connection to the connecting side. No data is
+   * delivered to that side before the call.
+   */
   openAfter(delayUs: number, run: () => void): void {
     this.#isEstablished = false;
     const peer = this.#peer as SimConnection;
@@ -100,7 +109,7 @@ export class SimConnection implements Connection {
     machine.world.wire.tap?.(machine, to, bytes.subarray(start, end));
     this.#pending.push({ bytes, start, end });
     this.#pendingBytes += end - start;
-    // Queue after the earlier pending bytes. The send that completes them triggers `drained`.
+    // If earlier bytes are pending, these bytes wait too. `drained` is called once all are sent.
     if (this.#pending.length > 1) return false;
     const { batch } = machine.world.wire;
     if (batch !== undefined) {
@@ -281,7 +290,7 @@ export class SimConnection implements Connection {
     this.destroy();
   }
 
-  /** Stops receiving and sending, and notifies the peer (4). */
+  /** Stops receiving and sending, and notifies the peer; see (4). */
   #shut(): void {
     if (!this.#isOpen && !this.#isEnding) return;
     this.#forget();
@@ -321,7 +330,10 @@ export class SimConnection implements Connection {
     this.handler = noHandler;
   }
 
-  /** The process has exited. If the machine still has power, its kernel closes the connection. */
+  /**
+   * Called when the process exits. If the machine still has power, its kernel closes the
+   * connection.
+   */
   readonly #die = (): void => {
     this.#isClosed = true;
     if (this.#life.machine.isPowered) this.#shut();

@@ -1,9 +1,11 @@
 /**
- * Queues the page's requests to one node. Each request is a list of commands.
+ * Queues the requests that the console's web page makes to one node. Each request is a list of
+ * commands.
  *
  * (1) Requests and their commands run sequentially. Each command waits for the previous reply, so
  *     other clients are served in between.
- * (2) Connection state that a request changes (SELECT, MULTI) is reset when it ends.
+ * (2) If a request changes the connection's state (SELECT, MULTI), that state is reset when the
+ *     request ends.
  * (3) If a request starts with a SELECT that fails, its other commands are not sent, because they
  *     would run in database 0.
  */

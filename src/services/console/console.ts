@@ -1,5 +1,6 @@
 /**
- * The console's HTTP API. docs/internals/console.md specifies the contract with the page.
+ * The HTTP API of the web console. The console's page, which runs in the browser, calls this API as
+ * specified in docs/internals/console.md.
  *
  * (1) Only the page's files and the login are available without a session.
  * (2) Cross-site requests are blocked: the cookie is SameSite, a POST must be JSON from the same
@@ -37,7 +38,7 @@ interface Call {
 /** A request from a logged-in user. */
 interface AuthenticatedCall extends Call {
   readonly consoleLogin: ConsoleLogin;
-  /** This node's address as the user reaches it. */
+  /** The address at which the user reaches this node. */
   readonly here: NodeAddress;
 }
 
@@ -194,7 +195,7 @@ export class Console implements HttpRoutes {
   }
 
   get #cookie(): string {
-    // Browsers share cookies between ports, so the name includes the port.
+    // Browsers share cookies between ports, so the cookie's name includes the port.
     return `starling-${this.#host.config.integer('http-port')}`;
   }
 

@@ -1,19 +1,25 @@
 /**
- * Matches replies to requests on one connection of any transport, and converts them to JSON.
+ * Matches replies to requests on one connection, whether in-process or over the network, and
+ * converts the replies to JSON.
  *
- * (1) Each request's callback runs exactly once, with undefined if the connection closes first.
- * (2) A reply is truncated to its request's remaining byte budget.
+ * (1) Each request's callback runs exactly once. It receives undefined if the connection closes
+ *     before the reply arrives.
+ * (2) Each request has a budget: the maximum number of bytes of its reply to keep. A longer reply
+ *     is truncated.
  */
 import type { Clock } from '../../platform/clock.ts';
 import { type Allowance, ReplyParser } from '../../resp/reply-parser.ts';
 import { type Json, replyJson } from './json.ts';
 
-/** `keptBytes` is the part of the budget that the reply used. */
+/** Receives a reply. `keptBytes` is the number of bytes of the budget that the reply used. */
 export type Replied = (reply: Json | undefined, keptBytes: number) => void;
 
 /** A connection that sends requests and receives replies. */
 export interface Commander {
-  /** Keeps at most `bytesMax` bytes of the reply. `replied` is called asynchronously. */
+  /**
+   * Sends a command and keeps at most `bytesMax` bytes of the reply. `replied` is called
+   * asynchronously.
+   */
   send(words: readonly string[], bytesMax: number, replied: Replied): void;
   close(): void;
 }
@@ -28,7 +34,7 @@ export class Exchange {
   readonly #allowance: Allowance = { bytes: 0, isSpent: false };
   readonly #parser = new ReplyParser(this.#allowance);
   readonly #waiting: Waiting[] = [];
-  /** The bytes received of the current reply. */
+  /** The number of bytes of the current reply that have been received so far. */
   #replyBytes = 0;
   #closeReason: string | undefined;
 

@@ -1,6 +1,6 @@
 /**
- * Commands that the console refuses to send. A request-response page cannot use commands that
- * block, stream or change the connection's mode.
+ * Commands that the console refuses to send. The console's web page expects one response to each
+ * request, so it cannot use commands that block, stream messages or change the connection's mode.
  */
 
 import { asciiUpper } from '../../base/ascii.ts';
@@ -9,7 +9,7 @@ import type { Command } from '../../engine/command.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
 import { mayBlock } from '../http/may-block.ts';
 
-/** Keyed by full command name, as in COMMAND INFO. */
+/** The reason for refusing each command, keyed by its full name as in COMMAND INFO. */
 const reasons: ReadonlyMap<string, string> = new Map([
   ...['subscribe', 'psubscribe', 'ssubscribe', 'monitor'].map((name) => [name, 'streams'] as const),
   ...['unsubscribe', 'punsubscribe', 'sunsubscribe'].map((name) => [name, 'streams'] as const),

@@ -1,8 +1,10 @@
 /**
- * A node's recent metrics: one row per second for 10 minutes, and one per minute for a day.
+ * A node's recent metrics, kept as two time series. One has a row of values for each second of the
+ * last 10 minutes, and the other has a row for each minute of the last day.
  *
  * (1) The memory, about 500 KB, is allocated up front and only while the console is enabled.
- * (2) A minute holds the mean of its seconds, or the maximum for latencies and lag.
+ * (2) A minute's row holds the mean of the per-second values. For latencies and replication lag, it
+ *     holds their maximum instead.
  */
 import { LatencyHistogram } from '../../engine/stats/latency-histogram.ts';
 import type { Timer } from '../../platform/clock.ts';
@@ -16,7 +18,7 @@ const minuteMs = 60 * secondMs;
 const secondsSpanMs = 10 * minuteMs;
 const minutesSpanMs = 24 * 60 * minuteMs;
 
-/** How seconds are aggregated into a minute. */
+/** How a metric's per-second values are combined into one value for the minute. */
 type Merge = 'mean' | 'worst';
 
 const figures = {
@@ -62,7 +64,7 @@ export class History {
   readonly #figures: () => NodeMetrics;
   readonly #seconds = new Series(secondMs, secondsSpanMs, names.length);
   readonly #minutes = new Series(minuteMs, minutesSpanMs, names.length);
-  /** The rows of the current minute. */
+  /** The per-second rows of the current minute. */
   #minute: (readonly number[])[] = [];
   #before: Counts;
   #callsBefore = new LatencyHistogram();
@@ -82,7 +84,10 @@ export class History {
     this.#timer.cancel();
   }
 
-  /** A `stepMs` of 0 selects the finest series that reaches back to `afterMs`. */
+  /**
+   * Returns the rows after `afterMs`. `stepMs` selects the per-second or the per-minute series. If
+   * it is 0, the per-second series is used as long as it reaches back to `afterMs`.
+   */
   since(afterMs: number, stepMs: number): Json {
     const isRecent = afterMs >= this.#host.platform.clock.nowMs() - this.#seconds.spanMs;
     const isFine = stepMs === 0 ? isRecent : stepMs < minuteMs;

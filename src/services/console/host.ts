@@ -1,4 +1,4 @@
-/** What the console needs from the server or Sentinel that it runs in. */
+/** The interface through which the console accesses the server or Sentinel that it runs in. */
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -12,19 +12,22 @@ export interface ConsoleHost {
   readonly platform: Platform;
   readonly config: Config;
   readonly engine: Engine;
-  /** Serves an in-process connection like any other client. Undefined if it was refused. */
+  /**
+   * Serves an in-process connection like any other client. Returns undefined if the server refuses
+   * the connection.
+   */
   accept(connection: Connection): Session | undefined;
   /** The port at which other nodes reach this one. */
   ownPort(): number;
   commandsPerSecond(): number;
-  /** This node's events in a time range, oldest first. */
+  /** Returns this node's events in a time range, oldest first. */
   events(
     journal: readonly ObservedEvent[],
     range: readonly [fromMs: number, toMs: number],
   ): NodeEvent[];
 }
 
-/** The state of a data server that the console displays. */
+/** The part of a server's state that the console displays. A Sentinel has no such state. */
 export interface DataServer {
   readonly config: Config;
   readonly engine: Engine;

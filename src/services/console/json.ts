@@ -1,6 +1,6 @@
 /**
- * JSON for the console. User data is carried in Latin-1 strings, one character per byte, so every
- * character takes at most two bytes in UTF-8.
+ * JSON encoding and decoding for the console. User data is carried in Latin-1 strings, with one
+ * character for each byte. Every character therefore takes at most two bytes in UTF-8.
  */
 import { unicodeText } from '../../base/byte-text.ts';
 import { latin1 } from '../../base/bytes.ts';
@@ -20,7 +20,10 @@ export function fieldOf(value: Json, name: string): Json | undefined {
   return isObject ? (value as { readonly [name: string]: Json })[name] : undefined;
 }
 
-/** Returns the items of an array reply, which may be truncated. */
+/**
+ * Returns the items of an array reply. If the reply was truncated, returns the items that were
+ * kept.
+ */
 export function itemsOf(reply: Json): readonly Json[] {
   const items = Array.isArray(reply) ? reply : fieldOf(reply, 'part');
   return Array.isArray(items) ? items : [];

@@ -1,6 +1,6 @@
 /**
- * A logged-in console user. It is a client of this server, and of the other nodes that the user
- * views.
+ * A logged-in console user. The user has a client connection to this server, and one to each other
+ * node that the user views.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Session } from '../../engine/session.ts';
@@ -69,7 +69,7 @@ export class ConsoleLogin {
     });
   }
 
-  /** Records activity, which also keeps `timeout` from closing the client. */
+  /** Records activity, which also keeps the server's idle `timeout` from closing the client. */
   seen(nowMs: number): void {
     this.lastSeenMs = nowMs;
     const { session } = this;

@@ -1,8 +1,9 @@
 /**
  * The console's sessions, keyed by the secret in the cookie.
  *
- * (1) A session ends when its client is closed: on logout, by a change to its user's ACL, by CLIENT
- *     KILL, or after `idleMsMax` without a request.
+ * (1) Each session has a client connection to this server, and ends when that connection is closed.
+ *     This happens on logout, on a change to the user's ACL, on CLIENT KILL, or after `idleMsMax`
+ *     without a request.
  */
 import type { Session } from '../../engine/session.ts';
 import type { Address } from '../../platform/network.ts';
@@ -32,7 +33,7 @@ export class ConsoleLogins {
   readonly #subject: Subject;
   readonly #guesses = new GuessLimit();
   readonly #all = new Map<string, ConsoleLogin>();
-  /** The credentials of printed login links, by token. */
+  /** The credentials that each login link stands for, keyed by the token in the link. */
   readonly #invited = new Map<string, Credentials>();
   #isWatching = false;
 

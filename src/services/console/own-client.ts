@@ -1,6 +1,7 @@
 /**
- * An in-process client. The server sees an ordinary connection, so everything that applies to
- * clients applies to it: ACL, gates, limits, MONITOR and CLIENT LIST.
+ * The console's in-process client of its own server. The server sees an ordinary connection, so
+ * the usual ACL rules, limits and pre-command checks apply. The client also appears in MONITOR and
+ * CLIENT LIST.
  *
  *   send ──▶ handler.received ──▶ the command runs in its turn ──▶ write ──▶ replied
  */
@@ -17,7 +18,7 @@ export interface OwnClientOptions {
   readonly remote: Address;
   readonly local: Address;
   readonly isTls: boolean;
-  /** Called when the server or `close` has closed the connection. */
+  /** Called when the connection has been closed, either by the server or by a call to `close`. */
   readonly ended: () => void;
 }
 
@@ -65,7 +66,7 @@ export class OwnClient implements Connection, Commander {
     this.destroy();
   }
 
-  // Called by the server.
+  // The methods below are called by the server.
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#isOpen && !this.#exchange.received(bytes, start, end)) this.destroy();

@@ -31,7 +31,10 @@ const keptForAYear = 'public, max-age=31536000, immutable';
 
 export class Pages {
   readonly #files: PackageFiles | undefined;
-  /** A cache by file name. It needs no limit, because only the page's own files exist. */
+  /**
+   * File contents, cached by name. The cache needs no size limit, because it can hold only the
+   * console's own static files.
+   */
   readonly #known = new Map<string, Uint8Array>();
 
   constructor(files: PackageFiles | undefined) {

@@ -3,8 +3,9 @@
  *
  *   connecting ──▶ HELLO with user and password ──▶ open ──▶ closed
  *
- * (1) Commands sent during the login wait for it. If the login fails, all of them get its error.
- * (2) A reply that takes longer than `replyMsMax` closes the connection.
+ * (1) Commands that are submitted during the login are queued until it finishes. If the login
+ *     fails, each of them gets the login's error as its reply.
+ * (2) The connection is closed if a reply takes longer than `replyMsMax`.
  */
 import type { Timer } from '../../platform/clock.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -36,7 +37,7 @@ export class RemoteClient implements Commander {
   readonly #exchange: Exchange;
   #connecting: Connecting | undefined;
   #connection: Connection | undefined;
-  /** Commands waiting for the login; undefined once it has finished. */
+  /** Commands that are waiting for the login. Undefined once the login has finished. */
   #early: Early[] | undefined = [];
   #refusal: string | undefined;
   #limit: Timer;

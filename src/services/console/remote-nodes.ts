@@ -1,7 +1,7 @@
 /**
  * One console user's connections to other nodes.
  *
- * (1) Only nodes of the topology may be contacted. The caller must check this.
+ * (1) The caller must check that a node belongs to this node's topology before contacting it.
  * (2) A connection is closed after `idleMsMax` without use.
  */
 import { asciiLower } from '../../base/ascii.ts';
@@ -11,13 +11,16 @@ import type { Credentials } from './login.ts';
 import { RemoteClient } from './remote-client.ts';
 
 const idleMsMax = 30_000;
-/** Beyond this number, the least recently used idle connection is closed. */
+/**
+ * If this many connections are open, the least recently used idle connection is closed to make room
+ * for a new one.
+ */
 const openMax = 128;
 const changing: ReadonlySet<string> = new Set([
   ...['asking', 'client', 'multi', 'readonly', 'readwrite', 'select', 'watch'],
 ]);
 
-/** A node's client address. */
+/** The address at which a node accepts clients. */
 export interface NodeAddress {
   readonly host: string;
   readonly port: number;

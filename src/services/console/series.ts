@@ -1,7 +1,8 @@
 /**
- * A time series of metrics in a fixed-size ring buffer, with one row per step.
+ * A time series of metrics in a fixed-size ring buffer. It holds one row of values for each
+ * interval of `stepMs`.
  *
- * (1) Rows are in time order. If the clock is set back, the series starts again.
+ * (1) Rows are in time order. If the clock is set back, all existing rows are discarded.
  */
 export class Series {
   readonly stepMs: number;
@@ -45,7 +46,7 @@ export class Series {
     return rows.reverse();
   }
 
-  /** Returns the cell index of row `i`, counted from the oldest. */
+  /** Returns the index in `#cells` at which row `i` starts. Row 0 is the oldest. */
   #rowAt(i: number): number {
     const row = (this.#next - this.#count + i + this.#rowsMax) % this.#rowsMax;
     return row * this.#width;

@@ -1,4 +1,7 @@
-/** What the console needs to know about its node, which differs between kinds of node. */
+/**
+ * Defines `Subject`, through which the console reads the metrics, topology and failover journal of
+ * the node that it runs in. Servers and Sentinels implement it differently.
+ */
 import type { ObservedEvent } from '../journal/timeline.ts';
 import type { NodeAddress } from './remote-nodes.ts';
 
@@ -9,7 +12,7 @@ export interface KnownNode {
   readonly id: string;
   readonly endpoint: NodeAddress;
   readonly role: 'primary' | 'replica' | 'sentinel';
-  /** The ID of its primary. */
+  /** The ID of the node's primary. */
   readonly primary: string | null;
   readonly offset: number | null;
   readonly lag: number | null;
@@ -30,7 +33,10 @@ export interface KnownTopology {
   readonly kind: 'server' | 'cluster' | 'sentinel';
   readonly nodes: readonly KnownNode[];
   readonly moves: readonly SlotMove[];
-  /** The ID of a node that can report more nodes. On a replica, this is its primary. */
+  /**
+   * The ID of a node that the console also asks, in order to discover more nodes. On a replica
+   * outside cluster mode, this is the replica's primary.
+   */
   readonly askAlso: string | undefined;
   /** This node's address as the `askAlso` node knows it. */
   readonly hereThere: string;
@@ -46,7 +52,7 @@ export interface NodeMetrics {
 
 export interface Subject {
   readonly figures: () => NodeMetrics;
-  /** `here` is this node's address as the user reaches it. */
+  /** Returns the topology as this node knows it. The user reaches this node at `here`. */
   readonly knownTopology: (here: NodeAddress) => KnownTopology;
   /** Returns this node's failover journal. */
   readonly journal: () => readonly ObservedEvent[];

@@ -119,7 +119,7 @@ function joined(
   const observedEvent = collected.flatMap(({ events, from }) => {
     addresses.set(from.id, endpointText(from.endpoint));
     const noted = events.filter(({ event }) => event !== '');
-    // A name that is not a 40-digit ID is already an address.
+    // A node name that is not an ID of 40 hexadecimal digits is already an address.
     for (const { node } of noted) {
       if (!addresses.has(node) && !/^[\da-f]{40}$/.test(node)) addresses.set(node, node);
     }
@@ -138,7 +138,10 @@ function joined(
   };
 }
 
-/** Removes the capitals used for emphasis in terminals; the console shows the level instead. */
+/**
+ * Converts upper-case words to lower case. They serve as emphasis in a terminal, but the console
+ * shows the event's severity level instead.
+ */
 function quiet(text: string): string {
   return text.replace(/\b[A-Z]{2,}(?: [A-Z]{1,})*\b/g, (words) => asciiLower(words));
 }

@@ -2,8 +2,8 @@
  * The topology as one console user sees it: the nodes that this node knows, with the metrics that
  * they report.
  *
- * (1) Only one other node can extend the topology: this node's primary, which reports its other
- *     replicas. The console never connects to an address just because any other peer reports it.
+ * (1) Only this node's primary can add nodes to that list, by reporting its other replicas. The
+ *     console never connects to an address just because some other node reports it.
  */
 
 import { Census, type NodeReport } from './census.ts';
@@ -29,7 +29,7 @@ export class Topology {
     this.#census = new Census(host, others);
   }
 
-  /** `here` is this node's address as the user reaches it. */
+  /** Returns all nodes of the topology. The user reaches this node at `here`. */
   nodes(here: NodeAddress): readonly KnownNode[] {
     return this.#wholeOf(this.#subject.knownTopology(here));
   }

@@ -1,8 +1,10 @@
 /**
- * Records the commands of one client, or of all, for a limited time, like a filtered MONITOR.
+ * Records the commands of one client, or of all clients, for a limited time, like a filtered
+ * MONITOR.
  *
- * (1) It stops automatically, keeps the latest `keptMax` commands, and records at most
- *     `perSecondMax` per second. The rest are only counted as missed.
+ * (1) Recording stops automatically, and the latest `keptMax` commands are kept. At most
+ *     `perSecondMax` commands are recorded per second. Commands above that rate are only counted as
+ *     missed.
  */
 
 import type { Session } from '../../engine/session.ts';

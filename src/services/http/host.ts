@@ -1,4 +1,4 @@
-/** What the HTTP service needs from the server or Sentinel that it runs in. */
+/** The interfaces through which the HTTP service accesses the node that it runs in. */
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
@@ -10,17 +10,22 @@ export interface HttpHost {
   readonly config: Config;
   readonly engine: Engine;
   readonly log: { write(level: 'notice' | 'warning', message: string): void };
-  /** Runs `work` as a server event. I/O callbacks must use this to access the server's state. */
+  /**
+   * Runs `work` as a server event: the server updates its cached time before `work`, and schedules
+   * pending output after it. An I/O callback must use this method to access the server's state.
+   */
   event(work: () => void): void;
 }
 
-/** The state that differs between kinds of node. */
+/** The source of a node's metrics and readiness. Servers and Sentinels implement it differently. */
 export interface Monitored {
   readonly sections: readonly InfoSection[];
-  /** Statistics that are not in INFO. */
+  /** Returns statistics that are not in INFO. */
   fields(): readonly InfoField[];
   /** Adds metrics that have labels. */
   addMetrics?(out: Exposition): void;
-  /** Why clients should not be sent to this node; undefined if it is ready. */
+  /**
+   * Returns the reason why clients should not be sent to this node, or undefined if it is ready.
+   */
   unready(): string | undefined;
 }

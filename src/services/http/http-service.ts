@@ -1,4 +1,7 @@
-/** The HTTP port: follows `http-port`, `http-bind` and `http-tls`, and dispatches to routes. */
+/**
+ * Listens on the HTTP port and dispatches requests to routes. The port is reopened when
+ * `http-port`, `http-bind` or `http-tls` changes.
+ */
 import { Failure } from '../../platform/failure.ts';
 import type { HttpHead, HttpSite } from '../../platform/http.ts';
 import type { Listening } from '../../platform/network.ts';
@@ -6,9 +9,9 @@ import type { HttpHost } from './host.ts';
 
 /** The routes of one feature. */
 export interface HttpRoutes extends HttpSite {
-  /** Whether these routes handle the request. */
+  /** Returns true if these routes handle the request. */
   matches(head: HttpHead): boolean;
-  /** The server is stopping. */
+  /** Called when the server is stopping. */
   close?(): void;
 }
 
@@ -20,7 +23,7 @@ export class HttpService {
   readonly #waiting: (() => void)[] = [];
   #isClosed = false;
 
-  /** The first of `routes` that matches a request handles it. */
+  /** A request is handled by the first element of `routes` that matches it. */
   constructor(host: HttpHost, routes: readonly HttpRoutes[]) {
     this.#host = host;
     this.#routes = routes;
@@ -43,7 +46,7 @@ export class HttpService {
   /** Listens at the configured address. `done` runs once that has succeeded or failed. */
   listen(done: () => void): void {
     this.#waiting.push(done);
-    // Two attempts at once would compete for the port.
+    // Start only one attempt to listen at a time, because two would compete for the port.
     if (this.#waiting.length === 1) this.#open();
   }
 

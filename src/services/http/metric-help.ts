@@ -1,4 +1,7 @@
-/** The HELP text of each metric. A row is the name without its prefix, a space, and the text. */
+/**
+ * The HELP text of each Prometheus metric. Each line of the two lists below holds a metric's name
+ * without its prefix, a space, and the text.
+ */
 
 const redisRows = `
 up 1 if the server executes commands, 0 while it replies BUSY because a script is running
@@ -260,7 +263,10 @@ export function helpTexts(): ReadonlyMap<string, string> {
   return texts;
 }
 
-/** Metrics without a row are INFO fields that are exported under their own name. */
+/**
+ * Returns a metric's HELP text. A metric that is not listed above is an INFO field that is exported
+ * under its own name.
+ */
 export function helpOf(metric: string): string {
   return helpTexts().get(metric) ?? `The INFO field ${metric.replace(/^(?:starling|redis)_/, '')}`;
 }

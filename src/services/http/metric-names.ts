@@ -3,7 +3,10 @@
  * unchanged. Other fields keep their names, with the prefix `starling_`.
  */
 
-/** Each line is `field name`, or just the field if the metric has the same name. */
+/**
+ * Each line holds an INFO field and then the name of its metric. The second name is omitted if the
+ * two are the same.
+ */
 const gaugeLines = `
 uptime_in_seconds
 process_id

@@ -1,6 +1,7 @@
 /**
- * Derives a node's metrics from INFO and the engine's logs. The names are in `metric-names.ts`.
- * Metrics that only Starling has start with `starling_`.
+ * Derives a node's Prometheus metrics from INFO, the command logs and the latency statistics.
+ * `metric-names.ts` maps INFO fields to metric names. Metrics that only Starling has start with
+ * `starling_`.
  */
 
 import type { Engine } from '../../engine/engine.ts';
@@ -27,11 +28,11 @@ const instanceLabels = [
   ...['tcp_port', 'run_id', 'process_id', 'master_replid'],
 ] as const;
 
-/** Directives that dashboards plot next to the current usage. */
+/** Configuration limits that dashboards plot next to the current usage. */
 const limits = ['maxclients', 'maxmemory', 'io-threads'] as const;
 /**
- * INFO omits empty databases. Metrics for them are added only if the server has at most this many
- * databases in total.
+ * INFO omits empty databases. Metrics for empty databases are added only if the server has at most
+ * this many databases in total.
  */
 const emptyDatabasesMax = 16;
 
@@ -43,7 +44,7 @@ export function addMetrics(
   extra: readonly InfoField[],
 ): void {
   const all = new Map<string, string>();
-  // redis_exporter also reports 0 while its own commands get BUSY.
+  // redis_exporter also reports 0 while the server replies BUSY to the exporter's commands.
   out.add('redis_up', 'gauge', engine.gates.busy === undefined ? 1 : 0);
   for (const { fields, names } of sections) {
     const read = readers[names[0]] ?? readField;
@@ -66,7 +67,10 @@ export function addMetrics(
 
 type Read = (out: Exposition, name: string, text: string, all: ReadonlyMap<string, string>) => void;
 
-/** Section-specific readers, keyed by the section's first name. */
+/**
+ * Readers for the INFO sections that need special handling. A section can have several names; the
+ * key is the first of them.
+ */
 const readers: Readonly<Record<string, Read>> = {
   commandstats: readCommand,
   errorstats: (out, name, text) => {
@@ -78,7 +82,7 @@ const readers: Readonly<Record<string, Read>> = {
   keyspace: readDatabase,
   latencystats: readPercentiles,
   replication: readReplication,
-  // The section's other fields are not useful as metrics.
+  // Export only the fields that are listed in `metricNames`. The others are not useful as metrics.
   server: (out, name, text) => {
     if (metricNames.has(name)) readField(out, name, text);
   },
@@ -140,7 +144,10 @@ function addEmptyDatabases(out: Exposition, { keyspace }: Engine): void {
   }
 }
 
-/** A summary also needs the call count, which comes from the earlier commandstats section. */
+/**
+ * Adds a command's latency percentiles as a Prometheus summary. A summary also needs the call
+ * count, which comes from the commandstats section that was read earlier.
+ */
 function readPercentiles(
   out: Exposition,
   name: string,
@@ -184,7 +191,10 @@ function readReplication(
   else readField(out, name, text);
 }
 
-/** `ip=10.0.0.1,port=6379,state=online,offset=17,lag=0` */
+/**
+ * Adds the metrics of a replica from its INFO line, such as
+ * `ip=10.0.0.1,port=6379,state=online,offset=17,lag=0`.
+ */
 function readReplica(out: Exposition, text: string): void {
   const parts = new Map(text.split(',').map((part) => part.split('=') as [string, string]));
   const labels: Labels = {
@@ -209,7 +219,10 @@ function addInstance(out: Exposition, all: ReadonlyMap<string, string>, nowMs: n
   out.add('redis_slave_info', 'gauge', 1, { master_host, master_port, read_only });
 }
 
-/** Fixed buckets for the all-commands histogram, so that it can be summed across servers. */
+/**
+ * The buckets of the latency histogram that covers all commands. They are fixed, so that the
+ * histograms of several servers can be summed.
+ */
 const bucketsUs = [
   ...[10, 25, 50, 100, 250, 500, 1000, 2500, 5000],
   ...[10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 999_999],

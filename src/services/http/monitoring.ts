@@ -73,8 +73,9 @@ export class MonitoringRoutes implements HttpRoutes {
 }
 
 /**
- * Prometheus accepts both the text format and OpenMetrics. It is sent the text format, which
- * redis_exporter also sends, because some names and labels differ in OpenMetrics.
+ * Returns true if the client accepts OpenMetrics but not the text format. Prometheus accepts both
+ * and is sent the text format, as it would be by redis_exporter. This matters because some names
+ * and labels differ in OpenMetrics.
  */
 function isOnlyOpenMetrics(accepts: string): boolean {
   return accepts.includes('application/openmetrics-text') && !/text\/plain|\*\/\*/.test(accepts);

@@ -8,7 +8,10 @@ import { journalRows } from './rows.ts';
 const countDefault = 10;
 const all = -1;
 
-/** `events` returns the events of a time range, oldest first. */
+/**
+ * Defines the JOURNAL command. The `events` callback must return the events of a time range, oldest
+ * first.
+ */
 export function journalFamily(
   events: (fromMs: number, toMs: number) => readonly NodeEvent[],
 ): CommandDefinition[] {

@@ -1,6 +1,7 @@
 /**
- * Collects a node's events for a time range: its cluster or Sentinel journal, its notes, slow
- * commands and latency spikes.
+ * Collects a node's events for a time range. They come from its cluster or Sentinel failover
+ * journal, the slow log, the latency monitor and its notes. The notes record log lines,
+ * configuration changes, evictions, pauses and stalls.
  */
 import type { CommandLogEntry } from '../../engine/stats/command-log.ts';
 import type { JournalHost } from './host.ts';
@@ -8,7 +9,10 @@ import { eventOfLogLine } from './log-events.ts';
 import type { Note } from './notes.ts';
 import { describeEvent, type EventText, mergeEvents, type ObservedEvent } from './timeline.ts';
 
-/** `event`, `node` and `detail` come from a failover journal and are empty for local events. */
+/**
+ * `event`, `node` and `detail` are set only for an event from a failover journal. For other events
+ * they are empty.
+ */
 export interface NodeEvent extends EventText {
   readonly atMs: number;
   readonly event: string;

@@ -1,4 +1,4 @@
-/** What the journal needs from the node that it describes. */
+/** The interface through which the event journal accesses the node whose events it records. */
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Notes } from './notes.ts';

@@ -1,13 +1,16 @@
-/** Converts the cluster and Sentinel failover journals to a common form for the timeline. */
+/**
+ * Converts the failover journals of a cluster node and of a Sentinel to a common format,
+ * `ObservedEvent`, from which the event timeline is built.
+ */
 
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { State } from '../../sentinel/state.ts';
 import { sentinelTimeline } from './sentinel-timeline.ts';
 import type { ObservedEvent } from './timeline.ts';
 
-/** About the number of entries that a node keeps. */
+/** The approximate number of entries that a node keeps in its journal. */
 const entriesMax = 1000;
-/** Events that only repeat other entries. */
+/** Events that are left out, because they only repeat what other entries report. */
 const repeated: ReadonlySet<string> = new Set(['reported', 'vote-received']);
 
 export function clusterJournal(cluster: Cluster | undefined): ObservedEvent[] {

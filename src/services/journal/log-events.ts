@@ -27,6 +27,7 @@ export function eventOfLogLine(isWarning: boolean, line: string): EventText | un
   if (kind === undefined || level === undefined) {
     return isWarning ? { kind: 'state', level: 'warning', text: line, reason: '' } : undefined;
   }
+  // Split a line such as the following into the event's text and its reason:
   // `Full sync for replica 10.0.0.2:6379: offset 7 has fallen out of the replication backlog`
   const [, text = line, reason = ''] =
     /^(Full sync .*?[^ ]:\d+|[^:]*failed): (.*)$/.exec(line) ?? [];

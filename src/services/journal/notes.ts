@@ -1,14 +1,14 @@
 /**
  * A node's record of its own recent events: notices and warnings from its log, and events that are
- * not logged.
+ * not logged. Each entry is called a note.
  *
- * (1) It keeps the latest `entriesMax` notes, each of at most `textMax` characters.
- * (2) A counting note, such as one for evicted keys, accumulates for a minute. One note per second
- *     would push out all earlier events.
+ * (1) The latest `entriesMax` notes are kept, each with at most `textMax` characters of text.
+ * (2) A note that holds a count, such as the number of evicted keys, is updated in place for a
+ *     minute. Adding a new note every second would push out all earlier events.
  */
 export interface Note {
   readonly atMs: number;
-  /** `notice` and `warning` are log lines. */
+  /** The type of the note. A `notice` or `warning` note holds a log line of that level. */
   readonly event: 'notice' | 'warning' | 'config' | 'evicted' | 'paused' | 'stalled';
   readonly text: string;
   readonly count: number;
@@ -27,7 +27,10 @@ export class Notes {
     if (this.#entries.length > 2 * entriesMax) this.#entries = this.#entries.slice(-entriesMax);
   }
 
-  /** Adds `count` to the recent note for this event, or starts a new one; see (2). */
+  /**
+   * Adds `count` to this event's latest note if that note is at most a minute old. Otherwise adds a
+   * new note; see (2).
+   */
   count(event: Note['event'], atMs: number, count: number): void {
     const at = this.#entries.findLastIndex((note) => note.event === event);
     const last = this.#entries[at];

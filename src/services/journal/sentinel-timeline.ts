@@ -1,13 +1,15 @@
 /**
- * Translates the events of a Sentinel's journal into timeline events.
+ * Translates the events of a Sentinel's journal into timeline events, the format that is shared
+ * with cluster nodes. An event's subject is the server that it is about, and its witness is the
+ * Sentinel that recorded it.
  *
  *   +odown  master mymaster 10.0.0.1 6379 #quorum 2/2   ──▶   failed  mymaster (10.0.0.1:6379)
  *
- * (1) An event without a timeline equivalent, such as a discovery or an intermediate state, is left
- *     out by `sentinelTimeline` and passed through unchanged by `observedEvent`.
+ * (1) Some events, such as a discovery or an intermediate state, have no timeline equivalent.
+ *     `sentinelTimeline` leaves them out, and `observedEvent` passes them through unchanged.
  * (2) A server counts as down until it replies. After a failover, a Sentinel resets its state. It
  *     then repeats +sdown for servers that are still unreachable, and reports -odown for the old
- *     primary although that has not replied. Both events are dropped.
+ *     primary even though the old primary has not replied. Both events are dropped.
  */
 import type { ObservedEvent } from './timeline.ts';
 
@@ -46,19 +48,22 @@ const answers: ReadonlySet<string> = new Set([
   '+promoted-slave',
 ]);
 /**
- * After a failover, a repeated +sdown is dropped for this long (2). A later one is reported,
- * because the server may have been up in between.
+ * For this long after a failover, a repeated +sdown is dropped; see (2). A later +sdown is
+ * reported, because the server may have been up in between.
  */
 const rediscoveryMs = 35_000;
 const givenUp = '-failover-abort-';
-/** Marks a primary that counts as down because it reports the replica role. */
+/**
+ * This suffix of an event's detail means that the primary is reachable, but counts as down because
+ * it reports the replica role.
+ */
 const liveReplica = ' #role slave';
 const liveWords: ReadonlyMap<string, string> = new Map([
   ['suspected', 'silent-role'],
   ['failed', 'unseated'],
 ]);
 
-/** Returns the timeline events of one Sentinel's journal, which must be oldest first. */
+/** Returns the timeline events of one Sentinel's journal. `entries` must be sorted oldest first. */
 export function sentinelTimeline(
   entries: readonly SentinelEntry[],
   witness: string,
@@ -130,7 +135,10 @@ function isTimelineEvent(event: string): boolean {
   return isNamed || event === '+vote-for-leader' || event === '+switch-master';
 }
 
-/** `master NAME HOST PORT ...`, `slave NAME HOST PORT @ ...` or `sentinel ID HOST PORT @ ...`. */
+/**
+ * Returns the name of the server that an event is about. The event's detail has the form
+ * `master NAME HOST PORT ...`, `slave NAME HOST PORT @ ...` or `sentinel ID HOST PORT @ ...`.
+ */
 function subjectOf([kind, name, host, port]: readonly string[]): string {
   return kind === 'master' ? `${name} (${host}:${port})` : `${host}:${port}`;
 }

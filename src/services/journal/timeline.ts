@@ -1,8 +1,10 @@
 /**
- * Merges the journals of all nodes into one human-readable timeline.
+ * Merges the failover journals of all nodes into one human-readable timeline. A node that recorded
+ * an event is called a witness of that event.
  *
- * (1) Reports of the same event within a short time are merged into one `MergedEvent`, with the
- *     time of the first. A partitioned node's late report of a role change is merged as well.
+ * (1) Reports of the same event within a short time are merged into one `MergedEvent`, which has
+ *     the time of the first report. A report of a role change is merged even if it comes late, as
+ *     it does from a node that was partitioned.
  * (2) Timestamps come from each node's clock, so clock skew can change the order.
  */
 
@@ -30,7 +32,7 @@ export interface ObservedEvent {
   /** The ID of the node that the event is about. */
   readonly node: string;
   readonly detail: string;
-  /** The ID of the node that recorded it. */
+  /** The ID of the node that recorded the event. */
   readonly witness: string;
 }
 
@@ -47,7 +49,10 @@ export interface EventText {
 }
 
 const sameEventMs = 5000;
-/** The merge window for lost writes. Sentinels learn of them only when they poll INFO. */
+/**
+ * The merge window for lost writes. It is long, because Sentinels learn of lost writes only when
+ * they poll INFO.
+ */
 const slowEventMs = 15_000;
 /**
  * The merge window for changes of the cluster state. It is short, because the timestamps of these
@@ -58,7 +63,10 @@ const roleEvents: ReadonlySet<string> = new Set(['promoted', 'demoted', 'follows
 const shownIdLength = 8;
 const idPattern = /\b[0-9a-f]{40}\b/g;
 
-/** A template: `{node}` is the subject, `{seen}` the witnesses, `{detail}` the event's detail. */
+/**
+ * A template for an event's text. `{node}` stands for the node that the event is about, `{seen}`
+ * for the witnesses, and `{detail}` for the event's detail.
+ */
 interface EventTemplate {
   readonly kind: EventKind;
   readonly level: EventLevel;
@@ -192,11 +200,11 @@ export function describeEvent(
   };
 }
 
-/** Implements (1). */
+/** Merges reports of the same event; see (1). */
 function merge(entries: readonly ObservedEvent[]): MergedEvent[] {
   const moments: (MergedEvent & { readonly witnesses: string[] })[] = [];
   const latest = new Map<string, (typeof moments)[number]>();
-  /** The latest role event of each node. */
+  /** The latest role change of each node. */
   const roles = new Map<string, MergedEvent>();
   for (const entry of entries) {
     const { atMs, witness } = entry;
@@ -232,7 +240,7 @@ function sameMs(event: string): number {
 function whatOf({ detail, event, node, witness }: ObservedEvent): string {
   // Each node records the cluster state under its own ID, so the key must leave out the node.
   if (event.startsWith('state-')) return event;
-  // Another Sentinel that makes the same decision is running a separate failover.
+  // Include the witness: if two Sentinels make the same decision, each runs its own failover.
   if (event === 'chosen' || event === 'handover-asked') return `${event} ${node} ${witness}`;
   const isOwn = event === 'vote-refused' || event === 'failover-asked';
   return isOwn ? `${event} ${node} ${detail}` : `${event} ${node}`;

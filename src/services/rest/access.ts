@@ -1,10 +1,11 @@
 /**
  * Decides who may use the REST API.
  *
- * (1) Every request needs a configured token, even if its user has no password. A web page cannot
- *     know the token, so neither a forged request nor DNS rebinding gives it access.
+ * (1) Every request needs a configured token, even if the token's ACL user has no password. A
+ *     malicious web page cannot know the token, so it gains no access through a forged request or
+ *     DNS rebinding.
  * (2) A request from a web page also needs an origin that `http-rest-origins` lists.
- * (3) Tokens are looked up by digest, so the time of a lookup reveals nothing about them.
+ * (3) Tokens are looked up by digest, so the duration of a lookup reveals nothing about them.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -23,14 +24,14 @@ export interface Grant {
 export class Access {
   readonly #host: RestHost;
   readonly #tokens = new Map<string, { readonly name: string; readonly isReadOnly: boolean }>();
-  /** The directives that `#tokens` was built from. */
+  /** The values of the token directives at the time when `#tokens` was built. */
   #source = '';
 
   constructor(host: RestHost) {
     this.#host = host;
   }
 
-  /** What the request may do, or why it is refused. */
+  /** Returns the request's permissions, or the error with which to refuse it. */
   check(head: HttpHead): Grant | RestError {
     if (this.isForeign(head)) {
       return new RestError(403, 'ERR The origin of this page is not listed in http-rest-origins');
@@ -47,17 +48,17 @@ export class Access {
     return new RestError(401, 'WRONGPASS the user of this token is disabled or does not exist');
   }
 
-  /** Whether the request comes from a web page that is not allowed. */
+  /** Returns true if the request comes from a web page whose origin is not allowed. */
   isForeign({ headers }: HttpHead): boolean {
     const origin = headers.get('origin');
-    // Browsers send no Origin for images, scripts and links.
+    // Browsers send no Origin for images, scripts and links, so check Sec-Fetch-Site as well.
     const site = headers.get('sec-fetch-site');
     if (origin === undefined && site !== 'cross-site' && site !== 'same-site') return false;
     const allowed = wordsOf(asciiLower(this.#host.config.text('http-rest-origins')));
     return !allowed.includes('*') && !allowed.includes(asciiLower(origin ?? ''));
   }
 
-  /** The headers that let an allowed page read the response. */
+  /** Returns the CORS headers that let a page with an allowed origin read the response. */
   corsHeaders(head: HttpHead): Readonly<Record<string, string>> {
     const origin = head.headers.get('origin');
     if (origin === undefined || this.isForeign(head)) return {};

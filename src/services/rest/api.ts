@@ -86,7 +86,7 @@ export class RestApi {
 
   #preflight(head: HttpHead): HttpResponse {
     const grant = this.#access.check(head);
-    // A preflight carries no token, so only its origin can be refused.
+    // A CORS preflight request carries no token, so only its origin is grounds for refusal.
     if (grant instanceof RestError && this.#access.isForeign(head)) {
       return this.#refusal(head, grant);
     }

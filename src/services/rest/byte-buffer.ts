@@ -2,7 +2,7 @@
 import { writeLatin1 } from '../../base/bytes.ts';
 
 export class ByteBuffer {
-  /** Replaced by `reserve`. Only the first `length` bytes are in use. */
+  /** The storage, which `reserve` may replace. Only the first `length` bytes are in use. */
   bytes = new Uint8Array(64);
   length = 0;
 
@@ -25,7 +25,7 @@ export class ByteBuffer {
     this.length += bytes.length;
   }
 
-  /** `text` holds one byte per character. */
+  /** Appends `text`, each character of which stands for one byte. */
   addText(text: string): void {
     this.length = writeLatin1(text, this.reserve(text.length), this.length);
   }

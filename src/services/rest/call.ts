@@ -1,4 +1,4 @@
-/** One authorized request, and the way to respond to it. */
+/** An authorized REST request, together with everything needed to run it and respond to it. */
 import type { User } from '../../engine/acl/user.ts';
 import type { HttpHead, HttpReply, HttpResponse } from '../../platform/http.ts';
 import type { RestHost } from './host.ts';
@@ -10,10 +10,10 @@ export interface Call extends RestRequest {
   readonly host: RestHost;
   readonly head: HttpHead;
   readonly user: User;
-  /** For each command, the error that it gets instead of being run. */
+  /** One entry per command: the error to return instead of running it, or undefined to run it. */
   readonly refusals: readonly (string | undefined)[];
   readonly reply: HttpReply;
-  /** Headers for any response. */
+  /** Headers to include in the response, whether it reports a result or an error. */
   readonly headers: Readonly<Record<string, string>>;
 }
 

@@ -1,9 +1,11 @@
 /**
- * The connection of one HTTP request. The server sees an ordinary client, so ACL rules,
- * `maxclients`, protected mode, MONITOR and the statistics apply as they do over TCP.
+ * The in-process connection over which one REST request sends its commands. The server sees an
+ * ordinary client, so ACL rules, `maxclients`, protected mode, MONITOR and the statistics apply as
+ * they do over TCP.
  *
- * (1) The listener is always called in a separate event, never from within a call by the server.
- * (2) `ended` is the last call to the listener. No call follows `close`.
+ * (1) The `ClientListener` is always called asynchronously, never from within a call that the
+ *     server makes to this connection.
+ * (2) `ended` is the last call to the listener. The listener is never called after `close`.
  */
 import type { User } from '../../engine/acl/user.ts';
 import type { HttpHead } from '../../platform/http.ts';
@@ -17,7 +19,7 @@ import { RestError } from './rest-error.ts';
 
 export interface ClientListener {
   replied(replies: readonly Uint8Array[]): void;
-  /** The server refused or closed the connection, or a reply was too large. */
+  /** Called if the server refused or closed the connection, or if a reply was too large. */
   ended(error: RestError): void;
 }
 
@@ -68,7 +70,7 @@ export class RestClient implements Connection {
     this.destroy();
   }
 
-  // Called by the server.
+  // The methods below are called by the server.
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (!this.#isOpen) return true;
@@ -107,7 +109,7 @@ export class RestClient implements Connection {
       this.#listener?.replied(replies);
       return;
     }
-    // A connection that was not accepted receives only the reason.
+    // If the server refused the connection, its only reply is an error that gives the reason.
     this.#listener?.ended(new RestError(503, errorOf(replies[0]) ?? 'ERR Connection refused'));
     this.close();
   }

@@ -1,10 +1,11 @@
 /**
  * Runs a command, a pipeline or a transaction, and responds with the replies.
  *
- * (1) Commands are sent in batches. Other clients run between them, and a request that exceeds the
- *     reply limit stops early.
- * (2) MULTI is a batch of its own. If it is refused, the commands after it must not run.
- * (3) A request that was received completely runs to its end, even if its client has gone.
+ * (1) Commands are sent in batches. This lets other clients run between the batches, and lets a
+ *     request stop early if its replies exceed the size limit.
+ * (2) MULTI is sent in a batch of its own, because the commands after it must not run if it is
+ *     refused.
+ * (3) A request that was received completely runs to its end, even if its client has disconnected.
  */
 import { joinBytes, latin1Bytes } from '../../base/bytes.ts';
 import { type Call, errorResponse } from './call.ts';
@@ -43,7 +44,7 @@ export class CommandRun implements ClientListener {
       this.#replies.push(reply);
       this.#replyBytes += reply.length;
     }
-    // Before EXEC, an error means that the transaction is discarded. The first one says why.
+    // Any error before EXEC discards the transaction. The first error gives the reason.
     const isTransaction = this.#call.kind === 'transaction';
     const error = isTransaction ? replies.map(errorOf).find((text) => text) : undefined;
     if (error !== undefined) this.ended(new RestError(400, error));
@@ -83,7 +84,7 @@ export class CommandRun implements ClientListener {
     reply.send({ status, headers, type: 'application/json', body });
   }
 
-  /** One reply for each command of the request. */
+  /** Returns one reply for each command of the request. */
   #results(): Uint8Array[] {
     const replies = this.#replies;
     if (this.#call.kind === 'transaction') return itemsOf(replies[replies.length - 1]);

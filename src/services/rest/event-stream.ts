@@ -1,4 +1,4 @@
-/** SUBSCRIBE, PSUBSCRIBE and MONITOR as server-sent events. */
+/** Streams the output of SUBSCRIBE, PSUBSCRIBE and MONITOR as server-sent events. */
 import { latin1 } from '../../base/bytes.ts';
 import type { Timer } from '../../platform/clock.ts';
 import type { HttpStream } from '../../platform/http.ts';
@@ -8,7 +8,10 @@ import { type ClientListener, RestClient } from './client.ts';
 import { elementAt, errorOf, itemsOf } from './replies.ts';
 import { RestError } from './rest-error.ts';
 
-/** Node's `fetch` times out after five minutes without body data, and proxies do so sooner. */
+/**
+ * The interval between heartbeats, which keep an idle stream open. Node's `fetch` times out after
+ * five minutes without body data, and proxies time out sooner.
+ */
 const heartbeatMs = 55_000;
 
 export class EventStream implements ClientListener {
@@ -18,7 +21,7 @@ export class EventStream implements ClientListener {
   #stream: HttpStream | undefined;
   #heartbeat: Timer | undefined;
 
-  /** The stream is a member of `open` from `start` until it ends. */
+  /** The stream adds itself to the set `open` in `start`, and removes itself when it ends. */
   constructor(call: Call, open: Set<EventStream>) {
     this.call = call;
     this.#open = open;
@@ -81,9 +84,10 @@ function textOf(reply: Uint8Array): string {
 }
 
 /**
- * A line break continues the event in another `data` field. Upstash's client treats every line that
- * starts with "data: " as a separate message, so continuation lines omit the optional space.
- * Otherwise a payload could pose as a message on another channel.
+ * Appends one event. After each line break in `data`, the event continues in another `data` field.
+ * Upstash's client treats every line that starts with "data: " as a separate message, so
+ * continuation lines omit the optional space. Otherwise a payload could pose as a message on
+ * another channel.
  */
 function addEvent(out: ByteBuffer, data: string): void {
   const lineBreak = /\r\n?|\n/g;
@@ -94,7 +98,8 @@ function addEvent(out: ByteBuffer, data: string): void {
     out.addText(data.slice(at, found?.index));
     if (found === null) break;
     at = lineBreak.lastIndex;
-    // A parser removes one space after the colon.
+    // A parser removes one space after the colon, so add one if the line itself starts with a
+    // space.
     out.addText(data[at] === ' ' ? '\ndata: ' : '\ndata:');
   }
   out.addText('\n\n');

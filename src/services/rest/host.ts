@@ -1,4 +1,4 @@
-/** What the REST API needs from the node that it runs in. */
+/** The interface through which the REST API accesses the node that it runs in. */
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
@@ -9,6 +9,9 @@ export interface RestHost {
   readonly platform: { readonly clock: Clock };
   readonly config: Config;
   readonly engine: Pick<Engine, 'acl' | 'registry'>;
-  /** Serves an in-process connection like any other client. Undefined if it was refused. */
+  /**
+   * Serves an in-process connection like any other client. Returns undefined if the server refuses
+   * the connection.
+   */
   accept(connection: Connection): Session | undefined;
 }

@@ -1,8 +1,10 @@
 /**
- * Reads commands from a JSON body. Input and output hold one byte per character.
+ * Reads commands from a JSON body. In the input and output strings, each character stands for one
+ * byte.
  *
- * `JSON.parse` on the whole body would round integers above 2^53, and would build any nested value
- * before it could be refused. Here a number keeps the digits that the client sent.
+ * Calling `JSON.parse` on the whole body would round integers above 2^53. It would also build
+ * nested values in memory before they could be refused. With this parser, a number keeps the digits
+ * that the client sent.
  */
 import { byteText } from '../../base/byte-text.ts';
 import { commandsMax } from './limits.ts';
@@ -14,13 +16,13 @@ const space = /[ \t\r\n]*/y;
 const wideEscape = /\\\\|\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u(?!00[0-7])[\da-f]{4}/gi;
 const byteOrderMark = '\xef\xbb\xbf';
 
-/** `["SET", "key", 1]` */
+/** Parses one command, such as `["SET", "key", 1]`. */
 export function parseCommand(body: string): string[] {
   const reader = new Reader(body, '["SET", "key", "value"]');
   return reader.whole(reader.command());
 }
 
-/** `[["SET", "key", 1], ["GET", "key"]]` */
+/** Parses a list of commands, such as `[["SET", "key", 1], ["GET", "key"]]`. */
 export function parseCommands(body: string): string[][] {
   const reader = new Reader(body, '[["SET", "key", "value"], ["GET", "key"]]');
   const commands = reader.array((index) => {
@@ -42,7 +44,7 @@ class Reader {
     this.#at = text.startsWith(byteOrderMark) ? byteOrderMark.length : 0;
   }
 
-  /** Returns `value` if nothing follows it. */
+  /** Returns `value` if the rest of the body is only whitespace. Otherwise throws an error. */
   whole<Value>(value: Value): Value {
     return this.#peek() === undefined ? value : this.#malformed();
   }

@@ -9,7 +9,7 @@ const base64Digits = latin1Bytes(
 );
 const padding = '='.charCodeAt(0);
 const replacementCharacter = '\xef\xbf\xbd';
-/** By ASCII code: the character as it is written in a JSON string. */
+/** The spelling of each ASCII character in a JSON string, indexed by character code. */
 const escapes = Array.from({ length: 0x80 }, (_, code) =>
   JSON.stringify(String.fromCharCode(code)).slice(1, -1),
 );
@@ -49,16 +49,20 @@ function addReply(out: ByteBuffer, reply: Uint8Array, isBase64: boolean): void {
     addError(out, error);
     return;
   }
-  // Only a top-level OK is not base64-encoded: the client decodes every string inside an array.
+  // A top-level OK is never base64-encoded. An OK inside an array is encoded like any other string,
+  // because Upstash's client decodes every string in an array.
   const isOk = reply.length === 5 && latin1(reply, 0, 3) === '+OK';
   out.addText('{"result":');
   addValue(out, reply, isBase64 && !isOk);
   out.addText('}');
 }
 
-/** Not recursive, because a script chooses how deeply its reply is nested. */
+/**
+ * Appends a reply as JSON. It avoids recursion, because a script can return a reply that is nested
+ * to any depth.
+ */
 function addValue(out: ByteBuffer, reply: Uint8Array, isBase64: boolean): void {
-  /** The items that each open array still needs. */
+  /** The number of items still to be written in each open array. */
   const open: number[] = [];
   for (let at = 0; at < reply.length; ) {
     const { count, end, next, start, type } = elementAt(reply, at);
@@ -81,7 +85,7 @@ function addValue(out: ByteBuffer, reply: Uint8Array, isBase64: boolean): void {
   }
 }
 
-/** Bytes that are not UTF-8 become U+FFFD. */
+/** Appends `text` as a JSON string. Bytes that are not valid UTF-8 become U+FFFD. */
 function addString(out: ByteBuffer, text: string): void {
   out.addText('"');
   let plainAt = 0;

@@ -1,7 +1,10 @@
 /** The fixed limits of the REST API. docs/testing/upstash.md lists them for users. */
 
-/** Commands in one pipeline or transaction. */
+/** The maximum number of commands in one pipeline or transaction. */
 export const commandsMax = 100_000;
 
-/** The replies to one request, or one published message, measured as RESP. */
+/**
+ * The maximum total size of the replies to one request, measured as RESP. The same limit applies to
+ * each published message.
+ */
 export const replyBytesMax = 32 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
- * RESP2 replies of this server, kept as bytes. A tree of values would take many times the memory of
- * a reply with many small elements.
+ * Reads this server's RESP2 replies directly from their bytes. For a reply with many small
+ * elements, a parsed tree of values would take many times as much memory as the bytes do.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { ByteBuffer } from './byte-buffer.ts';
@@ -8,18 +8,18 @@ import { ByteBuffer } from './byte-buffer.ts';
 const lineFeed = 10;
 
 export interface Element {
-  /** `+`, `-`, `:`, `$` or `*`; `_` for either kind of null. */
+  /** The RESP type: `+`, `-`, `:`, `$` or `*`. It is `_` for a null bulk string or a null array. */
   readonly type: string;
-  /** The range of the text or the digits. */
+  /** The byte range of the element's text or digits. */
   readonly start: number;
   readonly end: number;
   /** The number of items of an array; otherwise 0. */
   readonly count: number;
-  /** Where the next element starts. For an array that is its first item. */
+  /** The offset of the next element. After an array's header, that is the array's first item. */
   readonly next: number;
 }
 
-/** The element at `at`, which must have a complete first line. */
+/** Returns the element at offset `at`. The element's first line must be complete. */
 export function elementAt(bytes: Uint8Array, at: number): Element {
   const type = String.fromCharCode(bytes[at]);
   const next = bytes.indexOf(lineFeed, at) + 1;
@@ -46,10 +46,10 @@ export class ReplySplitter {
   #buffer = new ByteBuffer();
   /** The offset of the first element that has not been scanned. */
   #at = 0;
-  /** Elements that the current reply still needs. */
+  /** The number of elements that are still needed to complete the current reply. */
   #missing = 1;
 
-  /** The bytes of the incomplete reply. */
+  /** The number of bytes buffered for the incomplete reply. */
   get pendingBytes(): number {
     return this.#buffer.length;
   }

@@ -1,4 +1,4 @@
-/** Translates an HTTP request into commands. Strings hold one byte per character. */
+/** Translates an HTTP request into commands. Each character of a string stands for one byte. */
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { HttpRequest } from '../../platform/http.ts';
@@ -28,7 +28,7 @@ export function parseRequest(request: HttpRequest): RestRequest {
     return { kind: 'transaction', commands, format: format === 'resp2' ? 'text' : format };
   }
   const words = path.split('/').map(percentDecoded);
-  // The body of a subscription is ignored, because Upstash's client sends `[]` there.
+  // The body of a subscription request is ignored, because Upstash's client sends `[]` as the body.
   if (eventCommands.has(asciiLower(words[0]))) return { kind: 'events', commands: [words], format };
   if (body !== '') words.push(body);
   const options = queryPairs(request.query).filter(([name]) => name !== '_token');

@@ -1,4 +1,4 @@
-/** A request that is refused as a whole. The message holds one byte per character. */
+/** An error that fails a whole REST request. Each character of the message stands for one byte. */
 export class RestError extends Error {
   readonly status: number;
 

@@ -9,7 +9,10 @@ export class RestRoutes implements HttpRoutes {
   readonly #monitoring: Pick<HttpRoutes, 'matches'>;
   #loaded: deferredRest.RestApi | undefined;
 
-  /** Any path may be a command, so these routes handle every request that `monitoring` does not. */
+  /**
+   * Any path can name a command, so these routes handle every request that `monitoring` does not
+   * match.
+   */
   constructor(host: RestHost, monitoring: Pick<HttpRoutes, 'matches'>) {
     this.#host = host;
     this.#monitoring = monitoring;

@@ -1,7 +1,8 @@
 /**
- * Commands that the REST API refuses. Each request has its own connection, so connection state
- * would be lost silently. Blocking commands are refused because Upstash refuses them, and a test
- * should not pass with a command that fails in production.
+ * Commands that the REST API refuses. Commands that set connection state are refused because each
+ * request has its own connection, so the state would be lost silently. Blocking commands are
+ * refused because Upstash refuses them, and a test should not pass with a command that fails in
+ * production.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -24,15 +25,16 @@ const hints: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Whether a read-only token may run the command, regardless of its `readonly` flag. Such a token
- * may be public, so it must not be able to list keys.
+ * Overrides the `readonly` flag when deciding whether a read-only token allows a command: true
+ * allows the command, and false denies it. Such a token might be public, so it must not be able to
+ * list keys.
  */
 const readOnlyExceptions: ReadonlyMap<string, boolean> = new Map([
   ...['ping', 'echo', 'time', 'subscribe', 'psubscribe'].map((name) => [name, true] as const),
   ...['keys', 'scan', 'randomkey'].map((name) => [name, false] as const),
 ]);
 
-/** The error for a command that has no meaning in a single request. */
+/** Returns an error if the command is not supported over REST. */
 export function unsupportedError(registry: Registry, words: Words): string | undefined {
   const command = commandOf(registry, words);
   if (command === undefined) return undefined;
@@ -41,7 +43,7 @@ export function unsupportedError(registry: Registry, words: Words): string | und
   return `ERR ${asciiUpper(command.name).replace('|', ' ')} is not supported over REST: ${hint}`;
 }
 
-/** The error for a command that a read-only token may not run. */
+/** Returns an error if a read-only token does not allow the command. */
 export function readOnlyError(registry: Registry, words: Words): string | undefined {
   const command = commandOf(registry, words);
   if (command === undefined) return undefined;

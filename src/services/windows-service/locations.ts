@@ -1,20 +1,25 @@
 /**
- * Where the service commands find system programs and store the service host.
+ * The directories in which the `--service-*` commands find system programs and store the service
+ * host. The service host is the small program through which Windows starts and stops the server.
  *
- * The commands run elevated, and the service account can write to the data directory. Code that was
- * loaded from there would therefore let a compromised server gain administrator rights.
+ * The commands run elevated, and the service account can write to the data directory. If the
+ * commands loaded code from the data directory, a compromised server could gain administrator
+ * rights.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import type { Host } from '../../platform/host.ts';
 
-/** In order of preference: the native .NET Framework first. */
+/** The .NET Framework directories, in order of preference. The native framework comes first. */
 const frameworks = ['Framework64', 'FrameworkArm64', 'Framework'];
 
 export class Locations {
   /** The directory in which the command was started. An installed server runs there. */
   readonly data: string;
   readonly system: string;
-  /** Holds the service hosts. Only administrators can create a directory in Program Files. */
+  /**
+   * The directory of the service hosts. It is in Program Files, where only administrators can
+   * create a directory.
+   */
   readonly hosts: string;
   readonly frameworks: readonly string[];
   readonly #windows: string;
@@ -33,14 +38,20 @@ export class Locations {
     );
   }
 
-  /** Whether write access to the data directory would include system code or a service host. */
+  /**
+   * True if write access to the data directory would also give write access to system code or to a
+   * service host.
+   */
   get dataOverlapsSystem(): boolean {
     return [this.#windows, this.hosts].some(
       (directory) => contains(directory, this.data) || contains(this.data, directory),
     );
   }
 
-  /** For each path inside the data directory, returns the top-level entry that leads to it. */
+  /**
+   * Returns the top-level files and directories of the data directory that are, or contain, one of
+   * `paths`.
+   */
   dataEntriesWith(paths: readonly string[]): readonly string[] {
     const prefixLength = comparable(this.data).length;
     const entries = paths
@@ -50,7 +61,7 @@ export class Locations {
   }
 }
 
-/** A directory also contains itself. */
+/** Returns true if `path` is inside `directory` or is the directory itself. */
 function contains(directory: string, path: string): boolean {
   return comparable(path).startsWith(comparable(directory));
 }

@@ -1,10 +1,11 @@
 /**
- * Parses the service options of the Redis ports for Windows:
+ * Parses the service options, which are the same as in the Windows versions of Redis:
  *
  *   --service-install redis.windows.conf --loglevel verbose
  *   --service-start --service-name cache
  *
- * The first argument selects the action. Apart from `--service-name`, the rest go to the server.
+ * The first argument selects the action. The other arguments, except `--service-name`, are passed
+ * to the server.
  */
 const actions = ['install', 'uninstall', 'start', 'stop', 'run'] as const;
 
@@ -17,10 +18,13 @@ export interface ServiceCommand {
 
 const nameDefault = 'Redis';
 const nameLengthMax = 80;
-/** Not allowed in the names of files and pipes. */
+/** Characters that are not allowed in the names of files and pipes. */
 const forbidden = /[\\/:*?"<>|]/;
 
-/** Returns undefined if the arguments are not a service command, and a string for an error. */
+/**
+ * Returns the parsed command, or an error message if it is invalid. Returns undefined if the
+ * arguments are not a service command.
+ */
 export function parseServiceCommand(args: readonly string[]): ServiceCommand | string | undefined {
   const action = actions.find((known) => args[0] === `--service-${known}`);
   if (action === undefined) return undefined;

@@ -1,14 +1,14 @@
 /**
- * The source of the service host, which connects the Windows service manager to the server. It is
- * C# 5, the version of the compiler that ships with Windows. `--service-install` compiles it with
- * the server's command line built in.
+ * The source code of the service host, a small program that connects the Windows service manager to
+ * the server. It is written in C# 5, because Windows includes a compiler for that version.
+ * `--service-install` compiles the host with the server's command line built in.
  *
  *   service manager ── start ──▶ host ── starts ──▶ `--service-run`
  *                   ── stop, shutdown ──▶ host ── named pipe ──▶ the server saves and exits
  *
- * (1) At shutdown, Windows waits `SaveMs` for the host instead of the usual five seconds.
+ * (1) When Windows shuts down, it waits `SaveMs` for the host instead of the usual five seconds.
  * (2) If the server crashes, the host exits without notifying the service manager, so Windows
- *     restarts both. After SHUTDOWN the service stays stopped.
+ *     restarts both. After a client's SHUTDOWN command, the service stays stopped.
  */
 import { commandLine } from './command-line.ts';
 
@@ -20,7 +20,7 @@ export interface HostedServer {
   readonly directory: string;
 }
 
-/** The result is UTF-8, one character per byte. */
+/** Returns the C# source as UTF-8. Each character of the string stands for one byte. */
 export function hostSource({ directory, name, words }: HostedServer): string {
   const [program, ...args] = words;
   return `\

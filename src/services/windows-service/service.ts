@@ -1,6 +1,8 @@
 /**
- * Runs the server as a Windows service. The service host is compiled during installation
- * (docs/decisions/windows-service.md); without a compiler, a scheduled task is created instead.
+ * Runs the server as a Windows service. Windows starts and stops the server through the service
+ * host, a small C# program that is compiled during installation
+ * (docs/decisions/windows-service.md). If there is no compiler, a scheduled task is created
+ * instead.
  *
  *   install ── csc.exe ──▶ host ── sc.exe ──▶ service ── at boot ──▶ `--service-run`
  *   stop    ── named pipe ──▶ the server saves and exits, as on SHUTDOWN; the pipe closes
@@ -8,8 +10,9 @@
  * (1) Any user can connect to the pipe, but only administrators and the service account can write
  *     to it. A connection that writes nothing has no effect.
  * (2) Services and tasks installed by earlier releases depend on `--service-run` and on the pipe's
- *     name, and are started, stopped and removed by the same commands.
- * (3) Programs are started by full path and never in the data directory (`locations.ts`).
+ *     name. The current `--service-*` commands also start, stop and remove them.
+ * (3) Programs are started by their full path, and never with the data directory as their working
+ *     directory (`locations.ts`).
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { isWindowsPath } from '../../base/paths.ts';
@@ -31,7 +34,10 @@ const pollMs = 200;
 /** How long `--service-stop` waits for the server to save and exit. */
 const stopMs = 60_000;
 const account = 'NT AUTHORITY\\NetworkService';
-/** After a failure: two quick restarts, then one per minute. */
+/**
+ * The recovery actions: Windows restarts the service after 5 seconds on the first two failures, and
+ * after a minute on later failures.
+ */
 const restarts = 'restart/5000/restart/5000/restart/60000';
 const failureCountResetSeconds = 86_400;
 /** ERROR_SERVICE_ALREADY_RUNNING, as an exit code of `sc.exe`. */
@@ -42,8 +48,8 @@ const alreadyRunning = 1056;
  */
 const hostRights = ['*S-1-5-32-544:(OI)(CI)F', '*S-1-5-18:(OI)(CI)F', `*${accountId}:(OI)(CI)RX`];
 /**
- * Listed individually, because denying the simple rights W and D would also deny SYNCHRONIZE, which
- * reads need.
+ * The write and delete rights. They are listed individually, because denying the simple rights W
+ * and D of icacls would also deny SYNCHRONIZE, which is needed for reading.
  */
 const writeRights = '(WD,AD,WEA,WA,DE,DC)';
 const elevationHint = 'Run the command from an elevated (administrator) prompt.';
@@ -204,7 +210,10 @@ class Service {
     });
   }
 
-  /** Failures are ignored, because the service also works without these settings. */
+  /**
+   * Applies the optional settings. Failures are ignored, because the service also works without
+   * these settings.
+   */
   #configure(): void {
     const name = this.#name;
     const sc = `${this.#locations.system}\\sc.exe`;
@@ -215,7 +224,7 @@ class Service {
         [sc, 'failure', name, ...reset, 'actions=', restarts],
         [sc, 'failureflag', name, '1'],
         [this.#hostPath, 'register'],
-        // An earlier release may have installed a task.
+        // An earlier release may have installed a scheduled task instead of a service.
         [`${this.#locations.system}\\schtasks.exe`, '/Delete', '/F', '/TN', name],
       ],
       () => this.#grantAccess(`${name} is installed as a service and starts with Windows.`),
@@ -284,7 +293,8 @@ class Service {
         this.#tryTask(['/Delete', '/F'], code, done);
         return;
       }
-      // Earlier releases stored the host in the data directory. A running host cannot be deleted.
+      // Earlier releases stored the host in the data directory, so delete it there too. The
+      // deletion fails if the host is still running.
       const { data, hosts } = this.#locations;
       for (const directory of [hosts, data]) this.#platform.disk.unlinkNow(this.#hostIn(directory));
       done();
@@ -298,13 +308,16 @@ class Service {
   #start(sinceUs: number): void {
     this.#runSystem(['sc.exe', 'start', this.#name], (code) => {
       if (code === 0) this.#awaitStart(sinceUs);
-      // A service that is reported as running may be about to exit.
+      // A service that is reported as running may be about to exit, so each retry starts it again.
       else if (code === alreadyRunning) this.#awaitStart(sinceUs, () => this.#start(sinceUs));
       else this.#tryTask(['/Run'], code, () => this.#awaitStart(sinceUs));
     });
   }
 
-  /** `sc.exe start` returns before the server is up. */
+  /**
+   * Polls the server's pipe until it accepts a connection, because `sc.exe start` returns before
+   * the server is up.
+   */
   #awaitStart(sinceUs: number, retry = () => this.#awaitStart(sinceUs)): void {
     const { clock, network } = this.#platform;
     const name = this.#name;
@@ -335,7 +348,10 @@ class Service {
     });
   }
 
-  /** Falls back to a scheduled task. If that fails too, reports the failure of `sc.exe`. */
+  /**
+   * Tries the action on a scheduled task after `sc.exe` has failed. If the second attempt fails
+   * too, reports the failure of `sc.exe`.
+   */
   #tryTask(args: readonly string[], scOutcome: Outcome, done: () => void): void {
     this.#runSystem(['schtasks.exe', ...args, '/TN', this.#name], (code) => {
       if (code === 0) done();

@@ -10,12 +10,16 @@ export interface Task {
   readonly directory: string;
 }
 
-/** NETWORK SERVICE: unprivileged and without a password. The Redis ports also use it. */
+/**
+ * The SID of NETWORK SERVICE, an unprivileged account without a password. The Windows versions of
+ * Redis use the same account.
+ */
 export const accountId = 'S-1-5-20';
 
 /**
- * The task starts at boot, before any user signs in. With the default settings it would be stopped
- * after three days or on battery power, and would run at below-normal priority.
+ * Returns the XML for a task that starts at boot, before any user signs in. It overrides the
+ * default settings, under which the task would run at below-normal priority and be stopped after
+ * three days or on battery power.
  */
 export function taskText({ description, directory, words }: Task): string {
   const [program, ...args] = words;
@@ -55,7 +59,10 @@ export function taskText({ description, directory, words }: Task): string {
 `;
 }
 
-/** Encodes the text as UTF-16LE with a byte order mark, one character per byte. */
+/**
+ * Encodes the text as UTF-16LE with a byte order mark. Each character of the result stands for one
+ * byte.
+ */
 export function utf16File(text: string): string {
   let bytes = '\xff\xfe';
   const unicode = unicodeText(text);
