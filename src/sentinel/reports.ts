@@ -1,11 +1,13 @@
 /**
  * Processes INFO replies: discovers replicas, detects promotions, and reconfigures servers that
- * have the wrong role or the wrong primary.
+ * have the wrong role or the wrong primary. The known primary is the server that this Sentinel has
+ * on record as the primary.
  *
- * (1) A role is corrected only after a delay, during which a newer configuration may arrive, and
- *     only if the known primary looks healthy.
- * (2) A server that lists the known primary as its replica is not demoted until that primary has
- *     confirmed its role again. Otherwise the two servers could end up replicating from each other.
+ * (1) A server's role is corrected only if the known primary looks healthy. The correction is
+ *     delayed, because a newer configuration may still arrive from another Sentinel.
+ * (2) A server that lists the known primary as its replica is not demoted until the known primary
+ *     has confirmed its role again. Otherwise the two servers could end up replicating from each
+ *     other.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { isHost, isPort } from './address.ts';
@@ -16,7 +18,7 @@ import { addReplica } from './members.ts';
 import type { State } from './state.ts';
 import { groupHasKeys, type Primary, type Replica } from './watched.ts';
 
-/** Limit on the cached reply. A large INFO is normally tens of kilobytes. */
+/** The size limit for a cached INFO reply. Even a large reply is normally tens of kilobytes. */
 const infoBytesMax = 1024 * 1024;
 
 export function takeInfo(state: State, about: Primary | Replica, text: string): void {
@@ -41,7 +43,10 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
   else if (!isRival(state, about, report)) actAsPrimary(state, about);
 }
 
-/** Detects the case in (2), and if so requests INFO from the primary. */
+/**
+ * Returns true if `replica` is in the situation of (2), and in that case requests INFO from the
+ * known primary.
+ */
 function isRival(state: State, replica: Replica, { replicas }: Report): boolean {
   const { primary } = replica;
   const isFollowed = replicas.some(({ host, port }) => state.isAt(primary.address, host, port));
@@ -50,7 +55,7 @@ function isRival(state: State, replica: Replica, { replicas }: Report): boolean 
   return replica.isRival;
 }
 
-/** Completes (2) after the primary has reported its role. */
+/** Handles the servers whose demotion (2) postponed, once the known primary has replied to INFO. */
 function settleRivals(state: State, { replicas }: Primary): void {
   for (const replica of replicas.values()) {
     if (replica.isRival && replica.role === 'master') actAsPrimary(state, replica);
@@ -59,10 +64,11 @@ function settleRivals(state: State, { replicas }: Primary): void {
 }
 
 /**
- * Disconnects the clients of a former primary that has handed over its role. That server closed
- * their connections at the handover, but this Sentinel kept giving out its address, so clients may
- * have reconnected and would have every write refused. If the server still reports the primary
- * role, nothing is needed here, because its clients are disconnected when it is demoted.
+ * Disconnects the clients of a former primary that has handed over its role to a replica. That
+ * server closed its client connections at the handover, but this Sentinel kept giving out the
+ * server's address. Clients may therefore have reconnected, and all of their writes would be
+ * refused. If the server still reports the primary role, nothing is needed here, because its
+ * clients are disconnected when it is demoted.
  */
 function disconnectFormerPrimaryClients(
   state: State,
@@ -102,8 +108,8 @@ function notePriority(about: Primary | Replica, report: Report): void {
 }
 
 /**
- * Reports the writes that a Starling server lost in a failover, and any that it cannot save to its
- * ledger of lost writes.
+ * Emits an event when a Starling server reports that it lost writes in a failover. Emits another
+ * event if the server cannot save such writes to its ledger, the record of lost writes.
  */
 function noteLosses(
   state: State,
@@ -207,7 +213,10 @@ function actAsReplica(state: State, replica: Replica): void {
   }
 }
 
-/** Returns true if the primary is up and recently confirmed its role, so replicas may use it. */
+/**
+ * Returns true if the primary is up and has recently confirmed its role, so that other servers can
+ * safely be made its replicas.
+ */
 function looksSane({ nowMs, periods }: State, primary: Primary): boolean {
   return (
     primary.role === 'master' &&

@@ -25,7 +25,10 @@ export interface ScriptJob {
   pid: number;
 }
 
-/** `signal` is 0 for a normal exit. Undefined means that the script could not be started. */
+/**
+ * How a script ended. `signal` is 0 for a normal exit. The whole value is undefined if the script
+ * could not be started.
+ */
 export type ScriptEnd = { readonly code: number; readonly signal: number } | undefined;
 
 export class Scripts {

@@ -1,12 +1,13 @@
 /**
  * The Sentinel state machine. It monitors primaries and their replicas, agrees with other Sentinels
- * that a primary is down, and promotes one of its replicas.
+ * that a primary is down, and promotes one of its replicas. It returns effects, such as requests to
+ * send, which the server then performs.
  *
  *   tick, reply, message ──▶ state ──▶ effects (effects.ts)
  *
  * (1) TILT: after a negative or overly long gap between ticks, the Sentinel keeps monitoring but
- *     takes no action for a while, because every server would appear to be down. Each input checks
- *     for the gap first, so events queued during it trigger nothing.
+ *     takes no action for a while, because every server would appear to be down. The gap is checked
+ *     before each input is handled, so events that were queued during the gap trigger no action.
  * (2) A reply that changes what we know about a primary is acted on immediately. Everything else
  *     happens in ticks.
  */
@@ -52,7 +53,10 @@ export class Sentinel {
     return this.state.takeEffects();
   }
 
-  /** Updates the clock and checks for TILT. Must be called before any other input of an event. */
+  /**
+   * Updates the clock and checks for TILT. In each event, this must be called before any other
+   * input is passed to the state machine.
+   */
   updateClock(moment: Moment): void {
     const { periods } = this.state;
     this.state.nowMs = moment.nowMs;
@@ -172,7 +176,10 @@ export class Sentinel {
     this.#act(peer.primary);
   }
 
-  /** Handles a push on the hello subscription. `items` are its elements. */
+  /**
+   * Handles a Pub/Sub message on the connection that is subscribed to the hello channel. `items`
+   * are the elements of the message.
+   */
   messageReceived(contact: Contact, items: readonly Reply[]): void {
     contact.lastMessageMs = this.state.nowMs;
     const [kind, channel, message] = items.map((item) =>
@@ -190,8 +197,8 @@ export class Sentinel {
   }
 
   /**
-   * Reports whether the primary at an address is down, and this Sentinel's vote. A `runId` other
-   * than `*` requests the vote.
+   * Reports whether the primary at an address is down, and which Sentinel this one has voted for. A
+   * `runId` other than `*` asks this Sentinel to vote for the Sentinel with that run ID.
    */
   isPrimaryDown(host: string, port: number, epoch: number, runId: string): DownReport {
     const { state } = this;

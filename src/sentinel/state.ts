@@ -1,8 +1,10 @@
 /**
- * A Sentinel's state: its settings, its monitored primaries and its pending effects. The other
- * files in this directory are functions that operate on it.
+ * A Sentinel's state: its settings, its monitored primaries and its pending effects. An effect is
+ * an action for the server to perform, such as sending a request. The other files in this directory
+ * contain functions that operate on the state.
  *
- * (1) `isChanged` means that the state has not been saved yet. Effects wait until it has.
+ * (1) `isChanged` means that the state has changes that are not saved yet. Effects are performed
+ *     only after the server has tried to save those changes.
  * (2) All times use the monotonic clock `nowMs`.
  */
 import { asciiLower } from '../base/ascii.ts';
@@ -47,8 +49,8 @@ export interface SimulatedFailures {
 /** The same limit as for a log line in Redis. */
 const eventTextMax = 1024;
 /**
- * In a planned failover, which has no election, these events are published but not written to the
- * journal.
+ * A planned failover (SENTINEL FAILOVER) has no election. It still publishes these events, but does
+ * not write them to the journal, the Sentinel's history of recent events.
  */
 const electionEvents: ReadonlySet<string> = new Set(['+try-failover', '+elected-leader']);
 
@@ -79,7 +81,10 @@ export class State {
   isTilted = false;
   tiltedMs = 0;
   isChanged = false;
-  /** Primaries for which this Sentinel is a candidate but has not yet saved its own vote. */
+  /**
+   * The primaries for which this Sentinel wants to be elected failover leader, but has not yet
+   * saved its own vote.
+   */
   readonly candidacies = new Set<Primary>();
   #effects: Effect[] = [];
 
@@ -142,8 +147,8 @@ export class State {
   }
 
   /**
-   * Emits an event about an instance. `more` follows its description. `reason` is appended only in
-   * the journal, so that subscribers get Redis's format.
+   * Emits an event about an instance. The text of the event is the instance's description followed
+   * by `more`. `reason` is appended only in the journal, so that subscribers get Redis's format.
    */
   event(level: Level, type: string, about: AnyWatched, more = '', reason = ''): void {
     this.emitEvent(level, type, about, this.identityOf(about) + more, reason);

@@ -3,8 +3,9 @@
  * Sentinels of each primary.
  *
  * (1) Times are milliseconds on the monotonic clock; 0 means never or not set.
- * (2) Another Sentinel has one `Peer` for each primary that it shares with us. These share one
- *     `Contact`, so it is pinged over a single connection.
+ * (2) Another Sentinel is represented by one `Peer` for each primary that both it and we monitor.
+ *     All of its `Peer` records share one `Contact` (the connection state), so that Sentinel is
+ *     pinged over a single connection.
  */
 import type { Address } from './address.ts';
 import type { ReplicationPosition } from './info-text.ts';
@@ -13,7 +14,7 @@ import type { ReplicationPosition } from './info-text.ts';
 export type Channel = 'commands' | 'messages';
 
 export class Contact {
-  /** Number of `Watched` instances that share it. */
+  /** The number of `Watched` instances that share this contact. */
   owners = 1;
   /** When each connection was opened, or 0 if it is closed. */
   readonly openedMs = { commands: 0, messages: 0 };
@@ -35,7 +36,7 @@ export class Contact {
 
   constructor(nowMs: number) {
     this.availableMs = nowMs;
-    // Start the timer now, so that a server that is never reached also goes down.
+    // Start the timer now, so that a server that is never reached is also marked as down.
     this.waitsSinceMs = nowMs;
     this.repliedMs = nowMs;
   }
@@ -72,7 +73,7 @@ abstract class Watched {
   }
 }
 
-/** The lost-write counters that a server reported for one run ID. */
+/** The counts of writes lost in failovers that a Starling server reported under one run ID. */
 interface Losses {
   readonly runId: string;
   readonly commands: number;
@@ -88,14 +89,15 @@ abstract class DataServer extends Watched {
   role: Role;
   roleSinceMs: number;
   linkDownMs = 0;
-  /** 0 means that it must not be promoted. */
+  /** The replica priority. 0 means that the server must not be promoted. */
   priority = 100;
   /**
-   * Its configured priority, if it reports priority 0 only because it lacks its primary's data.
-   * Otherwise 0. Taken from its last INFO as a replica.
+   * The server's configured priority, if `priority` is 0 only because the server lacks its
+   * primary's data. Otherwise 0. The value comes from the last INFO that the server sent as a
+   * replica.
    */
   withheldPriority = 0;
-  /** According to its latest INFO. */
+  /** True if the server had any keys according to its latest INFO. */
   hasKeys = false;
   /** Whether its INFO includes a Starling version. */
   isStarling = false;
@@ -146,7 +148,10 @@ export class Primary extends DataServer {
   leaderEpoch = 0;
   failover: FailoverState = 'none';
   failoverEpoch = 0;
-  /** Start of the last attempt, by this Sentinel or by the one that it voted for. */
+  /**
+   * The start time of the last failover attempt, either our own or that of the Sentinel that we
+   * voted for.
+   */
   failoverStartMs = 0;
   /**
    * If the last attempt was aborted because no replica was eligible, the number of candidate
@@ -158,19 +163,25 @@ export class Primary extends DataServer {
   /** The failover was requested with SENTINEL FAILOVER, so there is no election. */
   isForced = false;
   promoted: Replica | undefined;
-  /** State of the handover (handover.ts), or `none` if none is being attempted. */
+  /**
+   * The state of the handover, or `none` if no handover is being attempted. In a handover, the
+   * primary passes its role to a replica with the FAILOVER command (handover.ts).
+   */
   handover: 'none' | 'wanted' | 'asked' | 'promised' = 'none';
   /** Start of this Sentinel's latest failover. */
   attemptSinceMs = 0;
   promisedMs = 0;
-  /** The error with which it last refused a handover. */
+  /** The error with which the primary last refused a handover. */
   refusal = '';
   refusedMs = 0;
-  /** Its wall-clock time minus this Sentinel's `nowMs`. */
+  /** The primary's wall-clock time minus this Sentinel's `nowMs`. */
   clockAheadMs = 0;
-  /** It is an older version whose FAILOVER has no BEFORE option. */
+  /** The primary runs an older version whose FAILOVER command has no BEFORE option. */
   lacksBeforeOption = false;
-  /** When its replicas were first fenced, and when the fence was last renewed (fence.ts). */
+  /**
+   * When the replicas were first fenced, and when the fence was last renewed. A fenced replica
+   * stops acknowledging this primary's writes (fence.ts).
+   */
   fence: { readonly sinceMs: number; readonly keptMs: number } | undefined;
 
   constructor(options: WatchedOptions, quorum: number, failoverTimeoutMs: number) {
@@ -187,7 +198,10 @@ export class Primary extends DataServer {
     return this.failover !== 'none';
   }
 
-  /** The address given to clients: that of the promoted replica once it is a primary. */
+  /**
+   * The address given to clients. During a failover, it changes to the promoted replica's address
+   * as soon as that replica has become a primary.
+   */
   get currentAddress(): Address {
     return this.hasSwitched && this.promoted !== undefined ? this.promoted.address : this.address;
   }
@@ -208,19 +222,19 @@ export class Replica extends DataServer {
   /** It was the primary, and has not replied to INFO since the switch. */
   wasJustPrimary = false;
   /**
-   * It reports the primary role and lists our primary as its replica. We wait for our primary's
-   * INFO before we demote it.
+   * This server reports the primary role and lists `primary` as its replica. It is not demoted
+   * until `primary` has replied to INFO again.
    */
   isRival = false;
   primaryHost = '';
   primaryPort = 0;
   isLinkUp = false;
-  /** It stopped at a command that it could not apply. */
+  /** The replica has stopped replicating at a command that it could not apply. */
   isStalled = false;
-  /** The primary's latest INFO listed it as a replica, and it has not restarted since. */
+  /** The primary's latest INFO listed this replica, and the replica has not restarted since. */
   isAttached = false;
   offset = 0;
-  /** When its reported primary last changed. */
+  /** When the replica last reported a change of its primary. */
   primaryChangedMs: number;
   reconfiguration: Reconfiguration = 'none';
   reconfiguredMs = 0;
@@ -249,12 +263,15 @@ export class Peer extends Watched {
   reportsDown = false;
   answeredMs: number;
   askedMs = 0;
-  /** The Sentinel that it voted for. */
+  /** The Sentinel that this peer voted for. */
   leader = '';
   leaderEpoch = 0;
   /** The epoch in which it was asked for a vote but could not give one. */
   abstainedEpoch = 0;
-  /** The primaries that were monitored by the Sentinel that had this address before it. */
+  /**
+   * If this peer replaced another Sentinel at the same address, the primaries that the replaced
+   * Sentinel monitored.
+   */
   formerPrimaries: readonly Primary[] = [];
 
   constructor(options: WatchedOptions, primary: Primary) {
@@ -272,7 +289,10 @@ export function groupHasKeys(primary: Primary): boolean {
   return primary.hasKeys || [...primary.replicas.values()].some(({ hasKeys }) => hasKeys);
 }
 
-/** Returns true if a required connection is missing. Sentinels need no subscription. */
+/**
+ * Returns true if a required connection is missing. The subscription connection is not required for
+ * another Sentinel.
+ */
 export function isDisconnected({ contact, kind }: AnyWatched): boolean {
   const { commands, messages } = contact.openedMs;
   return commands === 0 || (kind !== 'sentinel' && messages === 0);

@@ -1,7 +1,7 @@
 /**
- * Redis 7.2 commands that this version may not implement. A configuration file may disable one of
- * them (`rename-command EVAL ""`), and that must not prevent start-up even if the command does not
- * exist.
+ * Redis 7.2 commands that this version might not implement. A configuration file can disable one of
+ * them (`rename-command EVAL ""`), and such a line must not prevent start-up even if the command
+ * does not exist.
  *
  * Listing a command that is implemented is harmless.
  */

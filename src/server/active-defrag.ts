@@ -1,7 +1,8 @@
 /**
  * Decides when the defragmenter runs and how much CPU time it gets, according to the
- * `active-defrag-*` directives. It runs in short slices on a timer of its own. Giving it a share of
- * each tick instead would block clients for up to 25 ms at a time.
+ * `active-defrag-*` directives. A defragmentation cycle runs in short time slices, on a timer of
+ * its own. Giving the defragmenter a share of each server tick instead would block clients for up
+ * to 25 ms at a time.
  */
 import type { Server } from './server.ts';
 
@@ -19,13 +20,15 @@ export class ActiveDefrag {
   #startedUs = 0;
   #finishedUs = 0;
   #usedAtStart = 0;
-  /** The wasted bytes that the last cycle could not free. Another cycle would fail too. */
+  /**
+   * The wasted bytes that the last cycle could not free. Another cycle could not free them either.
+   */
   #remainingBytes = 0;
   /** Keys were deleted during the last cycle, leaving holes that need another cycle. */
   #isUnfinished = false;
   /**
-   * The part of the delay between slices that timers, which count whole milliseconds, could not
-   * wait. It is added to the next delay.
+   * Timers count whole milliseconds, so the delay between slices is rounded down. This is the
+   * remainder, which is added to the next delay.
    */
   #owedUs = 0;
 
@@ -61,7 +64,10 @@ export class ActiveDefrag {
     if (this.cpuPercent > 0 && !this.#isScheduled) this.#schedule(0);
   }
 
-  /** During a snapshot every move would copy two pages, and no memory could be returned. */
+  /**
+   * One reason to pause is a running snapshot: moving data would then cause copy-on-write of two
+   * pages for each move, and no memory could be returned.
+   */
   get #isPaused(): boolean {
     const { gates, isLoading, keyspace, switches } = this.#server.engine;
     return keyspace.isKept || isLoading || gates.busy !== undefined || switches.pausesCron;

@@ -1,6 +1,6 @@
 /**
- * The report that is logged when an assertion fails: the location and the server's state. Tools
- * search for its first and last lines.
+ * The report that is logged when an assertion fails. It shows where the failure occurred and the
+ * server's state. Tools search the log for the first and last lines of the report.
  */
 import { debugDirectives } from '../engine/config/rewrite.ts';
 import { infoText } from '../engine/info/info.ts';

@@ -1,4 +1,4 @@
-/** DEBUG LOADAOF: reloads the AOF in slices and replies when loading has finished. */
+/** DEBUG LOADAOF: reloads the AOF incrementally and replies when loading has finished. */
 import type { Handler } from '../engine/command.ts';
 import { replyError } from '../engine/execute.ts';
 import { fail } from '../engine/reply-error.ts';

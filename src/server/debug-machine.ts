@@ -1,6 +1,6 @@
 /**
- * The server side of DEBUG. The server is looked up when a command runs, because command families
- * are created before it.
+ * The server side of DEBUG. The server object is looked up each time a command runs, because the
+ * commands are created before the server exists.
  */
 import { Bug } from '../base/assert.ts';
 import type { Crash, DebugMachine } from '../commands/server/debug.ts';

@@ -1,4 +1,7 @@
-/** The list of all command families of a data server. */
+/**
+ * Lists all command families of a data server. A family is a group of related commands, such as the
+ * hash commands.
+ */
 
 import { clusterFamily } from '../cluster/commands.ts';
 import { clusterDocs } from '../cluster/docs.ts';
@@ -100,8 +103,8 @@ export const families: readonly (readonly CommandDefinition[])[] = [
 shareFamilies(families);
 
 /**
- * Returns the families that control the server itself. They are created before the server, so they
- * call `server` when a command runs.
+ * Returns the families that control the server itself. They are created before the server exists,
+ * so each command calls `server` to get the server when it runs.
  */
 export function adminFamilies(server: () => Server): (readonly CommandDefinition[])[] {
   let sections: readonly InfoSection[] | undefined;

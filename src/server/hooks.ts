@@ -16,7 +16,8 @@ export function installHooks(server: Server): void {
       saving.cancel();
       // Cancel a running full sync. The replicas reconnect and sync the data that is left.
       if (snapshots.running === 'replicas') snapshots.cancel();
-      // Restart an AOF rewrite, or it would copy every freed page only to save deleted data.
+      // Restart a running AOF rewrite. Otherwise it would copy every freed memory page only to save
+      // data that has been deleted.
       server.aof.rewrite.beginAgain();
     },
     ended: () => {

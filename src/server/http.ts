@@ -1,4 +1,7 @@
-/** Connects the HTTP service and its routes to a node. New routes are registered here. */
+/**
+ * Connects the HTTP service and its routes to a node, which is a data server or a Sentinel. New
+ * routes are registered here.
+ */
 import { Console } from '../services/console/console.ts';
 import type { ConsoleHost } from '../services/console/host.ts';
 import type { Subject } from '../services/console/subject.ts';
@@ -11,7 +14,10 @@ import { ClientConnection } from './clients/connection.ts';
 import { ownPort } from './clients/tls.ts';
 import type { Runtime } from './runtime.ts';
 
-/** What one kind of node shows to probes, Prometheus and the console. */
+/**
+ * The state that a node exposes to health probes, Prometheus and the web console. Data servers and
+ * Sentinels each provide their own view.
+ */
 export interface NodeView extends Monitored {
   readonly subject: Subject;
 }

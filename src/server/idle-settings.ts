@@ -1,10 +1,10 @@
 /**
  * Settings that are accepted and stored but have no effect in this version. A warning is logged
- * once for each that is used.
+ * once for each such setting that is used.
  *
- * Each row has a directive as its key, and lists the other directives of the same feature. `npm run
- * tidy` reports a row as obsolete once other code reads the directive that is its key. Code may
- * read the listed directives without making the row obsolete.
+ * Each entry of `rows` stands for one feature. Its key is a directive, and its value lists any
+ * other directives of the feature. `npm run tidy` reports an entry as obsolete once other code
+ * reads the key directive. Reading one of the other directives does not make the entry obsolete.
  */
 import { Config } from '../engine/config/config.ts';
 import type { DirectiveName } from '../engine/config/directives/table.ts';
@@ -92,7 +92,10 @@ const rows: Rows = {
 
 export const idle = Object.entries(rows).flat(2) as readonly DirectiveName[];
 
-/** Warns about such settings that differ from their defaults, now and on later changes. */
+/**
+ * Warns about each ignored setting that differs from its default, both immediately and when the
+ * settings change later.
+ */
 export function warnOfIgnoredSettings(config: Config, log: LogLines): void {
   const usual = defaultTexts();
   const told = new Set<DirectiveName>();

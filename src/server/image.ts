@@ -10,8 +10,9 @@
  *
  * (1) Clients, their subscriptions and their transactions are not included.
  * (2) A restore notifies clients that watch, block on or cache keys.
- * (3) If the change feed has no consumers, the keyspace is copied directly. Otherwise each key is
- *     restored by a command, so that replicas and the AOF receive it.
+ * (3) If changes are not being propagated, for example to replicas or the AOF, the keyspace is
+ *     copied directly. Otherwise each key is restored by a command, so that the key is propagated
+ *     too.
  */
 
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -32,7 +33,7 @@ export interface ServerImage {
   readonly users: string;
 }
 
-/** Not restored: they determine the server's addresses and files. */
+/** These settings are not restored, because they determine the server's addresses and files. */
 const ownSettings = new Set(['port', 'tls-port', 'bind', 'dir', 'dbfilename', 'appendonly']);
 const caller = { isLocal: true, isLoading: false };
 
@@ -52,7 +53,10 @@ export function imageOf({ config, engine, scripting }: Server): ServerImage {
   };
 }
 
-/** Restores an image. Like the functions below, it must be called within an event. */
+/**
+ * Restores an image. Like the functions below, it must be called within a server event
+ * (`server.event`).
+ */
 export function takeImage(server: Server, image: ServerImage): void {
   takeSettings(server, image.settings);
   takeUsers(server, image.users);
@@ -132,7 +136,10 @@ function takeLibraries(server: Server, libraries: readonly string[]): void {
   for (const code of libraries) requests.run('FUNCTION', 'LOAD', code);
 }
 
-/** Applies the image's settings. Other settings changed by CONFIG SET get their start-up values. */
+/**
+ * Applies the image's settings. Any other setting that CONFIG SET has changed is reset to its
+ * start-up value.
+ */
 function takeSettings({ config }: Server, settings: ReadonlyMap<string, string>): void {
   const wanted = new Map([...config.changes, ...settings]);
   const pairs = [...wanted].filter(

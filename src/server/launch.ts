@@ -1,12 +1,13 @@
 /**
- * Starts a node of any kind. It takes the command line and either ends up accepting clients or
- * exits with an error message.
+ * Starts a node, which is a data server or a Sentinel, from its command line. The node either ends
+ * up accepting clients or exits with an error message.
  *
  *   arguments ──▶ configuration ──▶ background? ──▶ node ──▶ listeners ──▶ ready
  *
  * Tools depend on the order of these log lines: ` PID: N` in the logo, `Server initialized`, `Ready
  * to accept connections`. Some tools connect as soon as they see the first of these lines, so the
- * listeners are open by then (as in Redis 7.0; 7.2 opens them a moment later).
+ * listeners are opened before that line is logged. Redis 7.0 does the same; Redis 7.2 opens them a
+ * moment later.
  */
 import { assert } from '../base/assert.ts';
 import { absolutePath } from '../base/paths.ts';
@@ -35,8 +36,8 @@ export interface LaunchOptions {
   /** The arguments after the program name. */
   readonly args: readonly string[];
   /**
-   * Writes to standard error; used only before the log exists. `reason` is the same message, worded
-   * for a caller that did not supply a configuration file.
+   * Writes `text` to standard error. It is used only before the log exists. `reason` is the same
+   * error without file and line information, for a caller that supplied no configuration file.
    */
   readonly reportError: (text: string, reason?: string) => void;
   /** The Windows service name, if the process runs as a service. */
@@ -82,7 +83,10 @@ export abstract class Launch<Node extends Runtime> {
 
   // Implemented by each kind of node.
 
-  /** Returns the commands. The node does not exist yet; call `node` when a command runs. */
+  /**
+   * Returns the commands, in groups called families. The node does not exist yet, so a command must
+   * not call `node` until the command runs.
+   */
   protected abstract families(node: () => Node): readonly (readonly CommandDefinition[])[];
 
   /** The mode in the logo and in the `Running mode=` log line. */

@@ -4,8 +4,9 @@
  *   12345:M 20 Nov 2026 11:04:05.678 * Ready to accept connections tcp
  *   pid : role   local time          level   message
  *
- * Roles: X Sentinel, C a child or a process that is still starting, S replica, M primary. Levels: .
- * debug, - verbose, * notice, # warning.
+ * The role is `X` for a Sentinel, `C` for a child or a process that is still starting, `S` for a
+ * replica and `M` for a primary. The level is `.` for debug, `-` for verbose, `*` for notice and
+ * `#` for warning.
  */
 import { dateOf, dayMs } from '../base/calendar.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -22,7 +23,7 @@ export class LogLines {
   /** Lines below this level are dropped. */
   level: LogLevel = 'notice';
   role: 'X' | 'C' | 'S' | 'M' = 'C';
-  /** Notices and warnings, kept for JOURNAL. */
+  /** Notices and warnings, stored for the JOURNAL command. */
   readonly notes = new Notes();
   readonly #log: Log;
   readonly #clock: Clock;
@@ -46,7 +47,10 @@ export class LogLines {
     this.writeOnly(level, message);
   }
 
-  /** Like `write`, but does not add to `notes`. For events that another journal records. */
+  /**
+   * Like `write`, but does not add the message to `notes`. Use it for events that are recorded
+   * elsewhere, such as in a Sentinel's own journal.
+   */
   writeOnly(level: LogLevel, message: string): void {
     if (!this.writes(level)) return;
     const nowMs = this.#clock.nowMs();

@@ -1,10 +1,11 @@
 /**
- * Returns memory that the arena has dropped to the operating system. That takes a garbage
- * collection, which V8 may never start on its own because its heap hardly grows.
+ * Returns unused memory to the operating system. Memory that the arena (the allocator for the data
+ * set) has dropped is returned only by a garbage collection. V8 might never start a collection on
+ * its own, because its heap hardly grows.
  *
  * A synchronous collection stalls the server for a few milliseconds, or 20 ms under load, so
  * background collections are incremental. They run at most once a second, unless a lot of memory
- * was dropped, and never take more than a small share of the time.
+ * was dropped. They never take more than a small share of the server's time.
  *
  * V8 keeps up to 32 MiB for new objects, even when the server is idle. A collection releases that
  * memory only if the previous collection was at least 5 seconds earlier and little has been
@@ -15,8 +16,8 @@ import type { Host } from '../platform/host.ts';
 
 const pauseUs = 1_000_000;
 /**
- * Dropped memory below this fraction of the data size is not worth a pause. It is returned when the
- * server is idle.
+ * Dropped memory below this fraction of the data size is not worth a garbage collection pause. Such
+ * memory is returned when the server is idle.
  */
 const negligibleShare = 0.01;
 const significantBytes = 256 * 1024 * 1024;
@@ -27,8 +28,8 @@ const quietPeriodUs = 5_500_000;
 const quietCommandsMax = 600;
 const quietCollections = 2;
 /**
- * Idle collections are skipped if the heap is larger than this. They would take too long, and the
- * heap may belong to an application that embeds the server.
+ * Idle collections are skipped if the JavaScript heap is larger than this. They would take too
+ * long, and the heap might belong to an application that embeds the server.
  */
 const quietHeapBytesMax = 64 * 1024 * 1024;
 
@@ -53,7 +54,8 @@ export class MemoryReturn {
   }
 
   /**
-   * `isWorking` is true during background work, such as building an index, which is not idle time.
+   * `isWorking` is true during background work, such as building an index. The server does not
+   * count as idle during such work.
    */
   tick(isWorking: boolean): void {
     if (isWorking) {

@@ -5,9 +5,9 @@ import { ioThreadsMax } from './clients/io-threads.ts';
 import type { LogLines } from './log-lines.ts';
 
 /**
- * Node and the network backend keep 23 descriptors open. Listeners, the log, and a concurrent save
- * and rewrite take up to 15 more. The replication link and a client that is being rejected take a
- * few.
+ * The descriptors reserved for the server itself. Node and the network backend keep 23 open.
+ * Listeners, the log, and an RDB save and an AOF rewrite that run concurrently take up to 15 more.
+ * The replication link and a client that is being rejected take a few.
  */
 const ownFiles = 48;
 /** An I/O thread's event loop and its channels to the main thread take 9 descriptors. */

@@ -2,8 +2,8 @@
 import type { Host } from '../platform/host.ts';
 
 /**
- * `end` receives the cause of the shutdown: Ctrl-Break (SIGBREAK), or closing the console window
- * (SIGHUP), which leaves little time.
+ * Calls `end` with the signal that should shut the server down. SIGBREAK means Ctrl-Break. SIGHUP
+ * means that the console window was closed, after which Windows kills the process within seconds.
  */
 export function onOtherSignals(host: Host, end: (name: 'SIGBREAK' | 'SIGHUP') => void): void {
   host.onSignal('SIGBREAK', () => end('SIGBREAK'));

@@ -1,6 +1,6 @@
 /**
- * Internal requests. The server uses them for changes of its own that must be propagated to
- * replicas and the AOF.
+ * Runs commands on behalf of the server itself. The server makes a change this way if the change
+ * must be propagated to replicas and the AOF.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import { execute } from '../engine/execute.ts';
@@ -20,8 +20,8 @@ export class OwnRequests {
   }
 
   /**
-   * Runs a request; must be called within an event. Strings are Latin-1. An error reply is thrown
-   * as an Error.
+   * Runs a request. Must be called within a server event (`server.event`). Strings are encoded as
+   * Latin-1. An error reply is thrown as an Error.
    */
   run(...parts: readonly RequestPart[]): void {
     const { engine } = this.#server;

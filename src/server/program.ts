@@ -29,7 +29,10 @@ Examples:
        starling-server /etc/redis/6379.conf --port 7777 -
 `;
 
-/** If the arguments are such an option, prints the result, exits and returns true. */
+/**
+ * If the arguments are an option that does not start a server, prints the result, exits and returns
+ * true.
+ */
 export function isAnswered({ args, reportError, platform }: LaunchOptions): boolean {
   const answer = answerArguments(args, platform.host);
   if (answer === undefined) return false;

@@ -1,17 +1,20 @@
 /**
  * The base class of every kind of node. It owns the clients, listeners, configuration and log, and
- * the work at the start and end of an event. A data server adds its data (`server.ts`); a Sentinel
- * adds the monitoring of other servers (`sentinel/`).
+ * does the work at the start and end of each event. A data server adds its data (`server.ts`); a
+ * Sentinel adds the monitoring of other servers (`sentinel/`).
  *
- * An event is one call from the platform (received bytes, a timer, a drained socket). Commands run,
- * and then unblocked sessions resume. A turn ends when all ready events have been handled. Each
- * connection with pending output then gets one write.
+ * An event is one call from the platform (received bytes, a timer, a drained socket). In an event,
+ * commands run first, and then the clients that they unblocked resume. A turn is normally one
+ * iteration of the event loop: it ends when all ready events have been handled. Each connection
+ * with pending output then gets one write.
  *
  * (1) Replies are sent only at the end of the turn that produced them. This makes socket writes
- *     cheaper, because a client process that the first write wakes is still awake for the others.
- *     Also, data that must reach the disk before a reply is written once for all replies. Long
- *     replies end the turn early, so that their buffers are reused while still in the CPU cache.
- * (2) A turn's changes are flushed (`settleChanges`) before its replies are sent.
+ *     cheaper, because a client process that is woken by the first write is still awake for the
+ *     later writes. Also, data that must reach the disk before a reply is written once for all
+ *     replies. Long replies end the turn early, so that their buffers are reused while still in the
+ *     CPU cache.
+ * (2) A turn's changes to the data are flushed to the AOF and the replicas (`settleChanges`) before
+ *     the turn's replies are sent.
  */
 import { Prng } from '../base/prng.ts';
 import { ClientMemory } from '../engine/clients/client-memory.ts';
@@ -47,7 +50,7 @@ export interface RuntimeOptions {
   readonly registry: Registry;
   readonly config: Config;
   readonly log: LogLines;
-  /** The arena for the data. By default a new one is created. */
+  /** The allocator for the data set. By default a new one is created. */
   readonly arena?: Arena | undefined;
 }
 
@@ -87,7 +90,10 @@ export abstract class Runtime {
   readonly clientMemory = new ClientMemory();
   readonly #clientEviction: ClientEviction;
   readonly #flushing = new FlushQueue();
-  /** Connections of this turn that are flushed individually instead of in the batch. */
+  /**
+   * The connections that `#flushAlone` must flush individually in this turn, instead of in the
+   * batch of socket writes.
+   */
   #flushingAlone: ClientConnection[] = [];
   #resuming: ClientConnection[] = [];
   readonly requests: TurnRequests;
@@ -156,7 +162,10 @@ export abstract class Runtime {
 
   abstract sessionClosed(session: Session): void;
 
-  /** Called when a replica's request generates a reply, which its connection must not carry. */
+  /**
+   * Called when a replica's request generates a reply. Replies must not be sent on a replica's
+   * connection.
+   */
   abstract refuseReply(connection: ClientConnection, text: string): void;
 
   abstract get peers(): Peers;
@@ -202,7 +211,9 @@ export abstract class Runtime {
     this.metrics.eventBegins(us, engine.stats.commandsRun);
   }
 
-  /** Runs the deferred short requests as a separate event. */
+  /**
+   * Runs the requests of short socket reads, which `requests` has deferred, as a separate event.
+   */
   runRequests(): void {
     this.#readTime();
     this.requests.run();
@@ -222,8 +233,8 @@ export abstract class Runtime {
   }
 
   /**
-   * Serves blocked clients. This is also needed outside commands, because keys can disappear
-   * through expiry, eviction or a full resync.
+   * Serves blocked clients whose keys have changed. Doing so after each command is not enough,
+   * because keys can also disappear through expiry, eviction or a full resync.
    */
   #serveWaiting(): void {
     const { blocking, gates, isLoading } = this.engine;
@@ -281,8 +292,9 @@ export abstract class Runtime {
   };
 
   /**
-   * Flushes the connections that send a stream or close after their replies. They are not batched,
-   * because they need to know immediately how many bytes the kernel accepted.
+   * Flushes the connections that send a replication stream or that close after their replies. Their
+   * writes are not batched, because they need to know immediately how many bytes the kernel
+   * accepted.
    */
   #flushAlone(): void {
     if (this.#flushingAlone.length === 0) return;

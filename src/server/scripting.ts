@@ -1,5 +1,6 @@
 /**
- * Provides scripts with what they need from the server: memory, a clock, and events to resume in.
+ * Provides Lua scripts with what they need from the server: a memory allowance, a clock, and a way
+ * to continue a long-running script in a later iteration of the event loop.
  */
 import type { Host, HostMemory } from '../platform/host.ts';
 import { Debuggers } from '../scripting/debugger/debuggers.ts';
@@ -17,8 +18,8 @@ const stepBytesMax = 64 * 1024 * 1024;
 /** Scripts may fill at most this share of the heap; the server needs the rest. */
 const heapShareMax = 0.7;
 /**
- * A garbage collection must leave scripts at least this share of the heap. With less, it would soon
- * have to be repeated, so the script fails instead.
+ * After a garbage collection, at least this share of the heap must be available to scripts. With
+ * less, another collection would soon be needed, so the script fails instead.
  */
 const freedShareMin = 1 / 16;
 
@@ -44,7 +45,10 @@ export class Scripting {
   }
 }
 
-/** If the heap is full, collects garbage before letting the script fail. */
+/**
+ * Returns the number of bytes that scripts may allocate before the next check. If the heap is full,
+ * it collects garbage before letting the script fail.
+ */
 function allowanceFrom(host: Host, wanted: number): number {
   const allowance = allowanceOf(host.memory(), wanted);
   if (allowance >= wanted) return allowance;
@@ -59,7 +63,7 @@ function allowanceOf(memory: HostMemory, wanted: number): number {
   // Use small steps near the limit, because object sizes are sometimes underestimated.
   const step = Math.min(stepBytesMax, room / 4);
   if (wanted <= step) return step;
-  // A concatenated string is copied when V8 flattens it.
+  // Require twice the space, because a concatenated string is copied when V8 flattens it.
   return 2 * wanted <= room ? wanted : 0;
 }
 

@@ -1,9 +1,11 @@
 /**
- * A data server: the runtime plus a keyspace with persistence and replication.
+ * A data server: `Runtime` (clients, listeners and configuration) plus a keyspace with persistence
+ * and replication.
  *
- * A turn's changes are written to the AOF and sent to the replicas before its replies are sent.
- * With `appendfsync always`, an fsync takes as long as many requests, so the turn is extended to
- * collect more of them (group commit, see `group-commit.ts`).
+ * The changes made in a turn (one iteration of the event loop) are written to the AOF and sent to
+ * the replicas before the turn's replies are sent. With `appendfsync always`, one fsync takes as
+ * long as running many requests. The turn is therefore extended so that more requests share the
+ * fsync (group commit, see `persistence/group-commit.ts`).
  */
 import type { Migration } from '../cluster/migrate.ts';
 import { ChangeFeed } from '../engine/feed.ts';
@@ -35,13 +37,14 @@ import { Shutdown } from './shutdown.ts';
 import { TypeWork } from './type-work.ts';
 
 /**
- * While many expired keys await deletion, slow expiry cycles also run between ticks. Short,
- * frequent cycles delay clients by a few milliseconds instead of a quarter of a tick.
+ * While many expired keys await deletion, slow expiry cycles also run between ticks, at this
+ * interval. Short, frequent cycles delay clients by a few milliseconds, whereas one cycle per tick
+ * would delay them by a quarter of the tick period.
  */
 const slowExpiryPeriodMs = 1000 / expiryHzMin;
 /**
- * The minimum time between any expiry cycle and the next fast cycle. It leaves half of the time for
- * requests.
+ * The minimum time between any expiry cycle and the next fast cycle. This interval leaves half of
+ * the server's time for requests.
  */
 const fastExpiryPeriodMs = 4;
 
@@ -52,7 +55,7 @@ export class Server extends Runtime {
   readonly memoryReturn: MemoryReturn;
   readonly snapshots: SnapshotJobs;
   readonly refusals: WriteRefusals;
-  /** Delivers all changes to their consumers. */
+  /** Delivers every data change to its consumers, such as the AOF and the replicas. */
   readonly feed = new ChangeFeed();
   readonly saving: Saving;
   readonly replication: Replication;
@@ -70,9 +73,11 @@ export class Server extends Runtime {
   nextSampleUs = 0;
   /** When statistics are next logged, on the monotonic clock. */
   nextReportUs = 0;
-  /** When the arena next releases some unused memory, on the monotonic clock. */
+  /**
+   * When the arena (the data allocator) next releases some unused memory, on the monotonic clock.
+   */
   nextDecayUs = 0;
-  /** The command count at the previous release. */
+  /** The number of commands that had run when the arena last released unused memory. */
   commandsBeforeDecay = 0;
   readonly #groupCommit = new GroupCommit();
   /** When an expiry cycle last did any work. */
@@ -121,7 +126,8 @@ export class Server extends Runtime {
     config.watch(['repl-backlog-size'], () => {
       backlogBytesMax = config.integer('repl-backlog-size');
     });
-    // Replica output beyond the backlog size is not counted: evictions would only add DELs to it.
+    // Replica output beyond the backlog size does not count towards `maxmemory`, because evicting
+    // keys would only add DEL commands to that output.
     memoryLimit.otherBytes = () => {
       const { backlog } = this.replication.history;
       const kept = backlog === undefined ? 0 : backlog.end - backlog.start;
@@ -130,7 +136,8 @@ export class Server extends Runtime {
     memoryLimit.hasMore = () => {
       if (isWaiting) return;
       isWaiting = true;
-      // `soon` would not let network events run in between.
+      // Use a timer, because `clock.soon` would not let network events run between two rounds of
+      // eviction.
       platform.clock.after(0, () => {
         isWaiting = false;
         this.event(() => memoryLimit.keep());
@@ -157,7 +164,10 @@ export class Server extends Runtime {
     this.#lastExpiryMs = nowMs;
   }
 
-  /** Schedules another slow cycle before the next tick, after one has run out of time. */
+  /**
+   * Called when a slow cycle has run out of time. Schedules another slow cycle before the next
+   * tick.
+   */
   #expireOn(): void {
     if (this.#expiresOn || this.hz >= expiryHzMin) return;
     this.#expiresOn = true;
@@ -191,7 +201,10 @@ export class Server extends Runtime {
     this.#groupCommit.ends(waiting, us);
   }
 
-  /** The next iteration of the event loop may bring more writes to share the fsync. */
+  /**
+   * Extends the turn if the next iteration of the event loop might bring more writes that can share
+   * the fsync.
+   */
   protected lingers(waiting: number): boolean {
     if (!this.aof.gathers) return false;
     return this.#groupCommit.shouldContinue(

@@ -5,13 +5,13 @@
  *   requested ──▶ replicas catch up ──▶ frozen ──▶ data set saved ──▶ exit
  *                                          └──▶ thawed and running, if the save failed
  *
- * With `failover`, a cluster primary first waits until a replica has taken over. It keeps voting
- * meanwhile, and then shuts down as a replica.
+ * With the `failover` option, a cluster primary first waits until a replica has taken over. The
+ * primary keeps voting in elections while it waits, and then shuts down as a replica.
  *
- * Freezing cancels a running background save or AOF rewrite.
+ * Freezing the server cancels a running background save or AOF rewrite.
  *
  * (1) No command runs while the server is frozen, so every acknowledged write is saved.
- * (2) Signals are still handled while it is frozen: a second SIGINT exits immediately.
+ * (2) Signals are still handled while the server is frozen: a second SIGINT exits immediately.
  */
 import type { ServerMachine } from '../commands/server/server.ts';
 import type { ShutdownMachine, ShutdownOptions } from '../commands/server/shutdown.ts';
@@ -40,7 +40,7 @@ export class Shutdown {
   #waitForReplicas: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
   /** Set while waiting for a replica to take over. */
   #failover: { readonly options: ShutdownOptions; readonly untilMs: number } | undefined;
-  /** Called if the shutdown fails, once for each request. */
+  /** One callback for each shutdown request. They are called if the shutdown fails. */
   readonly #waiting: ((error: string) => void)[] = [];
 
   constructor(server: Server) {
@@ -69,7 +69,7 @@ export class Shutdown {
   }
 
   tick(): void {
-    // The order of these checks lets one tick pass between the end of a failover and the exit.
+    // Checking the replicas first lets one tick pass between the end of a failover and the exit.
     this.#checkReplicas();
     this.#checkFailover();
     if (this.#asked === undefined || this.#isInProgress) return;
@@ -127,7 +127,7 @@ export class Shutdown {
     } else if (this.#hasSlots) {
       this.#waitForReplicas = { options, untilMs: nowMs + this.#replicaWaitMs(options) };
     } else {
-      // The paused writers get their redirections before the process exits.
+      // Unpause, so that the waiting writes get redirected to the new primary before we exit.
       engine.unpause('shutdown');
       this.#waitForReplicas = { options, untilMs: nowMs };
     }
@@ -233,8 +233,9 @@ export class Shutdown {
   }
 
   /**
-   * Saves the data if required, and exits. It does not save while loading, or on a replica that
-   * failed to load its primary's data, because the existing file is then more complete.
+   * Saves the data if required, and exits. Nothing is saved while the server is loading. A replica
+   * that failed to load its primary's data saves only if the `save` option is given. In both cases
+   * the existing RDB file is more complete than the data in memory.
    */
   #save({ force, nosave, save }: ShutdownOptions): void {
     const { aof, config, engine, log, replication, saving } = this.#server;
@@ -318,7 +319,7 @@ export class ServerLife implements ServerMachine, ShutdownMachine {
 
   saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed' {
     const { saving, snapshots } = this.#server();
-    // A running backup must not make the client's request fail.
+    // If a running backup prevents the save, schedule the save instead of returning an error.
     const waits = mayWait || snapshots.running === 'backup';
     const outcome = saving.saveInBackground();
     if (outcome !== 'rewriting' || !waits) return outcome;

@@ -25,10 +25,10 @@ import { startTicking } from './tick.ts';
 export interface StartOptions extends LaunchOptions {
   /** Start with no data, ignoring existing files. */
   readonly beginsEmpty?: boolean;
-  /** The replication ID of a server that starts empty. Several servers may share it. */
+  /** The replication ID of a server that starts empty. Several servers can be given the same ID. */
   readonly historyId?: string | undefined;
   readonly started?: (server: Server) => void;
-  /** The arena for the data. By default a new one is created. */
+  /** The allocator for the data set. By default a new one is created. */
   readonly arena?: Arena;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Process supervision. Upstart expects the process to stop itself when ready, and then continues
- * it. systemd expects notifications on a Unix datagram socket, which Node cannot send, so the unit
- * must have the type `simple` or `exec`.
+ * Process supervision. Upstart expects the process to suspend itself when it is ready, and then
+ * resumes the process. systemd expects notifications on a Unix datagram socket, which Node cannot
+ * send, so the systemd unit must have the type `simple` or `exec`.
  */
 import type { Config } from '../engine/config/config.ts';
 import type { Host } from '../platform/host.ts';

@@ -1,14 +1,15 @@
 /**
- * An in-memory server for tests of connections and clients. Links need no network, the test
- * advances the clock, and the log is an array.
+ * An in-memory server for tests of connections and clients. Connections (`TestLink`) need no
+ * network, the test advances the clock, and the log is an array.
  *
  *   const test = new TestServer();
  *   const client = test.connect();
  *   client.say('PING');
  *   assert.equal(client.heard(), '+PONG\r\n');
  *
- * (1) A link follows the contract of platform/network.ts: `closed` and `drained` are called later,
- *     from `settle` and `read`, never from within a call by the server.
+ * (1) A link follows the contract of platform/network.ts: its `closed` and `drained` callbacks are
+ *     never called from within a call by the server. They are called later, from `settle` and
+ *     `read`.
  * (2) Received bytes are overwritten once the server has seen them.
  */
 import { assert } from '../base/assert.ts';
@@ -46,7 +47,10 @@ export class TestLink implements Connection {
   #taken = '';
   readonly #waiting: { readonly bytes: Uint8Array; start: number; readonly end: number }[] = [];
 
-  /** `turnEnds` is called after each event, as if no other event were ready. */
+  /**
+   * `turnEnds` ends the server's turn (one iteration of its event loop), so that replies are sent.
+   * It is called after each event, as if no other event were ready.
+   */
   constructor(remote: Address, turnEnds: () => void) {
     this.remote = remote;
     this.#turnEnds = turnEnds;
@@ -175,7 +179,7 @@ export class TestServer {
   readonly log: string[] = [];
   /** The monotonic clock advances by this much each time it is read. */
   readingUs = 0;
-  /** The reported heap usage, until garbage is collected. */
+  /** The heap usage that the simulated host reports. A garbage collection resets it to 0. */
   garbageBytes = 0;
   readonly #timers: { readonly atMs: number; readonly run: () => void }[] = [];
   /** Callbacks that run at the end of the turn. */
@@ -241,7 +245,7 @@ export class TestServer {
     this.#us = Math.max(this.#us, untilMs * 1000);
   }
 
-  /** Runs `work` so that all of its events fall into one turn. */
+  /** Runs `work` so that all of its events fall into one turn (iteration) of the event loop. */
   inOneTurn(work: () => void): void {
     this.#turnContinues = true;
     work();
@@ -258,7 +262,7 @@ export class TestServer {
     }
   }
 
-  /** Implements only the parts that a server without persistence uses. */
+  /** Returns a platform with only the parts that a server without persistence uses. */
   #platform(): Platform {
     const random = new Prng(1);
     const timers = this.#timers;

@@ -1,6 +1,6 @@
 /**
- * The tick: periodic background work, `hz` times a second, like Redis's serverCron. Long tasks run
- * in slices with a time budget so that they do not delay clients.
+ * The tick: periodic background work, `hz` times a second, like Redis's serverCron. Long tasks are
+ * spread over several ticks, with a time budget in each tick, so that they do not delay clients.
  */
 import type { Server } from './server.ts';
 
@@ -11,7 +11,10 @@ const hzMax = 500;
 /** Slightly under 100 ms, so that an early tick does not skip a sample. */
 const samplePeriodUs = 95_000;
 const reportPeriodUs = 5_000_000;
-/** Freed memory is kept for new keys for a few of these periods. */
+/**
+ * The interval at which the arena (the data allocator) releases some of its unused memory. Freed
+ * memory stays available for new keys for a few of these periods.
+ */
 const decayPeriodUs = 2_500_000;
 /** The time per tick for the arena's incremental release of unused memory. */
 const decayBudgetUs = 1000;
@@ -27,7 +30,10 @@ export function startTicking(server: Server): void {
   clock.after(periodMs(server), tick);
 }
 
-/** Returns the tick period. `dynamic-hz` shortens it to bound the clients checked per tick. */
+/**
+ * Returns the tick period. With `dynamic-hz`, the period is shortened to limit the number of
+ * clients that each tick checks.
+ */
 function periodMs(server: Server): number {
   const { config, engine } = server;
   let hz = config.integer('hz');

@@ -1,6 +1,7 @@
 /**
- * Runs the background work of registered types, such as building search indexes. It starts in each
- * tick, and continues in every turn of the event loop while there is more.
+ * Runs the background work of the data types in the type registry, such as building search indexes.
+ * Each server tick runs one slice (a short portion) of the work. While work remains, another slice
+ * runs in every iteration of the event loop.
  */
 import { registeredTypes } from '../types/registry.ts';
 import type { Server } from './server.ts';
@@ -21,7 +22,8 @@ export class TypeWork {
 
   run(): void {
     const { engine } = this.#server;
-    // If a slice is already scheduled, the tick must not run a second one in the same turn.
+    // If a slice is already scheduled, the tick must not run a second slice in the same iteration
+    // of the event loop.
     if (this.#isScheduled) return;
     if (engine.isLoading || engine.gates.busy !== undefined || engine.switches.pausesCron) return;
     for (const type of registeredTypes) {

@@ -8,7 +8,7 @@ import type { Runtime } from '../runtime.ts';
 
 /** A lower limit would make the server unusable. */
 const limitBytesMin = 128 * 1024;
-/** The delay before the next scan after one that ran out of evictable clients. */
+/** If evicting every evictable client was not enough, the next attempt waits this long. */
 const pauseMs = 100;
 
 export class ClientEviction {

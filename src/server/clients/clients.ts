@@ -4,9 +4,10 @@
  * (1) A connection is in `#connections`, and its session in `engine.sessions`, from accept until
  *     the connection is freed.
  * (2) Limits are read from the configuration when they change, not for each client.
- * (3) Output limits apply to unsent bytes once they exceed the session's share of the common
- *     buffers. A hard limit is enforced even within a command: a reply that exceeds it is dropped
- *     while it is being built.
+ * (3) Reply buffers come from a common pool, and each session is charged a share of the pool
+ *     according to its recent usage. Output limits apply only once a session's unsent bytes exceed
+ *     that share. A hard limit is enforced even within a command: a reply that exceeds the limit is
+ *     dropped while it is being built.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { overflowBytes } from '../../engine/client-line.ts';
@@ -44,13 +45,14 @@ const unauthenticatedOutputBytesMax = 64 * 1024;
 /** The absolute output buffer limit, which applies even if none is configured. */
 const outputBytesMax = 1024 * 1024 * 1024;
 /**
- * The share of the JavaScript heap that client state may use. A single request with a million names
- * can double that usage before the next check.
+ * The share of the JavaScript heap that client state, such as subscriptions and watched keys, may
+ * use. A single request that names a million channels or keys can double that usage before the next
+ * check.
  */
 const heapShareMax = 0.25;
 /** The number of leading bytes that are logged from an oversized query buffer. */
 const loggedQueryBytes = 64;
-/** Every client is checked once a second, and each tick checks at least this many. */
+/** Every client is checked once a second, and each tick checks at least this many clients. */
 const clientsPerTickMin = 5;
 
 export class Clients {
@@ -187,14 +189,14 @@ export class Clients {
   // Limits.
 
   /**
-   * Closes the clients with the most heap state until the total is within the limit. Must be called
-   * regularly while requests run.
+   * Closes the clients whose state takes the most JavaScript heap, until the total is within the
+   * limit. Must be called regularly while requests run.
    */
   boundHeap(): void {
     const { engine, log } = this.#server;
     if (engine.heapUse.bytes <= this.#heapBytesMax) return;
-    // Skip closing clients, which free their state at the end of the turn anyway. Also skip the
-    // primary, which would reconnect and send the same commands again.
+    // Skip clients that are already closing, because they are freed in this event loop iteration
+    // anyway. Also skip the primary, which would reconnect and send the same commands again.
     const staying = [...engine.sessions.values()].filter(
       ({ isClosing, isPrimary }) => !isClosing && !isPrimary,
     );
@@ -209,7 +211,10 @@ export class Clients {
     }
   }
 
-  /** Closes a client whose pending requests, queued commands included, are over the limit. */
+  /**
+   * Returns true if the client's pending requests, including commands queued by MULTI, are within
+   * the query buffer limit. Otherwise closes the client.
+   */
   allowsQuery(connection: ClientConnection): boolean {
     const { engine, log } = this.#server;
     const { session } = connection;
@@ -261,7 +266,7 @@ export class Clients {
   #hardBytes(session: Session): number {
     const { hardBytes } = this.#outputLimits[classOf(session)];
     if (hardBytes === 0) return Number.POSITIVE_INFINITY;
-    // A replica is not penalized for bytes that the backlog keeps anyway.
+    // A replica's limit is at least the backlog size, because the backlog keeps those bytes anyway.
     const keptBytes = session.isReplica ? this.#server.config.integer('repl-backlog-size') : 0;
     return Math.max(hardBytes, keptBytes);
   }

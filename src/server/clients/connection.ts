@@ -1,18 +1,21 @@
 /**
- * A client connection: receives bytes, runs requests and sends replies.
+ * A client connection: receives bytes, runs requests and sends replies. The link is the underlying
+ * socket, the session is the client's state in the engine, and a turn is one iteration of the event
+ * loop.
  *
  *   open ──▶ closing (sends its replies, runs nothing more) ──▶ freed (`#dispose`)
  *     └────▶ destroyed (sends nothing more) ──────────────────────┘
  *
- * (1) All complete requests of a read run in place: in the network's buffer, or in the buffer that
- *     collects a turn's short reads. Only an incomplete tail is copied.
- * (2) A turn's replies are sent at its end. If earlier ones are still unsent, they stay in the
- *     writer until the link has drained.
- * (3) A blocked, held or closing session runs nothing. Input that arrives meanwhile stays in the
- *     query buffer, subject to client-query-buffer-limit.
+ * (1) All complete requests of a socket read run in place: in the network's buffer, or in the
+ *     buffer that collects a turn's short reads (those under 4 KiB). Only an incomplete request at
+ *     the end of the read is copied to the query buffer.
+ * (2) A turn's replies are sent at the end of the turn. If earlier replies are still unsent, the
+ *     new replies stay in the session's reply writer until the link has drained.
+ * (3) A session runs no requests while it is blocked, suspended by `setHeld`, or closing. Input
+ *     that arrives meanwhile stays in the query buffer, subject to client-query-buffer-limit.
  * (4) If a session is closed by its own request, it is freed and removed from the engine when that
- *     request ends. If anything else closes it, this happens immediately. Nothing is run, written
- *     or counted for it afterwards.
+ *     request ends. If anything else closes the session, it is freed and removed immediately.
+ *     Nothing is run, written or counted for it afterwards.
  */
 
 import { Counted } from '../../engine/clients/client-memory.ts';
@@ -61,7 +64,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
   readonly #runner: RequestRunner;
   readonly #query = new QueryBuffer();
   readonly #share: ReplyShare;
-  /** Bytes of the read whose requests are running in place. */
+  /** The length of the read whose requests are running in place; see (1). */
   #inPlaceBytes = 0;
   #inflow: Inflow | undefined;
   #isRunning = false;
@@ -118,7 +121,10 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     server.clients.allowsQuery(this);
   }
 
-  /** True if the session has no special state or partial input, so its next request is ordinary. */
+  /**
+   * True if the session has no special state and no partial input, so that its next request can be
+   * batched with those of other clients.
+   */
   get isFree(): boolean {
     return (
       this.session.isPlain &&
@@ -128,7 +134,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     );
   }
 
-  /** True if the connection sends only replies and is not closing. */
+  /** True if the connection sends only replies, not a replication stream, and is not closing. */
   get hasPlainOutput(): boolean {
     return this.outflow === undefined && !this.session.isClosing;
   }
@@ -356,8 +362,8 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
   // Requests.
 
   /**
-   * Runs request `i` of a batch, which ends at offset `end`. The request is the entire content of
-   * one short read, which turn-requests.ts has deferred.
+   * Runs request `i` of a batch. The request ends at offset `end`, and is the entire content of one
+   * short read that turn-requests.ts has deferred.
    */
   runKept(batch: RequestBatch, i: number, end: number): void {
     const { session } = this;
@@ -397,9 +403,10 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
   }
 
   /**
-   * If the incomplete request at bytes[at] carries a long string value, records where in the
-   * request the value's arena block will begin. The arena can then adopt the query buffer instead
-   * of copying the value. Only strings store an argument verbatim, so other types are skipped.
+   * Prepares to store a long string value without copying it. The arena (the allocator for the data
+   * set) can adopt the query buffer as the memory block of such a value. If the incomplete request
+   * at bytes[at] carries one, this records the offset in the request at which the block will begin.
+   * Only string commands store an argument verbatim, so other commands are skipped.
    */
   #findBlock(bytes: Uint8Array, at: number): void {
     const { argumentBytes, bounds, wantedBytes } = this.#parser;

@@ -1,7 +1,8 @@
 /**
- * Holds clients that connect during start-up. Most data sets load faster than a client could retry,
- * and many libraries pass `LOADING` on to the application. The first requests therefore wait up to
- * 100 ms for the data. Redis similarly serves no requests until it has loaded 2 MB.
+ * Delays the requests of clients that connect during start-up. Most data sets load faster than a
+ * client could retry, and many client libraries pass a `LOADING` error on to the application. The
+ * first requests therefore wait up to 100 ms for the data. Redis similarly serves no requests until
+ * it has loaded 2 MB.
  */
 
 import type { Runtime } from '../runtime.ts';
@@ -11,7 +12,7 @@ const timeoutMs = 100;
 
 export class EarlyClients {
   readonly #server: Runtime;
-  /** Undefined when clients are not being held. */
+  /** The clients whose requests are being delayed, or undefined if new clients are not delayed. */
   #waiting: ClientConnection[] | undefined;
 
   constructor(server: Runtime) {

@@ -1,8 +1,9 @@
 /**
- * The connections to flush at the end of the turn, in the order in which they got output.
+ * The connections to flush at the end of the current event loop iteration, in the order in which
+ * they got output.
  *
- * The queue is filled and emptied every turn, so its arrays are reused. Growing a new one each time
- * would cost about 50 ns per connection.
+ * The queue is filled and emptied in every iteration, so its arrays are reused. Growing a new array
+ * each time would cost about 50 ns per connection.
  */
 import type { ClientConnection } from './connection.ts';
 
@@ -31,7 +32,8 @@ export class FlushQueue {
     const leaving = this.#waiting;
     const count = this.#count;
     this.#waiting = this.#spare;
-    // `take` may call `drain` again, which must not get the array being filled as its spare.
+    // `take` might call `drain` again. That nested call must not use the array that is being filled
+    // as its spare array.
     this.#spare = [];
     this.#count = 0;
     for (let i = 0; i < count; i++) {

@@ -1,7 +1,8 @@
 /**
  * Starts the I/O threads, which read and write client sockets for the main thread. As in Redis,
- * `io-threads` includes the main thread, so 0 and 1 mean no I/O threads. By default they start
- * automatically once the server is busy, if the machine has enough cores.
+ * `io-threads` includes the main thread, so 0 and 1 mean no I/O threads. If `io-threads` is not
+ * set, the threads start automatically once the server is busy, provided that the machine has
+ * enough cores.
  */
 import type { Config } from '../../engine/config/config.ts';
 import type { Failure } from '../../platform/failure.ts';
@@ -10,7 +11,10 @@ import type { Runtime } from '../runtime.ts';
 
 /** With fewer cores, threads cost more than they gain. */
 const cpusMin = 4;
-/** The main thread cannot keep more I/O threads busy: see docs/reference/performance.md. */
+/**
+ * The most I/O threads that are started automatically. The main thread cannot keep more than this
+ * many busy: see docs/reference/performance.md.
+ */
 const startedMax = 5;
 
 /** Returns the maximum number of threads besides the main thread. */
@@ -20,7 +24,7 @@ export function ioThreadsMax(config: Config, host: Host): number {
   return Math.min(host.processors - 1, startedMax);
 }
 
-/** Selects the network backend, which the threads then use too, and starts them. */
+/** Selects the network backend and then starts the I/O threads, which use the same backend. */
 export function startNetwork(runtime: Runtime, done: () => void): void {
   const { network } = runtime.platform;
   const next = (): void => {
@@ -33,7 +37,8 @@ export function startNetwork(runtime: Runtime, done: () => void): void {
 }
 
 /**
- * Calls `done` once the threads have started or failed to. Without them the main thread does I/O.
+ * Calls `done` once the I/O threads have started or have failed to start. Without I/O threads, the
+ * main thread does the I/O.
  */
 export function startIoThreads(runtime: Runtime, done: () => void): void {
   const { config, log, platform } = runtime;
@@ -66,7 +71,7 @@ function startAutomatically(runtime: Runtime, count: number): void {
   platform.network.startThreadsWhenBusy?.(count, ended(runtime), (failed) => {
     if (failed === undefined)
       log.write('notice', `Started ${count} I/O threads to handle the load`);
-    // Threads were not requested, so do not warn if the platform cannot move sockets.
+    // The user did not ask for threads, so do not warn if the platform cannot pass sockets to them.
     else if (failed.code !== 'ENOSYS') warn(runtime, failed);
   });
 }

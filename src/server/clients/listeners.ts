@@ -1,11 +1,11 @@
 /**
  * The server's TCP and Unix socket listeners, including changes made by CONFIG SET.
  *
- * (1) An address with the prefix `-` is optional: it is not an error if it is unavailable.
- * (2) A change opens the new listeners before it closes the old ones, which stay if that fails. An
- *     unchanged address is not reopened.
- * (3) If an old listener conflicts with a new one (127.0.0.1 and the wildcard on one port), it is
- *     closed first, and reopened if the change fails.
+ * (1) An address with the prefix `-` is optional: it is not an error if the address is unavailable.
+ * (2) A change opens the new listeners before it closes the old ones. If a new listener cannot be
+ *     opened, the old ones stay open. An unchanged address is not reopened.
+ * (3) If an old listener conflicts with a new one (127.0.0.1 and the wildcard on one port), the old
+ *     listener is closed first. It is reopened if the change fails.
  */
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Connection, Listening, Network } from '../../platform/network.ts';
@@ -54,7 +54,9 @@ export interface Opened {
 
 const unknownNameCodes = new Set(['ENOTFOUND', 'EAI_AGAIN']);
 
-/** The host does not support the address family. This is never fatal. */
+/**
+ * These error codes mean that the host does not support the address family, which is never fatal.
+ */
 const unknownProtocolCodes = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT']);
 
 export class Listeners {

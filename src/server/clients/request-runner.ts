@@ -1,6 +1,7 @@
 /**
- * Parses the bytes that a connection has received and runs their requests, in batches where it can.
- * It stops as soon as the connection may not run the next request.
+ * Parses the bytes that a connection has received and runs their requests, in batches where
+ * possible. It stops as soon as the connection is not allowed to run the next request, for example
+ * because the client is blocked.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Command } from '../../engine/command.ts';
@@ -49,7 +50,8 @@ export class RequestRunner {
       const { end: why, position } = batch;
       requests += batch.count + (alone > 0 ? 1 : 0);
       at = batch.alike > 0 ? this.#runSimilar() : this.#runBatch();
-      // Always clear the cached hashes: the next read puts other keys at the same offsets.
+      // Always clear the cached key hashes, because the next read puts different keys at the same
+      // buffer offsets.
       engine.keyspace.hasher.forget();
       this.#server.clients.boundHeap();
       if (at < position) {
@@ -96,8 +98,8 @@ export class RequestRunner {
 
   /**
    * Like `#runBatch`, for a batch in which consecutive requests have the same command and key. The
-   * two loops are separate because in a shared loop V8 would inline this path instead of the
-   * single-command path, which slows SET by 5%.
+   * two loops are separate on purpose. In a shared loop, V8 would inline the code for such batches
+   * instead of the code for single commands, and SET would be 5% slower.
    */
   #runSimilar(): number {
     const session = this.#session;

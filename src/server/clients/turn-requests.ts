@@ -1,20 +1,22 @@
 /**
- * Collects the short reads of a turn and runs their requests together at its end.
+ * Collects the short socket reads (under 4 KiB) of a turn, which is one iteration of the event
+ * loop. Their requests run together at the end of the turn.
  *
- * Without pipelining, each read carries one request. Run alone, it would suffer the cache misses
- * that a batch prefetches (engine/request-batch.ts) and pay the full overhead of an event: clocks,
- * statistics and the expiry check. The system call between two reads also causes TLB misses. A
- * short read is therefore only copied when it arrives, and its requests run later. Replies are sent
- * at the end of the turn anyway, so deferring adds no latency.
+ * Without pipelining, each read carries one request. A request that ran alone would suffer the
+ * cache misses that a batch avoids by prefetching (engine/request-batch.ts). It would also pay the
+ * full overhead of a server event: reading the clocks, updating statistics and checking for expiry.
+ * The system call between two reads also causes TLB misses. A short read is therefore only copied
+ * when it arrives, and its requests run later. Replies are sent at the end of the turn anyway, so
+ * deferring adds no latency.
  *
  *   reads ──▶ deferred ──▶ end of the turn, or any other event ──▶ prefetched ──▶ run in order
  *
  * (1) Requests run in arrival order, with the same results as in separate turns: a client unblocked
  *     by one request resumes before the next request runs.
- * (2) A connection still exists when its deferred reads run, because everything that can close a
- *     connection runs them first.
- * (3) Reads that hold exactly one request of an idle session are batched. All others run
- *     individually, between the batches.
+ * (2) A connection still exists when its deferred reads run, because any code that can close a
+ *     connection runs the deferred reads first.
+ * (3) A read is batched if it holds exactly one request and its client has no special state or
+ *     partial input. All other reads run individually, between the batches.
  */
 import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
@@ -34,12 +36,12 @@ export class TurnRequests {
   readonly #parser: RequestParser;
   readonly #batch = new RequestBatch();
   readonly #bytes = new Uint8Array(keptBytesMax);
-  /** Connections, indexed by token. */
+  /** The connections, indexed by token. A token is a small integer that identifies a connection. */
   readonly #known: (ClientConnection | undefined)[] = [];
   readonly #freeTokens: number[] = [];
   /**
-   * The token of each read's connection. Storing the connection itself would cost a write barrier
-   * of the garbage collector.
+   * The token of each read's connection. Storing a reference to the connection instead would
+   * trigger the garbage collector's write barrier.
    */
   readonly #tokens = new Int32Array(readsMax);
   /** Each read's connection, filled in by `run`. */
@@ -56,7 +58,8 @@ export class TurnRequests {
     const tokens = this.#tokens;
     const starts = this.#starts;
     this.#batch.begin(kept);
-    // A closure, because V8 embeds captured constants in the compiled code, which saves loads.
+    // `keep` is a closure rather than a method, because V8 embeds captured constants in the
+    // compiled code, which saves memory loads.
     this.keep = (token, bytes, start, end) => {
       const i = this.#count;
       const at = starts[i];
@@ -80,7 +83,7 @@ export class TurnRequests {
   }
 
   forget(token: number): void {
-    // The token may be reused, and its new owner would inherit any deferred reads.
+    // No read may be pending, because a connection that reuses the token would inherit it.
     assert(this.isEmpty, 'turn requests: nothing is retained after a connection closes');
     this.#known[token] = undefined;
     this.#freeTokens.push(token);
@@ -90,7 +93,7 @@ export class TurnRequests {
     return this.#count === 0;
   }
 
-  /** Must be called within an event. */
+  /** Runs the requests of the deferred reads. Must be called within a server event. */
   run(): void {
     const server = this.#server;
     const count = this.#count;

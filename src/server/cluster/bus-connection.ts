@@ -23,7 +23,7 @@ export interface BusOwner {
 
 const heldBytesMin = 4096;
 const nothing = new Uint8Array(0);
-/** A pool of buffers for partial short packets, shared by all connections. */
+/** A pool of small buffers that hold partly received packets. All connections share the pool. */
 const spares: Uint8Array<ArrayBuffer>[] = [];
 const sparesMax = 16;
 

@@ -1,9 +1,10 @@
 /**
  * The cluster bus: its listeners and the connections to other nodes.
  *
- * (1) Each link of the state machine has one connection, from connect or accept until either side
- *     closes it.
- * (2) A peer whose unsent data exceeds `cluster-link-sendbuf-limit` is disconnected.
+ * (1) A `Link` is the cluster state machine's record of a connection to another node. Each link has
+ *     one network connection, from connect or accept until either side closes the connection.
+ * (2) A peer is disconnected if the data waiting to be sent to it exceeds
+ *     `cluster-link-sendbuf-limit`.
  */
 import { headerBytes, type Packet, type PacketType } from '../../cluster/bus/packet.ts';
 import { Link } from '../../cluster/node.ts';
@@ -26,9 +27,12 @@ export class Bus implements BusOwner {
   /** Counts of links closed for exceeding the send buffer limit, and of dropped packets. */
   linksOverLimit = 0;
   packetsDropped = 0;
-  /** Until the data is loaded, connections are refused and other nodes see this one as failing. */
+  /**
+   * False until the data is loaded. While it is false, connections are refused and other nodes see
+   * this node as failing.
+   */
   isStarted = false;
-  /** DEBUG: packets of this type are dropped. */
+  /** Received packets of this type are dropped (DEBUG DROP-CLUSTER-PACKET-FILTER). */
   unheard: PacketType | undefined;
   readonly #server: Server;
   readonly #mode: ClusterMode;
@@ -132,7 +136,10 @@ export class Bus implements BusOwner {
     for (const link of [...this.#connections.keys()]) this.disconnect(link);
   }
 
-  /** Queues a packet. All packets of a turn are written together at its end. */
+  /**
+   * Queues a packet. All packets that are queued in one iteration of the event loop are written
+   * together at the end of that iteration.
+   */
   send(link: Link, bytes: Uint8Array): void {
     const bus = this.#connections.get(link);
     if (bus?.queue(bytes) !== true) return;
