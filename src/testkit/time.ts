@@ -1,5 +1,6 @@
 /**
- * The clock that all nodes of a group share. It follows real time until it is stopped or moved.
+ * The clock that all nodes of a group share. A group is a set of nodes that the test kit starts
+ * together. The clock follows real time until a test stops or moves it.
  *
  *   running   one real timer waits for the earliest of the nodes' timers
  *   stopped   only timers that are already due run; `moveTo` advances the clock
@@ -19,17 +20,17 @@ interface Entry {
   run: (() => void) | undefined;
 }
 
-/** Fewer cancelled timers than this do not justify rebuilding the heap. */
+/** The heap is not rebuilt until it contains at least this many cancelled timers. */
 const cancelledMax = 256;
 /**
- * A longer gap in activity counts as a pause of the process. Running nodes are active more often
- * than this.
+ * If no node is active for longer than this, the process is considered to have been blocked. In
+ * normal operation, nodes are active at shorter intervals.
  */
 const pauseUsMin = 250_000;
 
 export class Time {
   readonly #real: Clock;
-  /** Offsets added to the real clocks while the clock runs. */
+  /** Offsets that are added to the real monotonic time and time of day while this clock runs. */
   #aheadUs = 0;
   #aheadMs = 0;
   /** The monotonic time while the clock is stopped; otherwise undefined. */
@@ -84,8 +85,8 @@ export class Time {
 
   /**
    * Restarts the clock. With `catchesUp`, the time of day jumps forward by the real time that
-   * passed while the clock was stopped. The monotonic clock never jumps here, because nodes would
-   * mistake that for a stall.
+   * passed while the clock was stopped. The monotonic clock continues from where it stopped,
+   * because nodes would mistake a jump for a stall.
    */
   resume(catchesUp: boolean): void {
     if (this.#frozenAtUs === undefined) return;
@@ -130,7 +131,7 @@ export class Time {
     return () => aheadMs + Math.floor(this.monotonicUs() / 1000);
   }
 
-  /** When the next timer is due. */
+  /** The monotonic time at which the next timer is due. */
   get nextUs(): number {
     this.#forgetCancelled();
     return this.#entries[0]?.dueUs ?? Number.POSITIVE_INFINITY;
@@ -188,10 +189,10 @@ export class Time {
     });
   }
 
-  /** If a timer throws, the remaining ones run in the next turn. */
+  /** Runs the due timers. If one throws, the rest run in a later event loop iteration. */
   #runDue(): void {
     const nowUs = this.monotonicUs();
-    // Timers that are started by these callbacks wait for the next round.
+    // Timers that these callbacks start do not run until the next call of this method.
     const before = this.#count;
     try {
       while (this.nextUs <= nowUs && this.#entries[0].number < before) {

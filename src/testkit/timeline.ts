@@ -1,9 +1,11 @@
 /**
- * The event log of a group: the faults that a test injected, merged with the nodes' own journals.
+ * The event log of a group (a set of nodes that the test kit starts together). It merges the faults
+ * that a test injected with each node's journal, the node's own record of failovers and other
+ * incidents.
  *
- * (1) Waiting for a failover skips time: it advances the monotonic clock but not the time of day.
- *     The skipped time is added to the timestamps in this log, so that events keep their order and
- *     the intervals between them.
+ * (1) When a test waits for a failover, the test kit skips time: it advances the monotonic clock
+ *     but not the time of day. The skipped time is added to the timestamps in this log, so that
+ *     events keep their order and the intervals between them.
  */
 
 import type { Runtime } from '../server/runtime.ts';
@@ -15,17 +17,17 @@ import { timeline } from '../tools/cluster/timeline.ts';
 import type { Member } from './members.ts';
 import { addressOf } from './state-text.ts';
 
-/** About the size of a node's own journal. */
+/** The most entries to read from one node's journal. A journal holds about this many. */
 const entriesMax = 1000;
 
 export class EventLog {
-  /** For each journal entry of a cluster node, the time skipped before it was written; see (1). */
+  /** Maps each journal entry of a cluster node to the time skipped before it was written (1). */
   readonly #skippedMs = new Map<string, number>();
   readonly #stamped = new WeakSet<object>();
-  /** Entries that were written before the last reset. */
+  /** Journal entries that were written before the last `clear`. The log leaves them out. */
   #cleared = new Set<string>();
 
-  /** To be called before more time is skipped. */
+  /** Records `skippedMs` for new journal entries. Call this before more time is skipped. */
   stamp(nodes: Iterable<Runtime>, skippedMs: number): void {
     for (const node of nodes) {
       if (!(node instanceof Server) || node.cluster === undefined) continue;

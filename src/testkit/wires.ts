@@ -4,8 +4,9 @@
  *
  *   node ──▶ wire ──▶ real connection ··· another node's wire, or a client
  *
- * (1) A held wire does not read. Incoming data waits in the kernel and arrives when the wire is
- *     released, as if a cable had been unplugged and reconnected.
+ * (1) During a partition or a pause, a wire is "held": it does not read. Incoming data waits in the
+ *     kernel and arrives when the wire is released, as if a cable had been unplugged and
+ *     reconnected.
  * (2) The two wires of a connection between nodes are paired. The number of bytes in flight is
  *     therefore known, and `isQuiet` is exact for traffic between nodes.
  */
@@ -30,17 +31,20 @@ export class NetworkHost {
   /** A paused node does not read, and its timers and callbacks do not run. */
   isPaused = false;
   /**
-   * The node is killed but its ports are reserved. Connections from other nodes are refused without
-   * a system call.
+   * True if the node has been killed but its ports are still reserved. Connections from other nodes
+   * are refused without a system call.
    */
   isDown = false;
   /** Callbacks deferred while the node is paused. */
   readonly #stalled: (() => void)[] = [];
   /** The delay applied to incoming data. */
   delayMs = 0;
-  /** Wires that hold delayed data. They may be closed already. */
+  /** Wires that have delayed data to deliver. Some of these wires may already be closed. */
   readonly delaying = new Set<Wire>();
-  /** The hosts that it is partitioned from. `clients` stands for every peer that is not a node. */
+  /**
+   * The hosts that this host is partitioned from. `clients` stands for every peer that is not a
+   * node.
+   */
   readonly cutFrom = new Set<NetworkHost | 'clients'>();
 
   pause(): void {
@@ -52,11 +56,11 @@ export class NetworkHost {
     if (!this.isPaused) return;
     this.isPaused = false;
     this.#updateHold();
-    // Schedule each separately, so that an exception does not prevent the others from running.
+    // Schedule each callback separately, so that one that throws does not stop the others.
     for (const run of this.#stalled.splice(0)) setImmediate(run);
   }
 
-  /** Ends the delay, and delivers at once what it was holding back. */
+  /** Turns the delay off, and immediately delivers all data that was being delayed. */
   endDelay(): void {
     this.delayMs = 0;
     for (const wire of [...this.delaying]) wire.deliverDelayed();
@@ -215,7 +219,7 @@ export class Wire implements Connection, ConnectionHandler {
   readonly place: NetworkHost;
   readonly #wires: Wires;
   readonly #real: Connection;
-  /** The ports of both ends, which are empty for a Unix socket. */
+  /** The ports of both ends, joined by `>`. For a Unix socket, both ports are empty strings. */
   readonly #key: string;
   /** The other end, if it belongs to a node. */
   partner: Wire | undefined;
@@ -223,9 +227,9 @@ export class Wire implements Connection, ConnectionHandler {
   #sent = 0;
   #got = 0;
   #isClosed = false;
-  /** The node has closed the connection. */
+  /** True if the node has closed the connection. */
   #isOver = false;
-  /** The node has paused reading. */
+  /** True if the node has paused reading from this connection. */
   #isPaused = false;
   isHeld = false;
   /** Delayed events that have not been delivered yet; see `delayMs`. */
@@ -386,7 +390,10 @@ export class Wire implements Connection, ConnectionHandler {
     });
   }
 
-  /** Each timer delivers the oldest event, so order is preserved if the delay changes. */
+  /**
+   * Queues an event for delayed delivery. Each timer delivers the oldest queued event rather than
+   * its own, so events stay in order even if the delay changes.
+   */
   #notifyLater(tell: () => void): void {
     this.#late.push(tell);
     this.place.delaying.add(this);

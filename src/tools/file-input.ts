@@ -17,7 +17,7 @@ export class Input {
   #blockAt = 0;
   #blockEnd = 0;
 
-  /** `path` is a byte string. Throws the system's error if the file cannot be opened. */
+  /** Opens the file, or throws the system's error. `path` holds one character per byte. */
   constructor(path: string, mode: 'r' | 'r+') {
     this.#number = openSync(Buffer.from(path, 'latin1'), mode);
     const stat = fstatSync(this.#number);
@@ -43,8 +43,8 @@ export class Input {
   }
 
   /**
-   * Reads a line with its newline, or at most `bytesMax` bytes, like `fgets`. Returns a byte
-   * string, or undefined at the end of the file.
+   * Reads a line including its newline, but no more than `bytesMax` bytes, like `fgets`. Returns a
+   * string with one character per byte, or undefined at the end of the file.
    */
   line(bytesMax: number): string | undefined {
     let text = '';
@@ -61,7 +61,10 @@ export class Input {
     return text === '' ? undefined : text;
   }
 
-  /** Consumes up to `count` bytes. Returns how many, and the first `shown` of them as a string. */
+  /**
+   * Consumes up to `count` bytes. Returns the number of bytes consumed, and the first `shown` of
+   * those bytes as a string.
+   */
   take(count: number, shown: number): { readonly count: number; readonly text: string } {
     let text = '';
     let taken = 0;
@@ -77,7 +80,10 @@ export class Input {
     return { count: taken, text };
   }
 
-  /** Consumes and returns the next buffered bytes without copying. Empty at the end. */
+  /**
+   * Consumes the next buffered bytes and returns them without copying. Returns an empty array at
+   * the end of the file.
+   */
   piece(): Uint8Array {
     if (!this.#has()) return this.#block.subarray(0, 0);
     const from = this.position - this.#blockAt;

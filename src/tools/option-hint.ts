@@ -3,7 +3,7 @@ import { likelyName } from '../base/likely-name.ts';
 
 interface Row {
   readonly names: readonly string[];
-  /** The placeholder for its value in the help text. */
+  /** The placeholder for the option's value in the help text. */
   readonly value?: string | undefined;
 }
 

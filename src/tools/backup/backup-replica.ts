@@ -1,9 +1,12 @@
 /**
- * A replica in this process that backs up one primary, using the server's own backup service.
+ * A replica that runs in this process and backs up one primary. It uses the backup service that is
+ * built into the Starling server.
  *
- * (1) It cannot be promoted: it has no TCP port, announces port 0, and never joins a cluster.
- * (2) It acknowledges offset 0, so WAIT does not count it and FAILOVER does not choose it. It sends
- *     real offsets only where the primary would otherwise block.
+ * (1) The replica cannot be promoted: it has no TCP port, announces port 0, and never joins a
+ *     cluster.
+ * (2) The replica acknowledges offset 0, so WAIT does not count it and FAILOVER does not choose it.
+ *     It acknowledges its real offset only if the primary might otherwise block: during a shutdown,
+ *     and in a Valkey or Starling cluster.
  */
 import { randomBytes } from 'node:crypto';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -19,13 +22,13 @@ import { addressText, type Deployment, infoField, type Primary } from './deploym
 import { outcome, refusal, required } from './outcome.ts';
 
 export interface ReplicaPlan {
-  /** Its directory in the destination. */
+  /** The name of this backup's directory in the backup destination. */
   readonly name: string;
   readonly primary: Primary;
   readonly deployment: Deployment;
-  /** A private directory for its temporary files. */
+  /** A private directory for the replica's temporary files. */
   readonly directory: string;
-  /** 0 for none. */
+  /** The replica's HTTP port, or 0 for none. */
   readonly httpPort: number;
   readonly log: (line: string) => void;
 }
@@ -37,7 +40,7 @@ export class BackupReplica {
   primary: Primary;
   readonly #context: Context;
   readonly #local: LocalServer;
-  /** The epoch and slots that were last stored. */
+  /** The shard's epoch and slots, as last written to the backup. */
   #claim = '';
   #isClaiming = false;
   #claimError: string | undefined;
@@ -54,7 +57,7 @@ export class BackupReplica {
     const { deployment, directory, httpPort, log, name, primary } = plan;
     const { password = '', tls, user = '' } = deployment.login;
     required(platform.disk.mkdirNow(directory));
-    // CONFIG may be denied or renamed.
+    // This request can fail, because CONFIG may be denied or renamed on the primary.
     const setting = await deployment.ask(primary, 'CONFIG', 'GET', 'databases');
     const databases = setting instanceof Failure ? 0 : Number(textsOf(setting)[1]) || 0;
     const secret = randomBytes(20).toString('hex');
@@ -134,7 +137,10 @@ export class BackupReplica {
       this.#local.server.event(() => replication.link?.acknowledge());
   }
 
-  /** Stores the shard's slots if they have changed. After a failure the next call tries again. */
+  /**
+   * Writes the shard's slots to the backup if they or the epoch have changed. If the write fails,
+   * the next call tries again.
+   */
   async claim(slots: readonly number[]): Promise<void> {
     const { server } = this.#local;
     const { options, platform } = this.#context;

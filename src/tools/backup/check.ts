@@ -58,7 +58,7 @@ async function checkBackup(
   if (spans.length === 0) {
     found({ backup, status: 'bad', file: '*.rdb', problem: 'The backup has no snapshot' });
   }
-  // Consecutive snapshots share change files, which are read only once.
+  // Consecutive snapshots share change files. Cache each file's result to read it only once.
   const known = new Map<string, string | undefined>();
   for (const { changes, snapshot } of spans) {
     let problem = await snapshotProblem(context, source, { snapshot, scratch });

@@ -24,16 +24,17 @@ export interface Context {
 export type StartServer = (plan: LocalServerPlan) => Promise<LocalServer>;
 
 export interface LocalServerPlan {
-  /** Values are byte text: strings with one character per byte. */
+  /** Configuration directives. The values hold one character per byte. */
   readonly directives: Readonly<Record<string, string | readonly string[]>>;
-  /** Whether it listens on a free loopback port. Otherwise its port is 0. */
+  /** If true, the server listens on a free loopback port. If false, its port is 0. */
   readonly listens: boolean;
   /** The TLS options for the server's outgoing connections. */
   readonly tls?: TlsOptions | undefined;
-  /** Receives its log, as byte text, once it has started. */
+  /** Receives the lines that the server logs after start-up, with one character per byte. */
   readonly log?: (line: string) => void;
   /**
-   * Runs before the server's first tick after loading its data, and before it connects anywhere.
+   * Called after the server has loaded its data, but before its first periodic tick and before it
+   * opens any connection.
    */
   readonly prepare: (server: Server) => void;
 }
@@ -46,7 +47,10 @@ export interface LocalServer {
   close(): Promise<void>;
 }
 
-/** The backups in the destination: one server's, or one for each server or shard. */
+/**
+ * Returns the backups in the destination. It may hold a single server's backup, or a separate
+ * backup for each of several servers or shards.
+ */
 export async function openSources({
   options,
   platform,
@@ -60,9 +64,9 @@ export async function openSources({
 }
 
 /**
- * Calls `work` with the path of a private temporary directory, as byte text. The directory may hold
- * decrypted data, so it is removed afterwards. It is also removed if a signal ends the process,
- * unless the command handles that signal itself.
+ * Calls `work` with the path of a private temporary directory, as a string with one character per
+ * byte. The directory may hold decrypted data, so it is removed afterwards. It is also removed if a
+ * signal ends the process, unless the command handles that signal itself.
  */
 export async function withScratch<Result>(
   work: (path: string) => Promise<Result>,

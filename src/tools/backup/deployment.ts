@@ -1,8 +1,9 @@
 /**
  * Finds the current primaries of a deployment: one server, a Sentinel group or a cluster.
  *
- * (1) Several nodes are asked and the view with the highest epoch wins, so a partitioned node
- *     cannot hide a failover. A view older than one already seen is ignored.
+ * (1) Several nodes are asked for their view of the topology. The view with the highest epoch wins,
+ *     so a partitioned node cannot hide a failover. A view is ignored if its epoch is lower than
+ *     that of a view already seen.
  */
 import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -18,7 +19,7 @@ import { refusal, required } from './outcome.ts';
 export interface Primary extends NodeAddress {
   /** The node id in a cluster; otherwise empty. */
   readonly id: string;
-  /** The ids of its replicas in a cluster. */
+  /** In a cluster, the ids of this primary's replicas. */
   readonly replicaIds: readonly string[];
   readonly epoch: number;
   /** Undefined outside a cluster. */
@@ -99,7 +100,8 @@ export class Deployment {
   }
 
   /**
-   * Returns the primaries (in a cluster, those with slots). Throws a Failure if no node responds.
+   * Returns the primaries. In a cluster, only primaries that own slots are returned. Throws a
+   * Failure if no node responds.
    */
   async primaries(): Promise<readonly Primary[]> {
     if (this.kind === 'server') return [await this.#standalonePrimary()];
@@ -116,7 +118,8 @@ export class Deployment {
     const [best] = views.sort((a, b) => b.epoch - a.epoch);
     const isOlder = best === undefined || best.epoch < (this.#view?.epoch ?? 0);
     this.#olderViews = isOlder ? this.#olderViews + 1 : 0;
-    // If every node has been asked and all report a lower epoch, the deployment was rebuilt.
+    // If every node has been asked and all report a lower epoch, the deployment must have been
+    // rebuilt, so the view with the lower epoch is accepted.
     const isStale = isOlder && this.#olderViews <= nodes.length;
     if (isStale || views.length < count) this.#round++;
     if (best === undefined) throw results[0];
@@ -128,8 +131,8 @@ export class Deployment {
   }
 
   /**
-   * Returns the first seed address that is a primary, preferring the current primary. If there is
-   * only one seed, it is returned even if it is a replica.
+   * Returns the current primary if it still has that role, or else the first seed (an address from
+   * the command line) that is a primary. A single seed is returned even if it is a replica.
    */
   async #standalonePrimary(): Promise<Primary> {
     const current = this.#view?.primaries[0] ?? this.seeds[0];
@@ -209,7 +212,8 @@ export class Deployment {
     const name = addressText(node);
     const link = this.#links.get(name) ?? (await this.#connect(node, isSentinel));
     if (typeof link === 'string') return refusal(link.replace('\n', ' '));
-    // Remove the link from the cache while in use, so that a concurrent request cannot close it.
+    // Take the link out of the cache during this request, so that a concurrent request cannot close
+    // the link.
     this.#links.delete(name);
     const reply = await link.askSoon(...words);
     const error = errorOf(reply);
@@ -235,7 +239,7 @@ export class Deployment {
   }
 }
 
-/** The URL is never repeated in an error, because it may contain a password. */
+/** Parses an address. Error messages never quote the URL, because it may contain a password. */
 function parseUrl(url: string, port: number): ReturnType<typeof parseUri> & NodeAddress {
   const parsed = url.includes('://') ? parseUri(url.replace(/^valkey/, 'redis')) : readAddress(url);
   const address = { host: '127.0.0.1', port, ...parsed };
@@ -260,12 +264,15 @@ export function addressText({ host, port }: NodeAddress): string {
   return `${host}:${port}`;
 }
 
-/** The value of an INFO field whose name matches the pattern; empty if there is none. */
+/**
+ * Returns the value of the INFO field that matches the regular expression `name`, or an empty
+ * string if there is none.
+ */
 export function infoField(info: string, name: string): string {
   return new RegExp(`^${name}:([^\r\n]*)`, 'm').exec(info)?.[1] ?? '';
 }
 
-/** A value in a flat list of names and values. */
+/** Returns the value of the field `name` in a flat array of alternating names and values. */
 function fieldOf(reply: Reply, name: string): string {
   const words = textsOf(reply);
   return words.find((_, i) => i % 2 === 1 && words[i - 1] === name) ?? '';

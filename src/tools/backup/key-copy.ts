@@ -38,12 +38,12 @@ export class KeyCopy {
   readonly #target: LiveTarget;
   readonly #selection: KeySelection | undefined;
   readonly #counts = { create: 0, replace: 0, unchanged: 0, conflict: 0, expired: 0, failed: 0 };
-  /** For the JSON output. */
+  /** The outcomes of individual keys, for the JSON output. */
   readonly #results: object[] = [];
-  /** Keys of `--only` that were not found so far. */
+  /** The keys named by `--only` that have not yet been found in the backup. */
   readonly #missing: Set<string>;
   #database = 0;
-  /** The first error of a command that recreates a search index. */
+  /** The first error that the live server returned while search indexes were being recreated. */
   #definitionError: string | undefined;
 
   constructor(context: Context, target: LiveTarget) {
@@ -65,7 +65,7 @@ export class KeyCopy {
       ([index]) => index === (options.database ?? index),
     );
     if (this.isWhole) {
-      // Fails before the first write if the target lacks one of the databases.
+      // Select each database, to fail before the first write if the target lacks one of them.
       for (const [database] of counts) await this.#target.select(database);
       if (!options.isDryRun) await this.#define(staging);
     } else report.line(`${directory}: as of ${describePoint(part)}`);
@@ -91,7 +91,10 @@ export class KeyCopy {
     if (this.isWhole) report.line(`${directory}: ${created} as of ${describePoint(part)}`);
   }
 
-  /** Recreates functions and search indexes. The keys are restored even if an index fails. */
+  /**
+   * Recreates functions and search indexes. If an index cannot be created, the keys are still
+   * restored.
+   */
   async #define({ definitions, libraries }: StagingServer): Promise<void> {
     await this.#target.loadLibraries(libraries);
     for (const definition of definitions) {

@@ -16,7 +16,7 @@ export class KeySelection {
     this.#matchesAll = patterns.includes('*');
   }
 
-  /** Undefined if the whole data set is restored. */
+  /** Returns undefined if no keys are selected, which means that the whole data set is restored. */
   static of(options: Options): KeySelection | undefined {
     const isPartial = options.keys.length + options.patterns.length > 0;
     return isPartial ? new KeySelection(options) : undefined;

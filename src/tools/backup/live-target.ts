@@ -55,7 +55,7 @@ export class LiveTarget implements TargetLimits {
       }
       const version = infoField(info, 'redis_version');
       if (version.startsWith('7.0.')) this.rdbVersion = rdbVersions.redis70;
-      // CONFIG may be denied or renamed.
+      // This request can fail, because CONFIG may be denied or renamed on the target.
       const [, databases] = textsOf(await node.link.ask('CONFIG', 'GET', 'databases'));
       this.databases = Math.max(this.databases, Number(databases) || 0);
     }
@@ -86,15 +86,15 @@ export class LiveTarget implements TargetLimits {
   }
 
   /**
-   * Recreates a search index, and returns the error if that fails. In a cluster it is sent to only
-   * one node, which passes the definition on to the others.
+   * Recreates a search index, and returns the error if that fails. In a cluster, the command is
+   * sent to only one node, which passes the index definition on to the other nodes.
    */
   async define({ database, words }: Definition): Promise<string | undefined> {
     await this.select(database);
     return errorOf(await this.#owners[0].link.ask(...words));
   }
 
-  /** The key's DUMP payload and expiry time; undefined if it does not exist. */
+  /** Returns the key's DUMP payload and expiry time, or undefined if the key does not exist. */
   async read(key: string): Promise<Pick<Entry, 'payload' | 'expiryMs'> | undefined> {
     const node = this.#owners[slotOf(key)];
     const [value, expiry] = await Promise.all([
@@ -129,7 +129,10 @@ export class LiveTarget implements TargetLimits {
   }
 }
 
-/** Expiry times are absolute, so they do not drift by the time that the copy takes. */
+/**
+ * Returns the commands that restore one key. They use absolute expiry times, so the time spent
+ * copying does not extend the TTLs.
+ */
 function requestsFor(
   { expiryMs, fieldExpiries, key, payload }: Entry,
   replaces: boolean,
@@ -144,7 +147,8 @@ function requestsFor(
     1,
     field,
   ]);
-  // Without the transaction, a server that lacks field TTLs would store fields that never expire.
+  // Use a transaction. Otherwise a server that does not support field TTLs would accept the RESTORE
+  // and keep the fields forever.
   return [['MULTI'], restore, ...expiries, ['EXEC']];
 }
 

@@ -1,5 +1,6 @@
 /**
- * `starling-backup`: makes, lists, checks and restores backups. `usage.ts` has the command line.
+ * `starling-backup`: makes, lists, checks and restores backups. `usage.ts` describes the command
+ * line.
  */
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';

@@ -13,7 +13,7 @@ import { refusal, required } from './outcome.ts';
 import { sizeText } from './report.ts';
 
 const pollMs = 100;
-/** How many nodes of one replication group are examined. */
+/** The maximum number of nodes to examine while looking for the node that makes the backups. */
 const nodesMax = 64;
 
 interface Snapshot {
@@ -89,6 +89,6 @@ function neighboursOf(info: string): NodeAddress[] {
     ...replicas.map(([, host, port]) => ({ host, port: Number(port) })),
     { host: infoField(info, 'master_host'), port: Number(infoField(info, 'master_port')) },
   ];
-  // The replica of `starling-backup run` announces port 0.
+  // Skip the replica that `starling-backup run` starts, which announces port 0.
   return all.filter(({ port }) => port > 0);
 }

@@ -6,7 +6,7 @@ import { refusal } from './outcome.ts';
 const commands = ['run', 'now', 'list', 'check', 'restore'] as const;
 type Command = (typeof commands)[number];
 
-/** An empty string is an option that was not given. */
+/** An empty string means that the option was not given. */
 export interface Options {
   readonly command: Command;
   readonly destination: string;
@@ -14,7 +14,7 @@ export interface Options {
   readonly directory: string;
   readonly from: readonly string[];
   readonly name: string;
-  /** Passed to the replicas of `run`. */
+  /** Configuration directives for the replicas that `starling-backup run` starts. */
   readonly directives: Readonly<Record<string, string>>;
   readonly to: string;
   readonly before: string;
@@ -112,8 +112,8 @@ function splitWords(command: Command, args: readonly string[]): Words {
     }
     const isSwitch = row === undefined ? switches.includes(word) : row.value === undefined;
     const value = isSwitch ? 'yes' : args[++i];
-    // Reject empty values, or an unset shell variable would select the latest data. Only a key name
-    // may be empty.
+    // Reject empty values. Otherwise an unset shell variable, as in `--to "$TIME"`, would silently
+    // select the latest data. Only a key name may be empty.
     if (value === undefined || (value === '' && word !== '--only')) {
       throw misuse(`Option ${word} requires a value`);
     }

@@ -1,4 +1,7 @@
-/** Adapts the service's callbacks to promises. A thrown Failure ends the tool with exit code 1. */
+/**
+ * Adapts the callbacks of the backup service to promises. A Failure that is thrown and not handled
+ * ends the tool with exit code 1.
+ */
 import { type Done, Failure } from '../../platform/failure.ts';
 
 export function outcome<Result>(start: (done: Done<Result>) => void): Promise<Result | Failure> {
@@ -10,7 +13,7 @@ export function required<Result>(result: Result | Failure): Result {
   return result;
 }
 
-/** An error in what the user asked for. */
+/** Creates the Failure for an operation that the user requested but the tool cannot perform. */
 export function refusal(message: string): Failure {
   return new Failure('EINVAL', message);
 }

@@ -1,9 +1,10 @@
 /**
- * Decides what a restore reads: the snapshot, the change files and the recovery point. They are
- * chosen for one server, or for each shard of a cluster.
+ * Plans a restore: chooses the recovery point, and the snapshot and change files to read. There is
+ * one plan for a single server, or one for each shard of a cluster.
  *
- * (1) A plan that stops short of the requested point is an error, unless gaps were accepted or the
- *     server was idle. In both cases the user is warned.
+ * (1) A plan that ends before the requested point is an error, with two exceptions: the user passed
+ *     `--allow-gaps`, or the server appears to have been idle since its last upload. In both cases
+ *     the user is warned.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../../platform/failure.ts';
@@ -27,7 +28,7 @@ import { outcome, refusal, required } from './outcome.ts';
 import { totalSize } from './report.ts';
 import { isShard, ownersAt, planShards, readShard, type Shard } from './shards.ts';
 
-/** What is restored from one server's or one shard's backup. */
+/** The part of a restore that comes from the backup of one server or one shard. */
 export interface Part {
   readonly source: BackupSource;
   readonly plan: RestorePlan;
@@ -38,8 +39,8 @@ export interface Part {
 }
 
 /**
- * Changes are usually uploaded within this time. If the target second is more recent than that, the
- * restore waits for the upload.
+ * Changes are usually uploaded within this time. If less time has passed since the requested
+ * recovery point, the restore waits for the upload.
  */
 const uploadMs = 7000;
 const pollMs = 1000;
@@ -61,7 +62,7 @@ export async function planRecovery(context: Context): Promise<readonly Part[]> {
     const liveSinceMs = startSecond * 1000 - idleMsMax;
     const isLive = sources.some(({ files }) => files.some(({ atMs }) => atMs > liveSinceMs));
     if (!isNotFound || !isLive || second !== undefined) throw error;
-    // The command may have run so recently that it is not uploaded yet.
+    // The `--before` command may be too recent to have been uploaded. Wait and search again.
     return planParts(context, await sourcesReaching(context, startSecond), second);
   }
 }
@@ -86,13 +87,19 @@ async function planParts(
   return [partBefore(context, source, required(await search(context, source, second)))];
 }
 
-/** Whether the destination is one server's backup directory rather than its parent. */
+/**
+ * Returns true if the destination is the backup directory of one server, rather than the parent of
+ * such directories.
+ */
 export function namesOneBackup({ options }: Context, sources: readonly BackupSource[]): boolean {
   const name = options.destination.split(/[\\/]/).findLast((part) => part !== '');
   return sources.length === 1 && name === sources[0].directory;
 }
 
-/** Lists the backup, and polls while the changes of `second` may still be uploading. */
+/**
+ * Lists the backups in the destination. Repeats the listing for as long as the changes made in
+ * `second` may still be uploading.
+ */
 async function sourcesReaching(
   context: Context,
   second: number | undefined,
@@ -177,7 +184,8 @@ async function planCluster(
   const found =
     context.options.before === '' ? undefined : await searchAll(context, sources, second);
   const first = found && Math.min(...[...found.values()].map((plan) => plan.commandSecond));
-  // Shards that did not run the command stop at the last whole second before it.
+  // A shard that did not run the `--before` command is restored to the last whole second before any
+  // shard ran it.
   const at = first === undefined ? second : first - 1;
   const owners = required(first === undefined ? planShards(shards, at) : ownersAt(shards, first));
   const selection = KeySelection.of(context.options);
@@ -192,7 +200,11 @@ async function planCluster(
   });
 }
 
-/** Returns the shards that took part in the last occurrence of the command. Never empty. */
+/**
+ * Searches all shards for the last occurrence of the `--before` command. Returns a plan for each
+ * shard that ran the command within `incidentSeconds` of that occurrence. Throws if no shard ran
+ * the command.
+ */
 async function searchAll(
   context: Context,
   sources: readonly BackupSource[],
@@ -214,7 +226,7 @@ async function searchAll(
   return new Map(found.filter(([, plan]) => plan.commandSecond >= last - incidentSeconds));
 }
 
-/** For example `2026-12-21T14:02:59Z, just before FLUSHALL`. */
+/** Describes the recovery point, for example `2026-12-21T14:02:59Z, just before FLUSHALL`. */
 export function describePoint({ before, pointMs }: Part): string {
   return pointText(pointMs) + (before === undefined ? '' : `, just before ${before.name}`);
 }

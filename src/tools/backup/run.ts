@@ -1,8 +1,10 @@
 /**
- * `starling-backup run`: backs up an existing server, Sentinel group or cluster until it is
- * stopped. It keeps one replica for each primary, and repoints that replica after a failover.
+ * `starling-backup run`: backs up an existing server, Sentinel group or cluster, and keeps running
+ * until the user stops it. It runs one replica in this process for each primary. After a failover,
+ * it points that replica at the new primary.
  *
- * (1) A problem at start-up ends the program. Later problems are logged and retried.
+ * (1) A problem at start-up ends the program. A later problem is logged, and the failed operation
+ *     is retried.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -72,7 +74,7 @@ class Supervisor {
     this.#scratch = scratch;
   }
 
-  /** Returns whether all changes were uploaded at the end. */
+  /** Runs until `stop` is aborted. Returns true if all remaining changes were then uploaded. */
   async run(stop: AbortSignal): Promise<boolean> {
     let closed: readonly boolean[];
     const requestSnapshots = (): void => {
@@ -147,7 +149,10 @@ class Supervisor {
     rmSync(unicodeText(replica.plan.directory), { recursive: true, force: true });
   }
 
-  /** The directory in the destination, which stays the same across failovers and restarts. */
+  /**
+   * Returns the name of the primary's backup directory in the destination. The name stays the same
+   * across failovers and restarts.
+   */
   async #nameOf(primary: Primary): Promise<string> {
     const { group, kind, seeds } = this.#deployment;
     if (kind !== 'cluster') {
@@ -159,7 +164,7 @@ class Supervisor {
       );
     }
     const reply = await this.#deployment.ask(primary, 'CLUSTER', 'MYSHARDID');
-    // Redis 7.0 has no shard ids.
+    // Redis 7.0 has no shard ids, so the primary's node id is the fallback.
     const shardId = reply instanceof Failure ? undefined : replyText(reply);
     return `shard-${(shardId ?? primary.id).slice(0, shardIdDigits)}`;
   }

@@ -1,7 +1,10 @@
 /** Matches the running backups to the primaries after the topology has changed. */
 import type { Primary } from './deployment.ts';
 
-/** A primary without a match is a new shard. A backup without a match has lost its shard. */
+/**
+ * A primary that matches no backup belongs to a new shard. If a backup matches no primary, its
+ * shard is no longer part of the cluster.
+ */
 export function matchShards<Backup extends { readonly primary: Primary }>(
   backups: readonly Backup[],
   primaries: readonly Primary[],

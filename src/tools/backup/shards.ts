@@ -1,13 +1,14 @@
 /**
- * The backup of a cluster: each shard has a directory and records which slots it owned, and since
- * when. This file finds the shards that together owned all slots at one point in time.
+ * Finds the shards in a cluster's backup that together owned all slots at one point in time. Each
+ * shard has its own directory, where it records claims. A claim lists the slots that the shard
+ * owned from a given time.
  *
- * (1) A slot belongs to the claim with the highest epoch, as in the cluster itself. A shard's keys
- *     in other slots are not restored.
- * (2) A second adjacent to a slot migration cannot be restored, because the shards did not learn of
- *     the migration at the same instant.
- * (3) Without a target time each shard restores its latest data, so the last writes to a cluster
- *     that was shut down cleanly are included.
+ * (1) A slot belongs to the claim with the highest epoch, as in the cluster itself. A key in a
+ *     shard's backup is restored only if the key's slot belongs to that shard.
+ * (2) A time within one second of a slot migration cannot be restored, because the shards did not
+ *     learn of the migration at the same instant.
+ * (3) Without a target time, each shard is restored to its own latest data. If the cluster was shut
+ *     down cleanly, the restore therefore includes its last writes.
  */
 
 import { latin1 } from '../../base/bytes.ts';
@@ -65,7 +66,7 @@ async function readClaim(
   const bytes = await outcome<Uint8Array>((done) => readWholeFile(store, directory, file, done));
   if (bytes instanceof Failure) return bytes;
   const path = `${directory}/${file.name}`;
-  // Files of earlier releases end after the first line.
+  // Files written by earlier releases have no second line with the file's name.
   const [, text, rest] = /^(.*)\n(#.*\r\n)?$/.exec(latin1(bytes, 0, bytes.length)) ?? [];
   if (text === undefined) return damagedFile(path);
   if (rest !== undefined && rest !== nameLine(file.name)) return misplacedFile(path);
@@ -74,7 +75,10 @@ async function readClaim(
   return { atMs: file.atMs, epoch: file.number, slots: slotsOfRanges(ranges) };
 }
 
-/** `second` is undefined for the latest data. */
+/**
+ * Returns the slots to restore from each shard as of `second`. If `second` is undefined, the latest
+ * claims are used.
+ */
 export function planShards(
   shards: readonly Shard[],
   second: number | undefined,
@@ -108,7 +112,8 @@ export function ownersAt(shards: readonly Shard[], second: number): ShardPart[] 
     const claim = all.findLast(({ atMs }) => atMs < endMs) ?? all[0];
     return claim === undefined ? [] : [{ ...claim, directory }];
   });
-  // The winning claim is applied last. A claim recorded after `second` only fills unowned slots.
+  // Sort the claims so that the winning claim for a slot is applied last. A claim recorded after
+  // `second` sorts first, so it gets only the slots that no other claim covers.
   const isMade = ({ atMs }: Claim): number => (atMs < endMs ? 1 : 0);
   claims.sort((a, b) => isMade(a) - isMade(b) || a.epoch - b.epoch || a.atMs - b.atMs);
   const owners = new Array<string | undefined>(slotCount).fill(undefined);

@@ -1,10 +1,10 @@
 /**
- * A private server in this process that has loaded a restored backup. Keys are read from it to be
- * copied into a live server.
+ * A private server in this process that loads a restored backup. The restore reads keys from this
+ * server and copies them into the live server.
  *
- * (1) Nothing expires here, so the data stays as it was at the recovery point.
- * (2) Hash field TTLs are separated from the payload, because Redis and Valkey serialize them
- *     differently and refuse each other's format.
+ * (1) Nothing expires on this server, so the data stays as it was at the recovery point.
+ * (2) Hash field TTLs are removed from the DUMP payload and returned separately, because Redis and
+ *     Valkey serialize them differently and refuse each other's format.
  */
 import { randomBytes } from 'node:crypto';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
@@ -32,7 +32,10 @@ export interface Definition {
   readonly words: readonly string[];
 }
 
-/** Maps an expiry time to the one to restore: 0 for no TTL, undefined to drop the key or field. */
+/**
+ * Maps an expiry time in the backup to the expiry time to restore. Returns 0 for no TTL, or
+ * undefined to drop the key or field.
+ */
 export type ExpiryRule = (expiryMs: number) => number | undefined;
 
 /** The number of databases and the RDB version that the live server supports. */
@@ -44,7 +47,10 @@ export interface TargetLimits {
 const keysPerScan = 1000;
 const fieldsPerCommand = 1000;
 const noFields: ReadonlyMap<string, number> = new Map();
-/** Types whose digest covers the whole value. A stream's digest leaves out its consumer groups. */
+/**
+ * Types for which DEBUG DIGEST-VALUE covers the whole value. Streams are not among them, because a
+ * stream's digest leaves out its consumer groups.
+ */
 const digestedTypes = new Set(['string', 'list', 'set', 'zset', 'hash']);
 
 export class StagingServer {
@@ -129,8 +135,8 @@ export class StagingServer {
   }
 
   /**
-   * Reads an existing key. Call it only once per key, because it removes field TTLs. Returns
-   * undefined if the rule drops the key or all of its fields.
+   * Reads an existing key. Call this method only once per key, because it removes the key's field
+   * TTLs. Returns undefined if `rule` drops the key or all of its fields.
    */
   async read(key: string, rule: ExpiryRule): Promise<Entry | undefined> {
     const storedMs = this.expiryOf(key);
@@ -144,7 +150,10 @@ export class StagingServer {
     return fieldExpiries && { key, payload: this.#dump(key), expiryMs, fieldExpiries };
   }
 
-  /** Removes the TTLs from a hash's fields and returns them; undefined if no field would remain. */
+  /**
+   * Removes the TTLs from a hash's fields and returns their expiry times. Returns undefined if
+   * `rule` drops every field.
+   */
   async #takeFieldExpiries(
     key: string,
     rule: ExpiryRule,
@@ -161,13 +170,17 @@ export class StagingServer {
       }
       await this.#ask('HPERSIST', key, 'FIELDS', some.length, ...some);
     }
-    // The key stays: deleting it could resize the table and make the scan repeat keys.
+    // If every field is dropped, leave the hash as it is. Deleting the key could resize the
+    // database's hash table and make SCAN return keys twice.
     if (dropped.length === fields.length) return undefined;
     for (const some of slices(dropped, fieldsPerCommand)) await this.#ask('HDEL', key, ...some);
     return expiries;
   }
 
-  /** Whether a live key, given as its DUMP payload and expiry time, equals an entry just read. */
+  /**
+   * Returns true if a key on the live server equals `entry`, which `read` has just returned. `live`
+   * holds that key's DUMP payload and expiry time.
+   */
   async isSame(entry: Entry, live: Pick<Entry, 'payload' | 'expiryMs'>): Promise<boolean> {
     const { key } = entry;
     if (live.expiryMs !== entry.expiryMs) return false;
@@ -177,7 +190,7 @@ export class StagingServer {
     const database = this.#database;
     await this.select(this.#local.server.engine.keyspace.databases.length - 1);
     try {
-      // A payload that cannot be loaded here is not the value in the backup.
+      // If this server cannot load the live payload, the live value must differ from the backup's.
       if (errorOf(await this.#link.ask('RESTORE', key, 0, live.payload)) !== undefined)
         return false;
       const copy = await this.read(key, (expiryMs) => expiryMs);

@@ -2,9 +2,9 @@
  * Runs one test: all clients repeat a request until enough replies have arrived. A progress line
  * shows the current rate.
  *
- * (1) An error reply aborts the program, because its latency says nothing about the command. Errors
- *     from cluster slot changes are the exception: the next batch uses another hash tag, and so
- *     goes to another slot.
+ * (1) An error reply aborts the program, because its latency says nothing about the command.
+ *     Transient cluster errors such as MOVED are the exception. Each batch of requests picks a
+ *     random hash tag, so the next batch normally goes to another slot.
  */
 import { performance } from 'node:perf_hooks';
 import type { Prng } from '../../base/prng.ts';
@@ -55,7 +55,7 @@ export class Benchmark implements Run {
       this.#finish = finish;
       this.#reject = fail;
     });
-    // Avoid an unhandled rejection if it fails before it is awaited.
+    // Avoid an unhandled rejection if the test fails before anything awaits `#end`.
     this.#end.catch(() => undefined);
   }
 
@@ -93,7 +93,7 @@ export class Benchmark implements Run {
       (_, i) => new Client(this, all[i % all.length], request.copy()),
     );
     const opened = this.#clients.map((client) => client.open());
-    // The server may reject one connection before all are open.
+    // Also wait on `#end`, because the server may reject one connection before all are open.
     await Promise.race([Promise.all(opened), this.#end]).catch((error) => {
       if (error instanceof Exit) throw error;
       throw failure(`Could not connect to Redis: ${(error as Error).message}`);

@@ -12,13 +12,16 @@ import type { Request } from './request.ts';
 
 export type Target = { readonly host: string; readonly port: number } | { readonly path: string };
 
-/** What the clients of a run share. */
+/** The settings and callbacks that all clients of one test share. */
 export interface Run {
   readonly preparation: Uint8Array;
   readonly preparationReplies: number;
   readonly pipeline: number;
   readonly keepAlive: boolean;
-  /** Fills in the placeholders and counts the batch. Returns false if no requests remain. */
+  /**
+   * Fills in the placeholders of the client's next batch, and counts its requests as issued.
+   * Returns false if no requests remain.
+   */
   next(client: Client): boolean;
   /** Called for each reply. `error` is set if any reply in the same read was an error. */
   replied(latencyUs: number, client: Client, error: string | undefined): void;

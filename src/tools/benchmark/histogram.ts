@@ -1,7 +1,7 @@
 /**
- * A latency histogram of fixed size. Small values have a resolution of 8 µs, and larger ones a
- * configured number of significant digits. The buckets match those of redis-benchmark, so that
- * results are comparable.
+ * A latency histogram of fixed size. Small values are recorded with a resolution of 8 µs. Larger
+ * values are recorded to a configured number of significant digits. The buckets match those of
+ * redis-benchmark, so that results are comparable.
  */
 const unitBits = 3;
 const latencyMaxUs = 3_000_000;
@@ -71,7 +71,9 @@ export class Histogram {
     return steps;
   }
 
-  /** Returns the cumulative distribution, in steps of 0.1 ms up to 2.1 ms and then of 1 ms. */
+  /**
+   * Returns the cumulative distribution. The steps are 0.1 ms up to 2.1 ms, and 1 ms above that.
+   */
   cumulation(): Step[] {
     const steps: Step[] = [];
     let index = 0;

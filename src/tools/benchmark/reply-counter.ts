@@ -1,6 +1,6 @@
 /**
- * Counts the replies in a RESP stream without building them. A reply may be split across reads at
- * any byte.
+ * Counts the replies in a RESP stream without decoding them into objects. A reply may be split
+ * across reads at any byte.
  *
  * (1) A push message is not counted, and an attribute belongs to the reply that follows it.
  */
@@ -14,7 +14,7 @@ const push = code('>');
 const attribute = code('|');
 /** Types whose header gives a length in bytes. */
 const blobs: ReadonlySet<number> = new Set(['$', '=', '!'].map(code));
-/** Types whose header gives a count, and the number of values per entry. */
+/** Maps each type whose header gives an entry count to the number of values in one entry. */
 const aggregates: ReadonlyMap<number, number> = new Map([
   [code('*'), 1],
   [code('~'), 1],

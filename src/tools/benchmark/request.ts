@@ -31,8 +31,8 @@ export class Request {
   }
 
   /**
-   * Each client needs its own copy. Placeholders are replaced in place, which would corrupt another
-   * client's write that is still in progress.
+   * Returns a copy for one client. Clients cannot share a batch, because placeholders are
+   * overwritten in the buffer, which would corrupt another client's unfinished write.
    */
   copy(): Request {
     return new Request(this.bytes, { ...this.#settings, pipeline: 1 });

@@ -1,6 +1,7 @@
 /**
- * Finds the servers to benchmark: one server, or all primaries of a cluster with hash tags for
- * their slots. Also reads their configuration for the report.
+ * Finds the servers to benchmark: one server, or all primaries of a cluster. For each primary, it
+ * finds hash tags that map to that primary's slots. It also reads the servers' configuration for
+ * the report.
  */
 import { keySlot, slotCount } from '../../base/crc16.ts';
 import type { Reply } from '../../resp/reply.ts';
@@ -73,7 +74,10 @@ function settingOf(reply: Reply): string {
   return reply.is === 'array' ? (replyText(reply.items[1]) ?? '') : '';
 }
 
-/** Finds a 3-character tag for each slot that has one (nearly all do), grouped by primary. */
+/**
+ * Returns, for each primary, one 3-character hash tag per slot that it owns. The few slots that no
+ * such tag maps to are left out.
+ */
 function tagsOf(primaries: readonly Member[]): string[][] {
   const tags = primaries.map((): string[] => []);
   const seen = new Uint8Array(slotCount);

@@ -2,7 +2,7 @@
 
 export interface Workload {
   readonly title: string;
-  /** The names that select it with `-t`. */
+  /** The names that select this test with `-t`. */
   readonly names: readonly string[];
   /** Builds the request. `key` adds the hash tag in a cluster; `data` has the requested size. */
   readonly words: (parts: Parts) => readonly string[] | string;

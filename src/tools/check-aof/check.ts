@@ -1,13 +1,14 @@
 /**
  * Checks the files of an AOF, and can truncate the last one at an error or a timestamp. Output and
- * exit codes match redis-check-aof.
+ * exit codes match redis-check-aof. The given path is one of:
  *
- *   a manifest          the base and incremental files in order; only the last may be truncated
+ *   a manifest          the base and incremental files are checked in order
  *   anything else       a single-file AOF, optionally with an RDB preamble
  *
- * (1) Truncation never splits a command or transaction. A file whose line endings were converted is
- *     not truncated, because all of it may be recoverable (`line-ends.ts`).
- * (2) Files are modified only by `--fix`, after confirmation, and by `--truncate-to-timestamp`.
+ * (1) Truncation never splits a command or transaction. A file whose CRLF line endings were
+ *     converted to LF is not truncated, because `line-ends.ts` may be able to recover all of it.
+ * (2) Files are modified only by `--fix`, which first asks for confirmation, and by
+ *     `--truncate-to-timestamp`.
  */
 import { dirname } from 'node:path';
 import { likelyCause } from '../../persistence/aof/command-prefix.ts';
@@ -265,8 +266,8 @@ export class Checker {
 }
 
 /**
- * Detects whether the whole file was converted, for example to LF line endings. Truncation cannot
- * repair that.
+ * Returns an explanation if the whole file appears to have been converted, for example to LF line
+ * endings. Truncation cannot repair such a file.
  */
 function causeAt(input: Input, position: number): string | undefined {
   input.position = position;

@@ -2,8 +2,8 @@
  * Restores the CRLF line endings of an AOF after git, an editor or a text-mode transfer converted
  * them to LF. The lengths in the file determine where each line ends, so nothing is guessed.
  *
- * (1) The original is replaced only if the whole file could be converted. If a value contained
- *     CRLF, the conversion to LF made it shorter than its declared length. Such a file cannot be
+ * (1) The original file is replaced only if all of it could be restored. If a value contained CRLF,
+ *     the conversion to LF made the value shorter than its declared length. Such a file cannot be
  *     restored and is left unchanged.
  */
 import {

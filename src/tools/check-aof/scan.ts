@@ -7,8 +7,9 @@
 import type { Input } from '../file-input.ts';
 
 /**
- * `badStart`: neither a command nor an annotation. `tooNew`: the timestamp annotation at offset
- * `at` is past the limit.
+ * The reason why the scan ended. `badStart` means that the next byte starts neither a command nor
+ * an annotation. `tooNew` means that the timestamp annotation at offset `at` is later than
+ * `untilSeconds`.
  */
 export type ScanEnd =
   | { readonly is: 'end' | 'badCommand' | 'badStart' | 'badStamp' }
@@ -69,7 +70,7 @@ export class LogScan {
     }
   }
 
-  /** Reads an annotation. Returns a result if it ends the scan. */
+  /** Reads an annotation. Returns a `ScanEnd` if the scan must stop there, or else undefined. */
   #annotation(input: Input): ScanEnd | undefined {
     this.#at = input.position;
     const line = input.line(annotationBytesMax) ?? '';

@@ -48,7 +48,7 @@ export interface FoundKey {
   readonly database: number;
   /** One character per byte. */
   readonly name: string;
-  /** As TYPE names it; `module` for an unknown module type. */
+  /** The type name that TYPE returns, or `module` for an unknown module type. */
   readonly typeName: string;
   /** The size of the key and its value in the file. */
   readonly fileBytes: number;
@@ -75,7 +75,7 @@ export class RdbCheck {
   #isValkey = false;
   #database = 0;
   #expiryMs = noExpiry;
-  /** An explanation, if the file's version is too new. */
+  /** The explanation to print with an error, if the file's RDB version is too new. */
   #cause: string | undefined;
   /** The current step, named as in redis-check-rdb. */
   #doing = 'start';
@@ -102,8 +102,9 @@ export class RdbCheck {
   }
 
   /**
-   * Returns `broken` if a value is corrupt. Redis's checker exits immediately in that case, even
-   * when it is checking an AOF preamble.
+   * Checks the file. Returns `bad` if it ends early or has a structural error, and `broken` if a
+   * value is corrupt. The two are distinct because Redis's checker exits immediately on a corrupt
+   * value, even when it is checking an AOF preamble.
    */
   run(): 'good' | 'bad' | 'broken' {
     try {
@@ -234,7 +235,7 @@ export class RdbCheck {
     this.#type = type;
     this.#doing = 'read-key';
     this.#string(name);
-    // The input buffer may be reused while the value is read.
+    // Copy the key name, because the input buffer may be reused while the value is read.
     name.copy(name.bytes, name.start, name.end);
     this.#key = textOf(name);
     this.#keys++;
@@ -310,7 +311,7 @@ export class RdbCheck {
     this.#host.print(`[offset ${this.position}] ${text.slice(0, lineBytesMax)}`);
   }
 
-  /** Fails for a structural error. Errors inside values are thrown by their readers. */
+  /** Throws a Fault for a structural error. Errors inside a value are thrown while it is read. */
   #refuse(reason: string): never {
     throw new Fault(reason, true);
   }

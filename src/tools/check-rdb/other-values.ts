@@ -22,7 +22,7 @@ export class OtherValues {
     this.#input = source.input;
   }
 
-  /** Whether values of this type are skipped here. */
+  /** Returns true if this class can skip values of the given RDB type. */
   has(type: number): boolean {
     return type === valueTypes.module || isStream(type);
   }
@@ -36,7 +36,7 @@ export class OtherValues {
     }
   }
 
-  /** A module's value or auxiliary data, after the module ID. */
+  /** Skips a module's value or auxiliary data. The module ID must already have been read. */
   skipModule(): void {
     const items = new ModuleInput(this.#input);
     do this.#source.read(() => items.item());
@@ -58,7 +58,8 @@ export class OtherValues {
       if (entries === 0) this.#source.fail('Empty listpack inside stream');
     }
     const isFirst = type === valueTypes.streamListpacks;
-    // The length and last ID; newer types add the first ID, max deleted ID and entries added.
+    // Skip the length and the last ID. Newer RDB types also store the first ID, the maximum deleted
+    // ID and the number of entries added.
     for (let i = isFirst ? 3 : 8; i > 0; i--) {
       this.#count('Stream object metadata loading failed.');
     }
@@ -112,7 +113,7 @@ export class OtherValues {
 
   // In these methods, `ended` is the error message that Redis prints if the file ends there.
 
-  /** One character per byte. */
+  /** Reads a stream ID and returns it as a string with one character per byte. */
   #streamId(ended: string): string {
     this.#skip(streamIdBytes, ended);
     const { at, bytes } = this.#input;

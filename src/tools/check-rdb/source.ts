@@ -1,6 +1,7 @@
 /**
- * Reads an RDB file unit by unit. If a unit is incomplete, more of the file is loaded and the unit
- * is retried.
+ * Reads an RDB file in units. A unit is a piece of data that is decoded in one call, such as a
+ * length or a string. If the buffer holds only part of a unit, more of the file is loaded and the
+ * unit is decoded again.
  */
 import { Crc64 } from '../../base/crc64.ts';
 import { missing, RdbInput, tooLong } from '../../persistence/rdb/rdb-input.ts';
@@ -32,14 +33,15 @@ export class RdbSource {
     this.#file = file;
   }
 
-  /** The number of bytes read. After an early end, the offset of the missing item. */
+  /** The number of bytes read. If the file ended early, this is the offset of the missing item. */
   get position(): number {
     return this.#position;
   }
 
   /**
-   * Runs `unit` and returns its non-negative result. Throws a `Fault` if the data is invalid or
-   * ends early. `ended` is Redis's specific message for an early end here, if it has one.
+   * Calls `unit` to decode one unit, and returns its non-negative result. Throws a `Fault` if the
+   * data is invalid or ends early. `ended` is the message that Redis prints if the file ends at
+   * this point. Omit it if Redis has no specific message.
    */
   read(unit: () => number, ended?: string): number {
     const { input } = this;
@@ -48,8 +50,8 @@ export class RdbSource {
       const outcome = unit();
       this.#position = input.position;
       if (outcome >= 0) return outcome;
-      // Treat an oversized string as an early end. Redis would hit EOF or run out of memory there,
-      // and reports both in the same way.
+      // Treat an oversized string as an early end of the file. On such a string Redis would either
+      // hit EOF or run out of memory, and it reports both in the same way.
       const isShort = outcome === missing || input.reason === tooLong;
       if (!isShort) throw new Fault(input.reason, false);
       if (outcome !== missing || !this.#feedAgain()) {

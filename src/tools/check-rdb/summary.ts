@@ -51,7 +51,10 @@ export class Summary {
   }
 }
 
-/** Ranks by memory usage, or by size in the file for values that were skipped. */
+/**
+ * Returns the size by which keys are ranked: the memory usage, or the size in the file if the value
+ * was skipped instead of loaded.
+ */
 function sizeOf({ fileBytes, memoryBytes }: FoundKey): number {
   return memoryBytes === 0 ? fileBytes : memoryBytes;
 }

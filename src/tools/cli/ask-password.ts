@@ -1,4 +1,7 @@
-/** Reads a password from the terminal, echoing asterisks, or from the first line of a pipe. */
+/**
+ * Reads a password from the terminal, and echoes an asterisk for each character. If standard input
+ * is not a terminal, its first line is the password.
+ */
 import { isatty } from 'node:tty';
 import { Exit, print } from './output.ts';
 import { PipedLines } from './piped-lines.ts';

@@ -1,6 +1,6 @@
 /**
- * The options of `--cluster` and their rows in the option table. Names and meanings match
- * redis-cli.
+ * The `--cluster-*` options and their entries in the table of command-line options. Names and
+ * meanings match redis-cli.
  */
 
 export interface ClusterOptions {
@@ -18,16 +18,16 @@ export interface ClusterOptions {
   fromUser: string | undefined;
   fromPassword: string | undefined;
   asksFromPassword: boolean;
-  /** The number of slots to move. 0 prompts the user. */
+  /** The number of slots to move. If it is 0, the user is prompted for a number. */
   slots: number;
   timeoutMs: number;
-  /** Keys per MIGRATE. If undefined, the batch size adapts to the source. */
+  /** Keys per MIGRATE. If undefined, the batch size adapts to the source node. */
   pipeline: number | undefined;
   replaces: boolean;
   copies: boolean;
   /** `id=weight` pairs. An ID may be abbreviated. */
   weights: readonly string[] | undefined;
-  /** A percentage. */
+  /** Rebalancing is skipped if every node is within this percentage of its share of the slots. */
   threshold: number;
   simulates: boolean;
   usesEmpty: boolean;

@@ -5,14 +5,14 @@ import type { Reply } from '../../resp/reply.ts';
 import { replyText } from './format.ts';
 
 export interface DocEntry {
-  /** In upper case, such as CONFIG and GET. */
+  /** The command name and any subcommand name, in upper case, such as CONFIG and GET. */
   readonly words: readonly string[];
   readonly summary: string;
   readonly since: string | undefined;
   readonly group: string;
   /** Undefined when only the number of arguments is known. */
   readonly arguments: readonly DocArgument[] | undefined;
-  /** The syntax after the name. */
+  /** The syntax of the arguments, without the command name. */
   readonly syntax: string;
 }
 
@@ -103,7 +103,7 @@ function readArgument(reply: Reply): DocArgument {
   };
 }
 
-/** Names and values of a map, which RESP2 sends as a flat array. */
+/** Returns the name-value pairs of a map reply. RESP2 sends a map as a flat array. */
 function fieldsOf(reply: Reply | undefined): [string, Reply][] {
   if (reply?.is === 'map') {
     return reply.entries.map(([name, value]) => [replyText(name) ?? '', value]);

@@ -4,9 +4,10 @@
  *
  * (1) `issueCommand` connects if necessary, follows redirections, and returns whether the command
  *     got a reply.
- * (2) A subscription is confirmed by one message per channel. Messages from other channels may
- *     arrive in between.
- * (3) MONITOR prints until it fails, is interrupted, or the connection is lost.
+ * (2) The server confirms a subscription with one message per channel. Messages published on other
+ *     channels may arrive between these confirmations.
+ * (3) The output of MONITOR is printed until the server returns an error, the user interrupts it,
+ *     or the connection is lost.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Reply } from '../../resp/reply.ts';
@@ -16,8 +17,9 @@ import { Exit, print, printError } from './output.ts';
 import type { Session } from './session.ts';
 
 /**
- * A reply, or the reason why there is none. `over`: the connection ended as expected, after Ctrl-C
- * or SHUTDOWN, which counts as success. `lost`: it ended unexpectedly.
+ * A reply, or the reason why there is none. `over` means that the connection ended as expected,
+ * after Ctrl-C or SHUTDOWN, and the command counts as successful. `lost` means that the connection
+ * ended unexpectedly.
  */
 type Answer = Reply | 'over' | 'lost';
 
@@ -43,7 +45,7 @@ export async function issueCommand(
   }
 }
 
-/** Reads and prints one reply. Outside the prompt, a lost connection ends the program. */
+/** Reads and prints one reply. In non-interactive mode, a lost connection ends the program. */
 export async function readReply(session: Session, isPlain: boolean): Promise<Answer> {
   let reply: Reply;
   try {
@@ -152,7 +154,10 @@ async function readMonitor(session: Session, isPlain: boolean): Promise<boolean>
   return true;
 }
 
-/** Reads the reply to an ordinary command. While subscribed, messages may precede it. */
+/**
+ * Reads the reply to an ordinary command. While the client is subscribed, Pub/Sub messages may
+ * arrive before the reply.
+ */
 async function readAnswer(session: Session, isPlain: boolean): Promise<Answer> {
   for (;;) {
     const answer = await readReply(session, isPlain);
@@ -163,7 +168,10 @@ async function readAnswer(session: Session, isPlain: boolean): Promise<Answer> {
 
 const subscriptionVerb = /^[ps]?(un)?subscribe$/;
 
-/** Returns the last confirmation (2), or the first reply that is not a Pub/Sub message. */
+/**
+ * Reads the confirmations of a subscribe or unsubscribe command (2) and returns the last one. If a
+ * reply other than a Pub/Sub message arrives first, that reply is returned instead.
+ */
 async function readConfirmations(session: Session, words: readonly string[]): Promise<Answer> {
   session.pushes = 'in-band';
   const verb = words[0].toLowerCase();
@@ -234,7 +242,7 @@ function useDatabase(session: Session, database: number): void {
 
 interface PlainRow {
   readonly words: readonly string[];
-  /** The required number of words in the command, if any. */
+  /** If set, the entry matches only a command with exactly this many words. */
   readonly length?: number;
 }
 

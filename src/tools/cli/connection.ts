@@ -19,7 +19,8 @@ import type { TlsOptions } from './tls-options.ts';
 import { textToUtf8 } from './words.ts';
 
 /**
- * The address to connect to, as byte strings. A socket path takes precedence over host and port.
+ * The address to connect to. The strings hold one character per byte. A socket path takes
+ * precedence over host and port.
  */
 export interface Target {
   readonly host: string;
@@ -67,8 +68,9 @@ export class Connection {
   }
 
   /**
-   * Connects, or rejects with a `ConnectionLost` whose message is only the reason. Without
-   * `limitMs`, the system's connect timeout applies, which is two minutes or more.
+   * Connects, or rejects with a `ConnectionLost`. Its message gives only the reason, such as
+   * "Connection refused". Without `limitMs`, the system's connect timeout applies, which is two
+   * minutes or more.
    */
   static async open(target: Target, limitMs?: number): Promise<Connection> {
     const { port, tls } = target;
@@ -98,7 +100,7 @@ export class Connection {
     return this.#queue.length === 0 ? this.#lost : undefined;
   }
 
-  /** Sends a command of byte strings. */
+  /** Sends a command. Each word holds one character per byte. */
   send(words: readonly string[]): void {
     if (this.#lost === undefined) this.#socket.write(encodeRequest(words));
   }
@@ -168,7 +170,10 @@ export class Connection {
     return this.#change;
   }
 
-  /** Closes the connection as lost, after a timeout of `afterMs`. */
+  /**
+   * Closes the connection immediately and reports it as lost. `afterMs` is the timeout that has
+   * expired, for the error message.
+   */
   giveUp(afterMs: number): void {
     this.#lose(silence(afterMs));
     this.#socket.destroy();

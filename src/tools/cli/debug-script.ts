@@ -30,7 +30,8 @@ export async function runDebugScript(
   for (;;) {
     print(banner);
     const script = readScript(file);
-    // Opening the prompt loads the help, which the server cannot provide while debugging.
+    // Open the prompt first: it loads the command help, which the server cannot provide during a
+    // debugging session.
     prompt ??= await openPrompt(session);
     await session.command('SCRIPT', 'DEBUG', debugging.isSync ? 'sync' : 'yes');
     debugging.begin();

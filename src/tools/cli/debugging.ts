@@ -12,7 +12,9 @@ import type { Options } from './options.ts';
 const colours = { red: 31, green: 32, yellow: 33, magenta: 35, cyan: 36, white: 37 } as const;
 type Colour = keyof typeof colours;
 
-/** Markers in a line and their styles. The last match wins. */
+/**
+ * The style of a debugger line that contains each marker. If several match, the last entry wins.
+ */
 const looks: readonly (readonly [mark: string, colour: Colour, isBold: boolean])[] = [
   ['<debug>', 'white', true],
   ['<redis>', 'green', false],
@@ -25,7 +27,7 @@ const looks: readonly (readonly [mark: string, colour: Colour, isBold: boolean])
 
 export class Debugging {
   state: 'off' | 'armed' | 'on' | 'ended' = 'off';
-  /** Synchronous mode, in which the script's changes are kept. */
+  /** True in synchronous mode, in which the script's changes to the data are not rolled back. */
   isSync = false;
   readonly #options: Options;
 

@@ -1,7 +1,7 @@
 /**
- * The process's arguments and environment variables as byte strings. Node decodes them as UTF-8 and
- * replaces invalid bytes with U+FFFD. In that case the original bytes are read from /proc, which
- * only Linux provides.
+ * Returns the process's arguments and environment variables as byte strings (one character per
+ * byte). Node decodes them as UTF-8 and replaces invalid bytes with U+FFFD. If a value contains
+ * U+FFFD, its original bytes are read from /proc, which only Linux provides.
  */
 import { readFileSync } from 'node:fs';
 import { utf8ToText } from './words.ts';
@@ -18,7 +18,10 @@ export function exactWords(words: readonly string[]): string[] {
   return words.map(utf8ToText);
 }
 
-/** Reads a setting such as AUTH from VALKEYCLI_AUTH, or else REDISCLI_AUTH, as valkey-cli does. */
+/**
+ * Reads the variable `VALKEYCLI_<name>`, or `REDISCLI_<name>` if the first is unset, as valkey-cli
+ * does.
+ */
 export function cliVariable(name: 'AUTH' | 'HISTFILE' | 'RCFILE'): string | undefined {
   return exactVariable(`VALKEYCLI_${name}`) ?? exactVariable(`REDISCLI_${name}`);
 }

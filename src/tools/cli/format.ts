@@ -97,7 +97,7 @@ function formatStandardItems(
   const mark = reply.is === 'set' ? '~' : ')';
   let shown = '';
   reply.items.forEach((item, i) => {
-    // The first number continues the line that the parent began.
+    // The first item is not indented, because it continues the line that its parent began.
     if (i > 0) shown += indent;
     shown += `${String(i + 1).padStart(width)}${mark} ${formatStandard(item, inner)}`;
   });
@@ -246,7 +246,10 @@ const jsonEscapes = new Map([
   ['\b', '\\b'],
 ]);
 
-/** Bytes above 0x1f pass unchanged, except quotes and backslashes, so UTF-8 is preserved. */
+/**
+ * Quotes a string for JSON. Only quotes, backslashes and bytes below 0x20 are escaped, so UTF-8
+ * text is preserved.
+ */
 function jsonString(text: string): string {
   let shown = '"';
   for (const character of text) {
