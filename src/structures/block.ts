@@ -1,9 +1,9 @@
 /**
- * The growth policy for structures that live in one block. Block sizes follow a fixed series of
- * steps. A block grows to the next step when it is full, and shrinks when it is more than one step
- * too large. This slack keeps alternating insertions and removals from copying the block each time.
- * Up to 512 bytes the steps are the allocator's size classes; above that there are 8 steps per
- * doubling.
+ * The growth policy for structures that live in one block of memory. Block sizes come from a fixed
+ * series, whose sizes are called steps. A block grows to the next step when it is full, and shrinks
+ * when it is more than one step too large. Because of this slack, alternating insertions and
+ * removals do not copy the block each time. Up to 512 bytes the steps are the allocator's size
+ * classes; above that there are 8 steps per doubling.
  */
 import type { Arena } from '../memory/arena.ts';
 
@@ -11,12 +11,18 @@ import type { Arena } from '../memory/arena.ts';
 const classesMax = 512;
 const stepBits = 3;
 
-/** Returns `ref`, or a larger block with its first `used` bytes if `needed` bytes do not fit. */
+/**
+ * Returns `ref` if `needed` bytes fit in the block. Otherwise moves the first `used` bytes to a
+ * larger block and returns that block.
+ */
 export function grown(arena: Arena, ref: number, used: number, needed: number): number {
   return needed > arena.sizeOf(ref) ? arena.resize(ref, used, stepFor(arena, needed)) : ref;
 }
 
-/** Returns `ref`, or a smaller block with its first `used` bytes if shrinking is worthwhile. */
+/**
+ * Returns `ref` if the block is not too large for `used` bytes. Otherwise moves those bytes to a
+ * smaller block and returns that block.
+ */
 export function shrunk(arena: Arena, ref: number, used: number): number {
   return isFitting(arena, arena.sizeOf(ref), used) ? ref : arena.resize(ref, used, used);
 }

@@ -1,12 +1,12 @@
 /**
  * A reusable reference to the bytes of one element of a container.
  *
- * For a string, it points into the block that holds it. Containers store integers in binary; these
- * are formatted in decimal in the element's scratch buffer, so callers that only need bytes can
- * treat both alike.
+ * For a string, the reference points into the block of memory that holds the string. Containers
+ * store integers in binary, so an integer is first formatted in decimal in a scratch buffer.
+ * Callers that need only bytes can therefore treat strings and integers alike.
  *
- * (1) `bytes[start, end)` is valid until the next allocation, free or write in the arena, or until
- *     the element is repositioned.
+ * (1) `bytes[start, end)` is valid until the next allocation, free or write in the arena (the
+ *     memory that holds all data), or until this object is set to another element.
  * (2) For an integer, `lo` and `hi` are always exact. `value` is NaN outside ±(2^53 - 1).
  */
 import {
@@ -60,7 +60,7 @@ export class Element {
     this.#spelled(writeInteger(value, this.#scratch, 0));
   }
 
-  /** `value` fits in 32 bits, signed. */
+  /** `value` must be a signed 32-bit integer. */
   setInt32(value: number): void {
     this.value = value;
     this.lo = value;

@@ -1,6 +1,7 @@
 /**
- * A reusable buffer of encoded listpack entries that are appended in one operation. A record of
- * several entries then needs only one resize and one copy (bench/listpack.ts).
+ * A reusable buffer that collects encoded listpack entries, so that they can be appended to a
+ * listpack in one operation. Appending several entries this way needs only one resize and one copy
+ * (bench/listpack.ts).
  */
 import { copyBytes } from '../base/bytes.ts';
 import {
@@ -27,7 +28,7 @@ const bytesFirst = 1024;
 const bytesKept = 1 << 20;
 /** The maximum overhead of an entry, in addition to its string. */
 const overheadBytesMax = 10;
-/** From this length on, the native copy is faster. */
+/** For strings of at least this length, `Uint8Array.set` is faster than `copyBytes`. */
 const nativeCopyBytesMin = 512;
 
 export class EntryBuffer {
@@ -84,7 +85,10 @@ export class EntryBuffer {
     this.count++;
   }
 
-  /** Adds a string. The canonical decimal form of an int64 is stored as an integer. */
+  /**
+   * Adds a string. If the string is the canonical decimal form of an int64, it is stored as an
+   * integer.
+   */
   addString(source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     const value = parseSafeInteger(source, start, end);

@@ -1,19 +1,19 @@
 /**
- * A floating listpack starts at an offset within its block, so that elements can be added and
- * removed at the front without moving the others. Moving 8 KiB of shared memory would take 1 µs.
- * The listpack's own bytes are unchanged.
+ * A floating listpack starts at an offset within its block of memory, so that elements can be added
+ * and removed at the front without moving the others. Moving 8 KiB of shared memory would take
+ * 1 µs. The listpack itself has the usual format.
  *
  *   0 (4) | start (4) | free space | listpack | free space
  *
- * The first word distinguishes the two forms: an ordinary listpack starts with its length, which is
- * never 0. Only lists use floating listpacks.
+ * The block's first word distinguishes a floating listpack from an ordinary one, which starts with
+ * its length and thus never with 0. Only lists use floating listpacks.
  *
  * (1) `start` leaves room for the two header words.
- * (2) Only changes at either end keep a listpack floating. Any other change first settles it, which
- *     turns it into an ordinary listpack (`listpack-editor.ts`).
- * (3) A listpack starts to float only when it reaches `floatingBytesMin`, because moving a smaller
- *     one is as fast as floating it. From that size on, its block is over-allocated and shrinks
- *     late, so that it rarely moves.
+ * (2) A listpack stays floating only if it is changed at either end. Before any other change,
+ *     `settle` turns it into an ordinary listpack, which `listpack-editor.ts` can modify.
+ * (3) A listpack starts to float only when it reaches `floatingBytesMin`, because floating does not
+ *     make a smaller listpack faster. From that size on, its block is over-allocated and shrinks
+ *     only when much of it is unused, so that the listpack rarely moves.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
@@ -28,7 +28,10 @@ export const wordsBytes = 8;
 export const floatingBytesMin = 256;
 /** The minimum free space added when a block grows. */
 const roomBytesMin = 64;
-/** A block is replaced if it exceeds twice the size of its listpack by more than this. */
+/**
+ * A block is replaced by a smaller one if its size exceeds twice the size of its listpack plus this
+ * many bytes.
+ */
 const wasteBytesMax = 128;
 /** The maximum overhead of an entry, in addition to its string. */
 const entryOverheadBytes = 10;
@@ -180,7 +183,7 @@ export class FloatingListpacks {
     const fits = arena.sizeOf(ref) >= capacity;
     const moved = fits ? ref : arena.alloc(capacity);
     const spare = arena.sizeOf(moved) - wordsBytes - needed;
-    // An append splits the spare room between both ends. A prepend puts all of it in front.
+    // An append splits the spare room between both ends. A prepend puts all of it at the front.
     const tail = behind === 0 ? 0 : behind + (spare >>> 1);
     const to = arena.sizeOf(moved) - tail - total;
     if (fits) {

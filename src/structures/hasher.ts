@@ -29,7 +29,10 @@ export class Hasher {
     return halfSipHash(bytes, start, end, this.#key0, this.#key1);
   }
 
-  /** Caches the hash of a range until `forget`. Its bytes must not change in the meantime. */
+  /**
+   * Caches the hash of bytes[start, end) until `forget` is called. The bytes must not change in the
+   * meantime.
+   */
   know(bytes: Uint8Array, start: number, end: number, hash: number): void {
     this.#knownBytes = bytes;
     this.#knownStart = start;
@@ -40,7 +43,7 @@ export class Hasher {
 
   /**
    * Caches the hash of a second range in the array that was passed to `know`. The range holds a
-   * member that the command will look up in the key's value.
+   * collection member that the current command will look up.
    */
   knowMember(start: number, end: number, hash: number): void {
     this.#memberStart = start;
@@ -52,7 +55,7 @@ export class Hasher {
     this.#knownBytes = undefined;
   }
 
-  /** Adopts the key of `other`, so that both produce the same hashes. */
+  /** Adopts the hash key of `other`, so that both hashers produce the same hashes. */
   become(other: Hasher): void {
     this.#key0 = other.#key0;
     this.#key1 = other.#key1;

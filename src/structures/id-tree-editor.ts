@@ -1,10 +1,12 @@
 /**
- * Creates and modifies id trees (id-tree.ts). A tree's root block never moves. `insert`, `find` and
- * `last` select the current entry, which `word` and `setWord` access. The payload words of a new
- * entry are uninitialised.
+ * Creates and modifies id trees: B+trees that map 128-bit ids to a few 32-bit payload words
+ * (id-tree.ts). A tree's `root` is a header block that never moves and that points to the top node.
  *
- * (1) A leaf grows up to `nodeBytesMax` and is then split. When an id is appended at the end of the
- *     tree, the old leaf stays full, because ids usually arrive in order.
+ * `insert`, `find` and `last` select the current entry, which `word` and `setWord` access. The
+ * payload words of a new entry are uninitialised.
+ *
+ * (1) A leaf grows up to `nodeBytesMax` and is then split. If an id appended at the end of the tree
+ *     causes the split, the old leaf stays full, because ids usually arrive in order.
  * (2) A node that is less than a quarter full is merged with a neighbour that has room for it.
  */
 import type { Arena } from '../memory/arena.ts';
@@ -26,7 +28,8 @@ import {
 const nodeBytesMax = 1024;
 const capacityFirst = 2;
 /**
- * The top leaf never shrinks below this capacity, because some trees drain and refill constantly.
+ * A tree's only leaf never shrinks below this capacity, because some trees drain and refill
+ * constantly.
  */
 const capacityKept = 16;
 /** Far deeper than any tree that fits in 2^32 blocks. */
@@ -69,7 +72,7 @@ export class IdTrees {
     return root;
   }
 
-  /** Inserts the id and selects it. Returns false if it already existed. */
+  /** Inserts the id and selects it. Returns false if the id already existed. */
   insert(root: number, id: Id): boolean {
     const arena = this.#arena;
     const isNew = !this.find(root, id);
@@ -188,7 +191,7 @@ export class IdTrees {
     return true;
   }
 
-  /** Bytes of all blocks of the tree. */
+  /** Returns the total size in bytes of the tree's blocks. */
   bytesUsed(root: number): number {
     const arena = this.#arena;
     const below = this.#bytesBelow(
@@ -295,7 +298,10 @@ export class IdTrees {
     return other;
   }
 
-  /** Adds a new node after its sibling, whose parent is at `depth` of the recorded path. */
+  /**
+   * Adds `child`, the new node from a split, after the node that was split. Their parent is at
+   * `depth` of the recorded path.
+   */
   #addChild(root: number, child: number, depth: number): void {
     const arena = this.#arena;
     const id = this.#id.set(
@@ -323,7 +329,7 @@ export class IdTrees {
     this.#addChild(root, other, depth - 1);
   }
 
-  /** Adds a level above the current top node and its new sibling. */
+  /** Creates a new top node whose children are the old top node and `child`. */
   #addTop(root: number, child: number, id: Id): void {
     const arena = this.#arena;
     const top = this.#newNode(capacityMax(innerStride), innerStride);
@@ -356,7 +362,7 @@ export class IdTrees {
 
   // Shrinking.
 
-  /** Rebalances a node after a removal. Its parent is at `depth` of the recorded path. */
+  /** Rebalances a node after a removal. The node's parent is at `depth` of the recorded path. */
   #rebalance(root: number, node: number, stride: number, depth: number): void {
     const arena = this.#arena;
     const entries = arena.i32(node, nodeWords.entries);
@@ -391,8 +397,8 @@ export class IdTrees {
   }
 
   /**
-   * Copies the node's lower bound from its parent into the id of its first child. That id is
-   * normally unused, but a merge moves the child to an index where it must be valid.
+   * Copies the node's lower bound from `parent` into the id of the node's first entry. That id is
+   * normally unused, but a merge moves the entry to an index where its id must be valid.
    */
   #boundFirst(node: number, parent: number, place: number): void {
     const at = nodeHeadWords + place * innerStride;

@@ -1,15 +1,18 @@
 /**
- * A B+tree of ids (id.ts), each with a few payload words. Streams use it to index their nodes, and
- * consumer groups their pending entries. This file reads trees; `id-tree-editor.ts` modifies them.
+ * A B+tree of 128-bit ids (id.ts), each with a few 32-bit payload words. For example, streams use
+ * it to index their nodes, and consumer groups use it to index their pending entries. This file
+ * reads trees; `id-tree-editor.ts` modifies them.
  *
- *   root   0 entries | 1 levels of inner nodes | 2 top | 3 words of an entry | 4 first leaf
+ * The root is a header block that points to the top node. The numbers below are word offsets.
+ *
+ *   root   0 entries | 1 levels of inner nodes | 2 top node | 3 words per leaf entry | 4 first leaf
  *          5 last leaf
  *   node   0 entries | 1 capacity | 2 previous leaf | 3 next leaf | entry | entry | ...
  *
  * A leaf entry is an id (four words) and its payload. An inner entry is an id and a child.
  *
- * (1) All ids under child i of an inner node are less than the id of child i + 1 and, if i > 0, at
- *     least the id of child i.
+ * (1) All ids under child i of an inner node are less than the id of entry i + 1. If i > 0, they
+ *     are also greater than or equal to the id of entry i.
  * (2) A leaf can be empty only if it is the only leaf.
  */
 import type { View } from '../memory/view.ts';
@@ -28,7 +31,7 @@ export function count(view: View, root: number): number {
   return view.i32(root, rootWords.entries);
 }
 
-/** Compares the id at `word` of a node with `id`. Returns -1, 0 or 1. */
+/** Compares the id that starts at word offset `word` of a node with `id`. Returns -1, 0 or 1. */
 function compareAt(view: View, node: number, word: number, id: Id): number {
   let own = view.i32(node, word);
   if (own !== id.high) return own >>> 0 < id.high >>> 0 ? -1 : 1;
@@ -71,7 +74,7 @@ export function isAt(view: View, node: number, stride: number, place: number, id
   return compareAt(view, node, nodeHeadWords + place * stride, id) === 0;
 }
 
-/** A reusable position in a tree. Inserting or removing an id invalidates it. */
+/** A reusable position in a tree. Inserting or removing an id invalidates the cursor. */
 export class IdCursor {
   readonly #view: View;
   #leaf = 0;
@@ -102,7 +105,7 @@ export class IdCursor {
     return compareAt(this.#view, this.#leaf, word, id) === 0 || this.previous();
   }
 
-  /** Moves to this id. If it does not exist, moves to the next one and returns false. */
+  /** Moves to `id`. If `id` does not exist, moves to the next greater id and returns false. */
   find(root: number, id: Id): boolean {
     return this.seek(root, id) && isAt(this.#view, this.#leaf, this.#stride, this.#place, id);
   }
@@ -123,13 +126,13 @@ export class IdCursor {
     return this.#place >= 0;
   }
 
-  /** Moves to the next id. At the end, returns false and becomes invalid. */
+  /** Moves to the next id. If there is none, returns false and the cursor becomes invalid. */
   next(): boolean {
     this.#place++;
     return this.#isIn() || this.#enterNext();
   }
 
-  /** Moves to the previous id. At the start, returns false and becomes invalid. */
+  /** Moves to the previous id. If there is none, returns false and the cursor becomes invalid. */
   previous(): boolean {
     if (--this.#place >= 0) return true;
     const view = this.#view;

@@ -1,6 +1,7 @@
 /**
- * A reusable id: two unsigned 64-bit numbers that are compared and incremented as one 128-bit
- * number. It is stored in four words, most significant first, so that no command needs a bigint.
+ * A reusable id, such as a stream ID: two unsigned 64-bit numbers that are compared and incremented
+ * as one 128-bit number. It is stored in four 32-bit words, most significant first, so that no
+ * command needs a bigint.
  */
 
 const halfRange = 0x1_0000_0000;
@@ -42,12 +43,12 @@ export class Id {
     return this.set(Math.floor(value / halfRange) | 0, value | 0, 0, 0);
   }
 
-  /** The first number, rounded beyond 2^53. */
+  /** The first number (a stream ID's milliseconds). It is rounded if it exceeds 2^53. */
   get first(): number {
     return (this.high >>> 0) * halfRange + (this.highLow >>> 0);
   }
 
-  /** The second number, rounded beyond 2^53. */
+  /** The second number (a stream ID's sequence number). It is rounded if it exceeds 2^53. */
   get second(): number {
     return (this.low >>> 0) * halfRange + (this.lowLow >>> 0);
   }

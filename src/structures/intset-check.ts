@@ -1,12 +1,16 @@
 /**
- * Validates an external intset (RDB, RESTORE, MIGRATE) before it is adopted. It checks the width,
- * the count against the length, and that the integers are strictly ascending, as searches require.
+ * Validates an intset that comes from outside (RDB, RESTORE, MIGRATE) before the server uses it.
+ * The width must be valid, the count must match the length, and the integers must be strictly
+ * ascending, as binary search requires.
  */
 import { readInt32 } from './listpack-entry.ts';
 
 const headerBytes = 8;
 
-/** Returns the number of integers in the intset at bytes[start, end), or -1 if invalid or empty. */
+/**
+ * Returns the number of integers in the intset at bytes[start, end), or -1 if the intset is invalid
+ * or empty.
+ */
 export function checkIntset(bytes: Uint8Array, start: number, end: number): number {
   if (end - start < headerBytes) return -1;
   const width = readInt32(bytes, start);

@@ -1,16 +1,17 @@
 /**
- * An intset is a sorted array of 64-bit integers of uniform width, in one block. The format is
- * identical to Redis's (docs/formats/intset.md).
+ * An intset is a sorted array of integers in one block of memory. All of them are stored with the
+ * same width, of up to 64 bits. The format is identical to Redis's (docs/formats/intset.md).
  *
  *   width 2, 4 or 8 (4) | count (4) | integer | integer | ...        little-endian
  *
- * An integer is passed either as a safe number or as two int32 halves, `lo` and `hi`. Read
- * functions take a View and the block's reference; `IntSets` creates and modifies intsets.
+ * An integer is passed either as a safe number or as two int32 halves, `lo` and `hi`. Functions
+ * that read an intset take a View (of live memory or of a snapshot) and the block's reference.
+ * `IntSets` creates and modifies intsets.
  *
  * (1) The integers are strictly ascending.
  * (2) The width fits the widest integer that was ever added. It never decreases.
- * (3) The owner of the reference frees the block. An edit may move it and returns the new
- *     reference.
+ * (3) The owner of the reference frees the block. An edit may move the intset to another block, so
+ *     it returns the current reference.
  */
 import { assert } from '../base/assert.ts';
 import { hiOf, joinInt64, loOf } from '../base/number.ts';
@@ -62,7 +63,7 @@ export function valueAt(view: View, ref: number, index: number): number {
   return joinInt64(loAt(view, ref, index), hiAt(view, ref, index));
 }
 
-/** Positions the element on the integer with this index. */
+/** Sets `element` to the integer at `index`. */
 export function read(view: View, ref: number, index: number, element: Element): void {
   if (view.i32(ref, 0) !== 8) element.setInt32(loAt(view, ref, index));
   else element.setInt64(loAt(view, ref, index), hiAt(view, ref, index));
@@ -185,7 +186,10 @@ export class IntSets {
     return shrunk(arena, ref, headerBytes + left * bytes);
   }
 
-  /** An integer that needs a larger width is either the new minimum or the new maximum. */
+  /**
+   * Widens all integers to `bytes` and adds a new one. An integer that needs a larger width is
+   * either the new minimum or the new maximum.
+   */
   #widenAndAdd(ref: number, bytes: number, lo: number, hi: number): number {
     const arena = this.#arena;
     const size = count(arena, ref);

@@ -1,9 +1,11 @@
 /**
- * Validates an external listpack (RDB, RESTORE, MIGRATE) before it is adopted, because all reading
- * code trusts its bytes. It checks the total length, the terminator, the count, and the encoding,
- * bounds and back-length of every entry.
+ * Validates a listpack that comes from outside (RDB, RESTORE, MIGRATE) before the server uses it,
+ * because the code that reads listpacks trusts their bytes. The checks cover the total length, the
+ * terminator and the count. They also cover the encoding, bounds and back-length (the trailing
+ * length field) of every entry.
  *
- * As in Redis, integers need not use their shortest encoding, so comparisons must use their values.
+ * As in Redis, an integer need not use its shortest encoding, so integers must be compared by value
+ * rather than by their bytes.
  */
 import { countUnknown, emptyBytes, headerBytes } from './listpack.ts';
 import {

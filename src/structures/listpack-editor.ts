@@ -1,11 +1,12 @@
 /**
- * Creates and modifies listpacks (listpack.ts). An edit may move the listpack to another block, so
- * it returns the current reference. The caller must store it; the old one may be invalid.
+ * Creates and modifies listpacks (listpack.ts). An edit may move the listpack to another block of
+ * memory, so it returns the current reference. The caller must store that reference, because the
+ * old one may be invalid. A position is a byte offset in the block.
  *
  * (1) The owner of the reference frees the block, with `arena.free`.
- * (2) After an edit, `at` is the position of the first entry written. After a removal it is the
- *     position of the following entry, or 0 if there is none.
- * (3) The bytes to store must not lie in the block being edited. Other blocks are allowed.
+ * (2) After an insertion or replacement, `at` is the position of the first entry written. After a
+ *     removal, `at` is the position of the following entry, or 0 if there is none.
+ * (3) The bytes to store must not lie in the block being edited. They can lie in any other block.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -46,8 +47,8 @@ const bytesMax = 512 * 1024 * 1024;
 export const roomBytesMax = 8192;
 
 /**
- * Returns the size of the shortest entry, without its back-length, for the integer with halves `lo`
- * and `hi`.
+ * Returns the size of the shortest encoding of the integer with halves `lo` and `hi`. The size
+ * excludes the back-length, which is the length field at the end of an entry.
  */
 function integerBytes(lo: number, hi: number): number {
   if (lo >> 31 !== hi) return 9;
@@ -60,8 +61,8 @@ export class Listpacks {
   /** The position of the last edit; see (2). */
   at = 0;
   readonly #arena: Arena;
-  // The entry that `#plan` last chose an encoding for. It is an integer if `#integerBytes` is not
-  // 0.
+  // These fields describe the entry for which `#plan` last chose an encoding. The entry is an
+  // integer if `#integerBytes` is not 0.
   #integerBytes = 0;
   #lo = 0;
   #hi = 0;
@@ -70,7 +71,7 @@ export class Listpacks {
     this.#arena = arena;
   }
 
-  /** An empty listpack in a block of at least `capacity` bytes. */
+  /** Creates an empty listpack in a block of at least `capacity` bytes. */
   create(capacity: number): number {
     const arena = this.#arena;
     const ref = arena.alloc(Math.max(capacity, emptyBytes));
@@ -80,7 +81,10 @@ export class Listpacks {
     return ref;
   }
 
-  /** Creates an empty listpack with room for the ranges numbered [first, last) of `bounds`. */
+  /**
+   * Creates an empty listpack with room for the strings numbered [first, last). String i is
+   * bytes[bounds[2 * i], bounds[2 * i + 1]).
+   */
   createFor(bytes: Uint8Array, bounds: Int32Array, first: number, last: number): number {
     let room = emptyBytes;
     for (let i = first; i < last && room < roomBytesMax; i++) {
@@ -104,12 +108,15 @@ export class Listpacks {
     return copied;
   }
 
-  /** Bytes that a safe integer takes as an entry. */
+  /** Returns the size in bytes of the entry for a safe integer. */
   integerEntryBytes(value: number): number {
     return this.#planInteger(loOf(value), hiOf(value));
   }
 
-  /** Returns the encoded size of the bytes, and keeps the chosen encoding for `writePlanned`. */
+  /**
+   * Returns the size of the entry for bytes[start, end), and remembers the chosen encoding for
+   * `writePlanned`.
+   */
   entryBytesFor(bytes: Uint8Array, start: number, end: number): number {
     return this.#plan(bytes, start, end);
   }
@@ -139,7 +146,7 @@ export class Listpacks {
     return moved;
   }
 
-  /** Appends bytes[aStart, aEnd), then bytes[bStart, bEnd), growing at most once. */
+  /** Appends bytes[aStart, aEnd), then bytes[bStart, bEnd). The block grows at most once. */
   appendPair(
     ref: number,
     bytes: Uint8Array,
@@ -152,7 +159,7 @@ export class Listpacks {
     const bLength = this.#plan(bytes, bStart, bEnd);
     const at = this.#arena.i32(ref, 0) - 1;
     const moved = this.#makeRoom(ref, at, 0, aLength + bLength);
-    // Write `b` first, because it was planned last.
+    // Write `b` first, because `#plan` remembers only the encoding that it chose last.
     this.writePlanned(moved, at + aLength, bytes, bStart, bEnd);
     this.#plan(bytes, aStart, aEnd);
     this.writePlanned(moved, at, bytes, aStart, aEnd);
@@ -161,8 +168,8 @@ export class Listpacks {
   }
 
   /**
-   * Appends the ranges numbered [first, last): range i is bytes[bounds[2 * i], bounds[2 * i + 1]).
-   * Grows at most once.
+   * Appends the strings numbered [first, last). String i is
+   * bytes[bounds[2 * i], bounds[2 * i + 1]). The block grows at most once.
    */
   appendAll(
     ref: number,
@@ -217,7 +224,10 @@ export class Listpacks {
     return this.insertInt64(ref, this.#arena.i32(ref, 0) - 1, lo, hi);
   }
 
-  /** Inserts an int64, given as halves, before the entry at `at`, which may be the terminator. */
+  /**
+   * Inserts an int64, given as halves, before position `at`. To append, pass the position of the
+   * terminator.
+   */
   insertInt64(ref: number, at: number, lo: number, hi: number): number {
     const moved = this.#makeRoom(ref, at, 0, this.#planInteger(lo, hi));
     this.#writeInteger(moved, at);
@@ -356,7 +366,7 @@ export class Listpacks {
 
   // Encoding.
 
-  /** Chooses the encoding for the range and returns the size of the entry. */
+  /** Chooses and remembers the encoding for bytes[start, end). Returns the size of the entry. */
   #plan(bytes: Uint8Array, start: number, end: number): number {
     const length = end - start;
     const value = parseSafeInteger(bytes, start, end);
@@ -379,7 +389,7 @@ export class Listpacks {
     return encoded + 1;
   }
 
-  /** Writes the entry that was planned last. There must be room for it. */
+  /** Writes an entry in the encoding that `#plan` chose last. There must be room for the entry. */
   writePlanned(ref: number, at: number, bytes: Uint8Array, start: number, end: number): void {
     if (this.#integerBytes !== 0) {
       this.#writeInteger(ref, at);

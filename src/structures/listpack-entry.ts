@@ -1,8 +1,11 @@
 /**
  * Decodes the length and integer value of a single listpack entry. docs/formats/listpack.md lists
- * the encodings. Positions in this file are relative to the array, not to the block.
+ * the encodings. Positions in this file are indexes into `bytes`, not offsets in the listpack's
+ * block of memory.
  *
- *   entry = encoding and data ("encoded part") | its length, written to be read backwards
+ *   entry = encoded part (encoding and data) | back-length
+ *
+ * The back-length is the length of the encoded part, in a form that can be read backwards.
  */
 
 export const terminator = 0xff;
@@ -14,7 +17,10 @@ export const integer24 = 0xf2;
 export const integer32 = 0xf3;
 export const integer64 = 0xf4;
 
-/** Strings shorter than these lengths have a 1-byte or 2-byte header. Longer ones have 5 bytes. */
+/**
+ * A string shorter than `string6Bytes` has a 1-byte header, and one shorter than `string12Bytes`
+ * has a 2-byte header. Longer strings have a 5-byte header.
+ */
 export const string6Bytes = 64;
 export const string12Bytes = 4096;
 
@@ -29,7 +35,7 @@ export function backLengthBytes(encodedLength: number): number {
   return encodedLength < 268_435_455 ? 4 : 5;
 }
 
-/** Bytes of the whole entry at `at`, which must be an entry. */
+/** Returns the size of the whole entry at `at`. A valid entry must start there. */
 export function entryBytes(bytes: Uint8Array, at: number): number {
   const head = bytes[at];
   if (head < 0x80) return 2;
@@ -39,7 +45,7 @@ export function entryBytes(bytes: Uint8Array, at: number): number {
   return encoded + backLengthBytes(encoded);
 }
 
-/** Bytes of the encoded part at `at`, which must be an entry. */
+/** Returns the size of the encoded part of the entry at `at`. A valid entry must start there. */
 export function encodedBytes(bytes: Uint8Array, at: number): number {
   const head = bytes[at];
   if (head < 0x80) return 1;
@@ -73,13 +79,13 @@ export function isString(head: number): boolean {
   return head <= string32;
 }
 
-/** Bytes before the data of a string. */
+/** Returns the size of the header of a string entry whose first byte is `head`. */
 export function stringHeaderBytes(head: number): number {
   if (head < 0xc0) return 1;
   return head < 0xf0 ? 2 : 5;
 }
 
-/** The integer of an entry that is neither a string nor `integer64`. */
+/** Returns the value of an integer entry in any encoding except `integer64`. */
 export function smallInteger(bytes: Uint8Array, at: number): number {
   const head = bytes[at];
   if (head < 0x80) return head;
@@ -91,7 +97,7 @@ export function smallInteger(bytes: Uint8Array, at: number): number {
   return readInt32(bytes, at + 1);
 }
 
-/** A little-endian 32-bit word at any byte. */
+/** Reads a little-endian int32, which need not be aligned. */
 export function readInt32(bytes: Uint8Array, at: number): number {
   return bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24);
 }

@@ -1,7 +1,7 @@
 /**
- * Linear search for an element across listpacks, for commands that scan long lists. The needle is
- * parsed once and compared with each entry in its stored form. Skipping an element this way is
- * three times as fast as a cursor step plus a comparison.
+ * Linear search for an element across listpacks, for commands that scan long lists. The needle (the
+ * element to find) is parsed once, and entries are compared with it in their stored form. Skipping
+ * an entry this way is three times as fast as advancing a cursor and then comparing.
  */
 import { bytesEqual } from '../base/bytes.ts';
 import {
@@ -28,9 +28,9 @@ import {
 } from './listpack-entry.ts';
 
 export class ListpackSearch {
-  /** Where the element was found. */
+  /** The byte offset of the match in the listpack's block. */
   at = 0;
-  /** The number of entries skipped before the match, or examined if there was no match. */
+  /** The number of entries skipped before the match, or the number examined if none matched. */
   passed = 0;
   bytes: Uint8Array = new Uint8Array(0);
   start = 0;
@@ -105,7 +105,7 @@ export class ListpackSearch {
     return false;
   }
 
-  /** Returns true if the entry at this array position equals the needle. */
+  /** Returns true if the entry at index `place` of `own` equals the needle. */
   #isAt(own: Uint8Array, place: number): boolean {
     const head = own[place];
     if (isString(head)) {
@@ -121,7 +121,10 @@ export class ListpackSearch {
     return value === this.#lo && value >> 31 === this.#hi;
   }
 
-  /** Compares a string of equal length, from the end because elements often share a prefix. */
+  /**
+   * Compares the needle with a string of the same length. The comparison starts at the end, because
+   * elements often share a prefix.
+   */
   #isSame(own: Uint8Array, dataAt: number): boolean {
     const { bytes, start } = this;
     for (let i = this.end - 1, j = dataAt + i - start; i >= start; i--, j--) {

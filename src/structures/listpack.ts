@@ -1,18 +1,21 @@
 /**
- * A listpack stores many short elements contiguously in one block. The format is identical to
- * Redis's (docs/formats/listpack.md), so saving and loading are plain copies.
+ * A listpack stores many short elements contiguously in one block of memory. The format is
+ * identical to Redis's (docs/formats/listpack.md), so saving and loading are plain copies.
  *
  *   total bytes (4) | count (2) | entry | entry | ... | 0xff
  *
  * This file reads listpacks; `listpack-editor.ts` modifies them and `listpack-check.ts` validates
- * external ones. Read functions take a View and the block's reference. A position (`...At`) is a
- * byte offset in the block, with 0 for none. Index 0 is the first element and -1 the last.
+ * external ones. The functions here take a View (of live memory or of a snapshot) and the block's
+ * reference. A position (`...At`) is a byte offset in the block, with 0 for none. Index 0 is the
+ * first element, and index -1 is the last.
  *
- * (1) The listpack starts at offset 0 unless it floats (floating-listpack.ts). Functions that need
- *     its offset take it as their last parameter, `start`. The listpack ends within the block.
- * (2) A count of 65535 means that the count is unknown and requires a traversal.
- * (3) The canonical decimal form of a 64-bit integer is stored as an integer, in the shortest
- *     encoding. External listpacks may break this rule, so comparisons never rely on it.
+ * (1) A listpack starts at offset 0 of its block, unless it is a floating listpack, which has free
+ *     space before it (floating-listpack.ts). Functions that need the offset take it as their last
+ *     parameter, `start`. The listpack ends within the block.
+ * (2) A count of 65535 in the header means that the elements must be counted by a traversal.
+ * (3) A string that is the canonical decimal form of a 64-bit integer is stored as an integer, in
+ *     the shortest encoding. External listpacks might break this rule, so comparisons never rely on
+ *     it.
  * (4) Positions are valid until the listpack is modified.
  */
 import {
@@ -43,7 +46,7 @@ import {
 export const headerBytes = 6;
 /** Bytes of a listpack without elements. */
 export const emptyBytes = headerBytes + 1;
-/** The header's count if the actual count does not fit. */
+/** The value of the header's count field if the actual count does not fit in it. */
 export const countUnknown = 0xffff;
 
 export function byteLength(view: View, ref: number, start = 0): number {
@@ -87,8 +90,8 @@ export function nextAt(view: View, ref: number, at: number): number {
 }
 
 /**
- * Returns the position of the element before the one at `at`, or 0 if there is none. `at` may be
- * the terminator.
+ * Returns the position of the element before the one at `at`, or 0 if there is none. `at` can be
+ * the position of the terminator.
  */
 export function previousAt(view: View, ref: number, at: number, start = 0): number {
   if (at === start + headerBytes) return 0;
@@ -97,8 +100,8 @@ export function previousAt(view: View, ref: number, at: number, start = 0): numb
 }
 
 /**
- * The position of the element with this index, counted from the end when negative; 0 when there is
- * none.
+ * Returns the position of the element at `index`, or 0 if there is none. A negative index counts
+ * from the end.
  */
 export function seek(view: View, ref: number, index: number, start = 0): number {
   const storedCount = headerCount(view, ref, start);
@@ -134,7 +137,7 @@ function seekBackward(view: View, ref: number, steps: number, start: number): nu
   return at - view.base(ref);
 }
 
-/** Positions the element on the entry at `at`. */
+/** Sets `element` to the entry at `at`. */
 export function read(view: View, ref: number, at: number, element: Element): void {
   const bytes = view.bytes(ref);
   const start = view.base(ref) + at;
@@ -149,8 +152,8 @@ export function read(view: View, ref: number, at: number, element: Element): voi
 }
 
 /**
- * Positions the element on the entry at `at`, and returns the next position or 0 at the end. It
- * decodes the entry once, so it is twice as fast as `read` plus `nextAt`.
+ * Sets `element` to the entry at `at`, and returns the next position or 0 at the end. This function
+ * decodes the entry only once, so it is twice as fast as `read` plus `nextAt`.
  * @hot (bench/listpack.ts)
  */
 export function readOne(view: View, ref: number, at: number, element: Element): number {
@@ -187,7 +190,10 @@ export function integerAt(view: View, ref: number, at: number): number {
 let wantedLo = 0;
 let wantedHi = 0;
 
-/** Returns true if the range is a canonical int64, and stores it in `wantedLo` and `wantedHi`. */
+/**
+ * If bytes[start, end) is the canonical form of an int64, stores its value in `wantedLo` and
+ * `wantedHi` and returns true.
+ */
 function parseWanted(bytes: Uint8Array, start: number, end: number): boolean {
   const value = parseSafeInteger(bytes, start, end);
   if (!Number.isNaN(value)) {
@@ -202,7 +208,7 @@ function parseWanted(bytes: Uint8Array, start: number, end: number): boolean {
   return true;
 }
 
-/** Returns true if the integer entry at `at` equals the one that `parseWanted` found. */
+/** Returns true if the integer entry at `at` equals the integer that `parseWanted` stored. */
 function isWanted(bytes: Uint8Array, at: number): boolean {
   if (bytes[at] === integer64) {
     return readInt32(bytes, at + 1) === wantedLo && readInt32(bytes, at + 5) === wantedHi;
@@ -273,7 +279,10 @@ export function isAt(
   return length === end - start && isSame(own, dataAt, bytes, start, end);
 }
 
-/** Compares a string of equal length, from the end because names often share a prefix. */
+/**
+ * Compares two strings of the same length. The comparison starts at the end, because names often
+ * share a prefix.
+ */
 function isSame(
   own: Uint8Array,
   dataAt: number,

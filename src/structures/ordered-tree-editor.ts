@@ -1,16 +1,19 @@
 /**
- * Creates and modifies ordered trees (ordered-tree.ts).
+ * Creates and modifies ordered trees, the counted B+trees of large sorted sets (ordered-tree.ts).
+ * An entry is a score and a reference to a record, which holds the member as its key. A tree's
+ * `root` is a header block that points to the top node.
  *
- * A search records its path from the top (ordered-tree-path.ts). Splits and merges climb back along
- * it.
+ * A search records its path from the top node (ordered-tree-path.ts). Splits and merges climb back
+ * along that path.
  *
  * (1) The top node grows with its content, so that small trees stay small. All other nodes have
  *     full capacity.
  * (2) A node that is filled in ascending or descending order stays full when it splits. Any other
  *     full leaf passes entries to a neighbour, and splits in the middle only if no neighbour has
  *     enough room. This raises the average occupancy from 70% to 85%.
- * (3) A node that is less than a quarter full is merged with its neighbour, or rebalanced with it
- *     if the merged node would have too little room.
+ * (3) A node that is less than a quarter full is merged with its neighbour. If the merged node
+ *     would have too little free space, the entries are redistributed between the two nodes
+ *     instead.
  */
 import { assert } from '../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -38,7 +41,7 @@ import {
 import { levelsMax, TreePath } from './ordered-tree-path.ts';
 
 const rootBytes = 16;
-/** Leaves of 64, 256 and 1024 bytes. */
+/** A leaf holds 4, 20 or 84 entries, and takes 64, 256 or 1024 bytes respectively. */
 const firstLeafEntries = 4;
 const leafEntriesMax = 84;
 /** A full-size inner node takes 1016 bytes. A tree's first inner node starts at 256 bytes. */
@@ -89,8 +92,9 @@ export class OrderedTrees {
   }
 
   /**
-   * Appends `entries` sorted entries that sort after all others. It fills a leaf at a time, which
-   * is five times as fast as appending them singly (bench/ordered-tree.ts).
+   * Appends the first `entries` scores and records. They must be in order, and must sort after all
+   * entries in the tree. This method fills a whole leaf at a time, which is five times as fast as
+   * appending entries singly (bench/ordered-tree.ts).
    */
   appendRun(root: number, scores: Float64Array, records: Int32Array, entries: number): void {
     for (let at = 0; at < entries; ) {
@@ -132,8 +136,8 @@ export class OrderedTrees {
   }
 
   /**
-   * Removes up to `entriesMax` entries of one leaf, starting at `rank`, and pushes their records.
-   * Returns the number removed, which is at least 1 if `rank` is valid.
+   * Removes up to `entriesMax` entries of one leaf, starting at `rank`, and pushes their records to
+   * `removed`. Returns the number removed, which is at least 1 if `rank` is valid.
    */
   removeSome(root: number, rank: number, entriesMax: number, removed: number[]): number {
     const arena = this.#arena;
@@ -147,8 +151,8 @@ export class OrderedTrees {
   }
 
   /**
-   * Stores the records of up to `entriesMax` entries of the first leaf in `records`. With `isLast`,
-   * it reads the last leaf in reverse order instead. Returns the number stored.
+   * Copies up to `entriesMax` record references from the first leaf to `records`. With `isLast`, it
+   * reads the last leaf in reverse order instead. Returns the number copied.
    */
   peekEnd(root: number, isLast: boolean, entriesMax: number, records: Int32Array): number {
     const arena = this.#arena;
@@ -160,7 +164,7 @@ export class OrderedTrees {
     return found;
   }
 
-  /** Removes `taken` of the entries that `peekEnd` has just returned. */
+  /** Removes the first `taken` of the entries that `peekEnd` has just returned. */
   removeEnd(root: number, isLast: boolean, taken: number): void {
     const arena = this.#arena;
     const leaf = this.#path.descendToEnd(root, isLast);
@@ -171,7 +175,7 @@ export class OrderedTrees {
     this.#removeRun(root, leaf, isLast ? endIn(arena, leaf) - taken : firstIn(arena, leaf), taken);
   }
 
-  /** Frees root and nodes, not the records. */
+  /** Frees the root and the nodes, but not the records. */
   free(root: number): void {
     const arena = this.#arena;
     this.#nodes.freeBelow(arena.i32(root, rootWords.top), arena.i32(root, rootWords.levels), true);
@@ -179,8 +183,9 @@ export class OrderedTrees {
   }
 
   /**
-   * Frees the tree incrementally: pushes the records of the next leaf and frees that leaf. Returns
-   * false when everything, including the root, has been freed. The tree is unusable in between.
+   * Frees the tree incrementally: pushes the records of the next leaf to `records` and frees that
+   * leaf. Returns false when everything, including the root, has been freed. The tree cannot be
+   * used after the first call.
    */
   freeLeaf(root: number, records: number[]): boolean {
     const arena = this.#arena;
@@ -198,7 +203,7 @@ export class OrderedTrees {
     return false;
   }
 
-  /** Bytes that root and nodes take in the arena. */
+  /** Returns the total size in bytes of the root and the nodes. */
   bytesUsed(root: number): number {
     const arena = this.#arena;
     const top = arena.i32(root, rootWords.top);
@@ -225,7 +230,10 @@ export class OrderedTrees {
     }
   }
 
-  /** Moves entries from a full leaf to a neighbour with enough room. Returns false if none has. */
+  /**
+   * Moves some entries from a full leaf to a neighbour with enough room. Returns false if no
+   * entries were moved.
+   */
   #evenLeaf(root: number, leaf: number, at: number): boolean {
     const arena = this.#arena;
     const level = arena.i32(root, rootWords.levels) - 1;
@@ -302,7 +310,10 @@ export class OrderedTrees {
     this.#addSibling(root, level - 1, split, this.#nodes.sum(parent), this.#nodes.sum(split));
   }
 
-  /** Returns the path's node at `level`, enlarging it first if it is a small top node and full. */
+  /**
+   * Returns the node at `level` of the recorded path. If that node is full but below the maximum
+   * capacity, which only the top node can be, it is enlarged first.
+   */
   #roomyTop(root: number, level: number): number {
     const arena = this.#arena;
     const node = this.#path.nodes[level];
@@ -438,7 +449,7 @@ export class OrderedTrees {
     return leftEntries + rightEntries <= capacity - (capacity >>> 2);
   }
 
-  /** Moves all of child `rightAt` into the child before it. */
+  /** Moves all entries of child `rightAt` into the child before it. */
   #join(parent: number, rightAt: number, left: number, right: number, columns: number): void {
     const arena = this.#arena;
     const at = entriesOf(arena, left);
@@ -485,7 +496,7 @@ export class OrderedTrees {
     assert(isThere, 'tree: the entry is at the position of its score');
   }
 
-  // The top leaf.
+  // Resizing a tree's only leaf.
 
   #shrinkTop(root: number, leaf: number): void {
     const arena = this.#arena;

@@ -1,6 +1,8 @@
 /**
- * Low-level writes to the nodes of ordered trees (ordered-tree.ts): opening and closing gaps in
- * their columns, without interpreting the entries. `columns` is `leafColumns` or `innerColumns`.
+ * Low-level writes to the nodes of ordered trees, the B+trees of large sorted sets
+ * (ordered-tree.ts). A node stores its entries in parallel arrays, called columns. The methods here
+ * open and close gaps in the columns without interpreting the entries. A `columns` parameter is
+ * either `leafColumns` or `innerColumns`.
  */
 import type { Arena } from '../memory/arena.ts';
 import {
@@ -15,7 +17,10 @@ import {
   nodeWords,
 } from './ordered-tree.ts';
 
-/** Word columns after the scores: records and, in inner nodes, children and counts. */
+/**
+ * The number of 32-bit columns that follow the scores. A leaf has one, for record references. An
+ * inner node also has columns for its children and for the number of entries under each child.
+ */
 export const leafColumns = 1;
 export const innerColumns = 3;
 
@@ -23,7 +28,7 @@ export const recordColumn = 0;
 const childColumn = 1;
 export const countColumn = 2;
 
-/** The word where a column of a node begins. */
+/** Returns the offset, in 32-bit words, at which a column begins in its node. */
 function columnWord(capacity: number, column: number): number {
   return nodeHeadWords + (2 + column) * capacity;
 }
@@ -64,7 +69,10 @@ export class TreeNodes {
     this.setWord(leaf, recordColumn, place, record);
   }
 
-  /** Removes `taken` entries from a leaf. Removal at the front of the first leaf moves nothing. */
+  /**
+   * Removes `taken` entries from a leaf. A removal at the front of the tree's first leaf only
+   * advances the leaf's start index, and moves no entries.
+   */
   takeEntries(leaf: number, at: number, taken: number): void {
     const arena = this.#arena;
     if (at > firstIn(arena, leaf) || arena.i32(leaf, nodeWords.previous) !== 0) {

@@ -24,20 +24,20 @@ export type Profile = (typeof profiles)[number];
 export interface ServerPlan {
   readonly follows: number;
   readonly skewMs: number;
-  /** Command-line arguments. */
+  /** The server's command-line arguments. */
   readonly args: readonly string[];
 }
 
 export interface CallerPlan {
-  /** Writers connect to the current primary. Readers stay with one server. */
+  /** A writer connects to the current primary. A reader always uses the same server. */
   readonly is: 'writer' | 'reader';
   readonly server: number;
   readonly requests: number;
   readonly pipelineMax: number;
   readonly restMsMax: number;
   /**
-   * Aligns requests to multiples of this, so that they coincide with each other and with the
-   * servers' periodic ticks.
+   * The client sends its requests at multiples of this interval, so that they coincide with other
+   * clients' requests and with the servers' periodic ticks.
    */
   readonly beatMs: number;
 }
@@ -52,18 +52,21 @@ export type Fault =
   | { readonly is: 'isolate'; readonly server: number; readonly forMs: number }
   /** Resets a connection after `afterBytes` more bytes. */
   | { readonly is: 'snip'; readonly from: number; readonly to: number; readonly afterBytes: number }
-  /** Cuts the server's next RDB transfer when `missingBytes` remain. */
+  /** Breaks the next RDB transfer to this server when `missingBytes` are still to be sent. */
   | { readonly is: 'tear'; readonly server: number; readonly missingBytes: number }
-  /** Stalls the server's next RDB transfer. */
+  /** Stalls the next RDB transfer to this server. */
   | { readonly is: 'stall'; readonly server: number; readonly forMs: number }
   /** Disconnects the server's replicas, as CLIENT KILL does. */
   | { readonly is: 'disconnect'; readonly server: number }
   | { readonly is: 'pause'; readonly server: number; readonly forMs: number }
   | { readonly is: 'skew'; readonly server: number; readonly ms: number }
-  /** kill -9, a power failure that loses unsynced data, or SIGTERM. Restarts after `forMs`. */
+  /**
+   * `kill` is SIGKILL, `crash` is a power failure that loses unsynced data, and `end` is SIGTERM.
+   * The server restarts after `forMs`.
+   */
   | { readonly is: 'kill' | 'crash' | 'end'; readonly server: number; readonly forMs: number }
   | { readonly is: 'save'; readonly server: number }
-  /** REPLICAOF, to another server or to NO ONE (-1). */
+  /** Sends REPLICAOF to `server`. `whom` is its new primary, or -1 for NO ONE. */
   | { readonly is: 'follow'; readonly server: number; readonly whom: number }
   /** Stops or demotes the primary, and promotes the replica with the highest offset. */
   | { readonly is: 'promote'; readonly how: 'kill' | 'crash' | 'switch'; readonly forMs: number }
@@ -80,11 +83,20 @@ export interface Scenario {
   readonly callers: readonly CallerPlan[];
   readonly steps: readonly Step[];
   readonly troubleMs: number;
-  /** Whether the final topology is a chain instead of a star. */
+  /**
+   * True if the final topology is a chain of replicas. If false, all replicas connect directly to
+   * the primary.
+   */
   readonly endsAsChain: boolean;
-  /** Duration of an event loop turn. Input that arrives meanwhile belongs to the same turn. */
+  /**
+   * Duration of one event loop iteration. Input that arrives during this time is handled in the
+   * same iteration.
+   */
   readonly turnUs: number;
-  /** Whether a separate server replays the whole stream at the end (witness.ts). */
+  /**
+   * If true, a separate server replays the whole replication stream at the end, and must end up
+   * with the primary's data (witness.ts).
+   */
   readonly hasWitness: boolean;
 }
 
@@ -143,7 +155,7 @@ function serverOf(random: Prng, index: number, profile: Profile): ServerPlan {
     appendfsync: pick('always', 'everysec', 'no'),
     save: pick('', '', '2 1'),
     'rdb-key-save-delay': pick('0', '0', '2000'),
-    // Lets other events run between slices of loading.
+    // A low value lets the server handle other events more often while it loads data.
     'loading-process-events-interval-bytes': pick('1024', '2097152'),
     // An isolated primary must stop accepting writes.
     'min-replicas-to-write': profile === 'isolation' ? '1' : pick('0', '0', '0', '1'),
@@ -168,7 +180,7 @@ function callersOf(random: Prng, servers: number, troubleMs: number): CallerPlan
       server: random.below(servers),
       requests,
       pipelineMax,
-      // Spreads the requests over about `troubleMs`, or sometimes over less.
+      // Usually spreads the requests over about `troubleMs`, and sometimes over a shorter time.
       restMsMax: Math.ceil((random.chance(0.8) ? 1.5 * troubleMs : second) / batches),
       beatMs: random.chance(0.4) ? 100 : 1,
     };
@@ -193,7 +205,7 @@ function faultOf(random: Prng, kind: FaultKind, servers: number): Fault {
   const server = random.chance(0.3) ? 0 : random.below(servers);
   const other = (server + 1 + random.below(servers - 1)) % servers;
   const forMs = 1 + random.below(random.chance(0.5) ? second : 12 * second);
-  /** Longer than most timeouts. */
+  /** A duration that is longer than most of the servers' timeouts. */
   const longMs = (3 + random.below(10)) * second;
   const sizes = [2, 300, 6000, 60_000];
   const size = 1 + random.below(sizes[random.below(sizes.length)]);

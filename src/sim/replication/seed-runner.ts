@@ -1,4 +1,4 @@
-/** Runs many seeds and aggregates their results. */
+/** Runs the replication simulation with many seeds and aggregates the results. */
 import { Prng } from '../../base/prng.ts';
 import { Marks } from './marks.ts';
 import { type Profile, profiles, type Scenario, scenarioOf } from './scenario.ts';
@@ -6,7 +6,10 @@ import { type Outcome, Stage, type Trace } from './stage.ts';
 
 const noTrace: Trace = () => {};
 
-/** Generates the scenario for a seed. Without `profile`, the seed also chooses the profile. */
+/**
+ * Generates the scenario for a seed. `profile` selects the kinds of fault. If it is undefined, the
+ * seed also chooses the profile.
+ */
 export function draw(seed: number, profile: Profile | undefined): Scenario {
   const random = new Prng(seed);
   const drawn = random.chance(0.5) ? 'all' : profiles[random.below(profiles.length)];

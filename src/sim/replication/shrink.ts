@@ -1,6 +1,6 @@
 /**
- * Shrinks a failing scenario: removes steps, clients and requests for as long as the rest still
- * violates the same invariant.
+ * Shrinks a failing scenario: removes faults, clients and requests for as long as the smaller
+ * scenario still violates the same invariant.
  */
 
 import type { Scenario } from './scenario.ts';
@@ -29,7 +29,9 @@ function sizeOf({ callers, steps, troubleMs }: Scenario): number {
   return steps.length * 1000 + troubleMs + callers.reduce((sum, { requests }) => sum + requests, 0);
 }
 
-/** Tries removing halves, then quarters, and so on down to single items. */
+/**
+ * Tries removing each half of the list `what`, then each quarter, and so on down to single items.
+ */
 function withFewer(
   failing: Scenario,
   what: 'steps' | 'callers',

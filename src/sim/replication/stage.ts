@@ -1,11 +1,13 @@
 /**
- * Runs a replication scenario: an operator performs its steps, clients send requests, and the
- * observer checks the invariants.
+ * Runs a replication scenario. A simulated operator performs the scenario's steps (faults and
+ * administrative commands), clients send requests, and the observer checks the invariants.
+ * Invariant numbers such as I5 refer to docs/internals/simulation.md.
  *
  *   faults ──▶ heal into one tree ──▶ all reach one offset ──▶ compare all data sets
  *
- * (1) The operator sees only what a real one could: which servers run, and the offsets in INFO.
- * (2) After the faults end, everything must converge within `convergenceUsMax`.
+ * (1) The simulated operator sees only what a real operator could see: which servers are running,
+ *     and the offsets in INFO.
+ * (2) After the faults end, all servers must converge within `convergenceUsMax`.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Machine } from '../machine.ts';
@@ -26,7 +28,10 @@ const sampleUs = 100_000;
 const convergenceUsMax = 240_000_000;
 /** Commands sent before the faults ended may still arrive for this long. */
 const lateUs = 100_000;
-/** Full syncs allowed per server after healing, plus one for each server upstream of it. */
+/**
+ * Full syncs allowed per server after healing. A server is allowed one more for each server
+ * upstream of it.
+ */
 const fullSyncsMax = 1;
 
 export interface Outcome {
@@ -56,7 +61,7 @@ export class Stage implements SharedState {
   readonly #journals: readonly Journal[];
   readonly #trace: Trace;
   #isHealed = false;
-  /** The replication offset of the latest promotion. */
+  /** The replication offset of the most recently promoted replica at the time of its promotion. */
   #promotedAt = 0;
 
   constructor(scenario: Scenario, trace: Trace) {
@@ -152,7 +157,10 @@ export class Stage implements SharedState {
     if (this.observer.violations.length === 0) this.#converge();
   }
 
-  /** Runs with checks until the condition holds or an invariant is violated. */
+  /**
+   * Runs the simulation, checking the invariants after every event, until the condition holds or an
+   * invariant is violated.
+   */
   #run(condition: () => boolean, limitUs: number): boolean {
     const { violations } = this.observer;
     const isOver = (): boolean => {
@@ -171,7 +179,7 @@ export class Stage implements SharedState {
     this.world.after(sampleUs, () => this.#sample());
   }
 
-  // Steps.
+  // Performing the scenario's steps.
 
   #do(step: Step): void {
     if (this.#isHealed) return;
@@ -270,7 +278,7 @@ export class Stage implements SharedState {
     this.#callers[0].burst(bytes);
   }
 
-  // Roles.
+  // Role changes.
 
   #replicateFrom(member: Member, whom: Member | undefined): void {
     this.record(member, `⚡ replicaof ${whom?.name ?? 'no one'}`);
@@ -278,7 +286,10 @@ export class Stage implements SharedState {
     if (whom === undefined) this.primary = member;
   }
 
-  /** Replaces the primary with the replica that has the highest offset, and repoints the others. */
+  /**
+   * Replaces the primary with the replica that has the highest offset, and makes all other servers
+   * replicate from the new primary.
+   */
   #promote(how: 'kill' | 'crash' | 'switch', forMs: number): void {
     const before = this.primary;
     // The `promotion` profile must lose no write, so skip this promotion if the previous one has
@@ -293,7 +304,7 @@ export class Stage implements SharedState {
     for (const member of this.members) if (member !== furthest) member.replicateFrom(furthest);
   }
 
-  /** Runs FAILOVER on the primary, which aborts it after the timeout. */
+  /** Runs FAILOVER on the primary. The primary aborts the failover after `timeoutMs`. */
   #failover(timeoutMs: number): void {
     const before = this.primary;
     const { server } = before;
@@ -328,7 +339,7 @@ export class Stage implements SharedState {
     this.world.after(sampleUs, check);
   }
 
-  /** A handover loses no bytes of the old primary's stream (I17). */
+  /** Checks that after FAILOVER the new primary has the old primary's whole stream (I17). */
   #checkHandover(before: Member, after: Member): void {
     const { stream } = this.observer.lastSeenOf(after);
     const left = stream?.owner === after.life ? stream.parent : undefined;
@@ -351,7 +362,7 @@ export class Stage implements SharedState {
     return furthest;
   }
 
-  /** Returns true if every server is linked and has reached `offset`. */
+  /** Returns true if every server has reached `offset` and every replica is connected. */
   #areAllAt(offset: number): boolean {
     return this.members.every(
       (member) => member.isLinked && (member.server?.replication.offset ?? -1) >= offset,
@@ -407,7 +418,7 @@ export class Stage implements SharedState {
     }
   }
 
-  /** Sets the final topology. No earlier command may take effect after this. */
+  /** Sets the final topology. All earlier commands must have taken effect by this time. */
   #arrange(): void {
     const { members } = this;
     const isPrimary = this.primary.follows === undefined;
@@ -432,7 +443,7 @@ export class Stage implements SharedState {
     }
   }
 
-  /** After healing, no server performs repeated full syncs (I5). */
+  /** Checks that no server needed more full syncs after healing than it is allowed (I5). */
   #checkEconomy(): void {
     for (const { fullSyncs, member } of this.#journals) {
       let above = 0;
@@ -443,7 +454,10 @@ export class Stage implements SharedState {
     }
   }
 
-  /** A write confirmed by WAIT survives the promotion of the most advanced replica (I14). */
+  /**
+   * Checks that the writes confirmed by WAIT survived the promotion of the most advanced replica
+   * (I14).
+   */
   #checkPromises(): void {
     const { offset, stream } = this.observer.lastSeenOf(this.primary);
     if (this.#scenario.profile !== 'promotion' || stream === undefined) return;

@@ -21,14 +21,17 @@ export interface StreamPosition {
 
 export class Stream {
   readonly id: string;
-  /** The server that appends to this stream, and which of its runs (`Member.life`). */
+  /** The server that appends to this stream: its name and its boot count (`Member.life`). */
   readonly owner: string;
   readonly parent: StreamPosition | undefined;
   readonly number: number;
   /** The bytes at offsets [from, end) are known. Earlier ones were not observed. */
   from: number;
   end: number;
-  /** Whether it is fully known, starting from an empty data set or from its fork. */
+  /**
+   * True if all bytes of the stream are known, starting from an empty data set or from the point
+   * where the stream forked from its parent.
+   */
   isWhole = true;
   /** Whether a command or a transaction begins at offset `from`. */
   beginsWithUnit = true;
@@ -122,8 +125,8 @@ export function leadsTo(early: StreamPosition, late: StreamPosition): boolean {
 }
 
 /**
- * Returns the streams from the root to this position, each with the last offset that the path uses
- * in it.
+ * Returns the chain of streams from the oldest ancestor to the given position. Each stream is
+ * paired with the offset at which the chain leaves it or ends.
  */
 export function pathTo({ offset, stream }: StreamPosition): StreamPosition[] {
   const path: StreamPosition[] = [{ stream, offset }];

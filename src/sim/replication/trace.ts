@@ -1,4 +1,4 @@
-/** Formats a run for reading: one line per event and one column per server. */
+/** Formats the trace of a simulation run, with one line per event and one column per server. */
 import type { Scenario } from './scenario.ts';
 import type { Trace } from './stage.ts';
 

@@ -1,4 +1,7 @@
-/** Random search queries, each with a predicate that decides it by looking at one document. */
+/**
+ * Generates random search queries. Each comes with a predicate that returns true if a given
+ * document matches the query.
+ */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
 import type { Prng } from '../../base/prng.ts';
 
@@ -10,7 +13,7 @@ export interface RandomQuery {
   matches(document: Document): boolean;
 }
 
-/** Words with the same stem share a row. "the" is a stop word. */
+/** Each inner array holds words with the same stem. "the" is absent because it is a stop word. */
 const families = [
   ['paint', 'paints', 'painted'],
   ['sail', 'sails', 'sailing'],
@@ -75,7 +78,7 @@ function wordQuery(random: Prng, dialect: number): RandomQuery {
   };
 }
 
-/** Positions continue from one field to the next, so a phrase may span both. */
+/** Word positions continue from the title into the body, so a phrase can span both fields. */
 function proximityQuery(random: Prng): RandomQuery {
   const first = pick(random, common);
   const second = pick(

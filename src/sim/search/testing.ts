@@ -2,9 +2,10 @@
  * A naive model of an indexed keyspace. It generates writes, and checks the replies to random
  * queries against a scan of its documents.
  *
- * It reaches the servers only through `Ask`, and no command names keys of different slots, so it
- * can drive a single server, a replica or a cluster. Keys expire at whole seconds of the model's
- * time; the caller keeps the servers' clocks between two whole seconds.
+ * The model reaches the servers only through an `Ask` function, and none of its commands uses keys
+ * from more than one slot. It can therefore drive a single server, a replica or a cluster. Keys
+ * expire at whole seconds of the model's time, so the caller must keep the servers' clocks strictly
+ * between two whole seconds.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';
@@ -20,8 +21,8 @@ export const createIndex = [
 ];
 
 /**
- * Creates a user who may read only some of the documents. `isForReader` returns true for the keys
- * of those documents.
+ * A command that creates a user who is allowed to read only some of the documents. `isForReader`
+ * returns true for the keys of those documents.
  */
 export const createReader = 'ACL SETUSER reader on nopass +@all ~doc:*a'.split(' ');
 export const isForReader = (key: string): boolean => key.endsWith('a');
@@ -103,8 +104,8 @@ export class SearchModel {
   }
 
   /**
-   * Sends one random query in several forms and throws if a reply is wrong. `mayRead` describes the
-   * user's key patterns. Returns the number of matches.
+   * Sends one random query with several sets of options, and throws if a reply is wrong. `mayRead`
+   * returns true for the keys that the user is allowed to read. Returns the number of matches.
    */
   check(ask: Ask, nowMs: number, mayRead = (_key: string) => true): number {
     const random = this.#random;
@@ -135,8 +136,8 @@ export class SearchModel {
     );
     const [offset, count] = [random.below(4), 1 + random.below(5)];
     const page = search(query.text, ...ranked, 'LIMIT', offset, count);
-    // Scores change when the entries of deleted documents are reclaimed. That may have happened
-    // since the first query, so check the page only if the scores are unchanged.
+    // Scores change when the index entries of deleted documents are reclaimed. That may have
+    // happened since the first query, so check the page only if the scores are unchanged.
     const again = column(search(query.text, ...ranked, 'LIMIT', 0, 1000), 1).map(Number);
     if (again.every((score, i) => score === scores[i])) {
       expect('page', column(page, 1).map(Number), scores.slice(offset, offset + count));
@@ -184,7 +185,10 @@ function send(ask: Ask, ...request: RequestWord[]): Answer {
   return reply;
 }
 
-/** Each row of an FT.SEARCH reply has two elements. Returns element `part` of every row. */
+/**
+ * Each result in these FT.SEARCH replies has two elements: the key and one more value. Returns
+ * element `part` of every result.
+ */
 function column(reply: readonly Answer[], part: number): Answer[] {
   return reply.slice(1).filter((_, i) => i % 2 === part);
 }

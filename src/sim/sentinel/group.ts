@@ -36,7 +36,7 @@ export interface GroupPlan extends WatchPlan {
   readonly sentinels: number;
   /** Use host names instead of IP addresses. */
   readonly usesNames: boolean;
-  /** Overrides for one Sentinel and shard, both numbered from 0. */
+  /** Returns the settings that differ for one Sentinel and shard, both numbered from 0. */
   readonly own?: (sentinel: number, shard: number) => Partial<WatchPlan>;
   /** Extra redis.conf lines for each server. Servers are numbered across all shards. */
   readonly serverLines?: (server: number) => readonly string[];
@@ -63,7 +63,7 @@ export class DataMember {
   readonly machine: Machine;
   readonly #lines: readonly string[];
   server: Server | undefined;
-  /** What its log has said about replication since it last started. */
+  /** The server's sync state, as read from its log since it last started. */
   syncRecord: SyncRecord;
   /** Makes every attempt to replace a file fail. */
   isDiskFull = false;
@@ -102,7 +102,7 @@ export class DataMember {
     return databases.some(({ size }) => size > 0);
   }
 
-  /** The address that it replicates from; undefined for a primary. */
+  /** The address of this server's primary; undefined if this server is itself a primary. */
   get follows(): string | undefined {
     const host = this.server?.replication.link?.host;
     if (host === undefined) return undefined;
@@ -153,7 +153,7 @@ export class SentinelMember {
   readonly machine: Machine;
   readonly #config: string;
   node: SentinelNode | undefined;
-  /** Makes writing its configuration file fail. */
+  /** Makes every write of the Sentinel's configuration file fail. */
   isDiskFull = false;
 
   constructor(machine: Machine, config: string) {
@@ -161,7 +161,10 @@ export class SentinelMember {
     this.#config = config;
   }
 
-  /** With `isNew`, it starts from its original file, having lost its ID and learned state. */
+  /**
+   * Starts the Sentinel. With `isNew`, it starts from its original configuration file, so it loses
+   * its ID and everything that it has learned.
+   */
   boot(isNew = false): void {
     const platform = this.machine.boot();
     if (isNew || this.machine.disk.contentOf(configFile) === undefined) {
@@ -176,7 +179,7 @@ export class SentinelMember {
     startSentinel(options, (node) => (this.node = node));
   }
 
-  /** Returns the primary's address that it gives to clients. */
+  /** Returns the IP address that this Sentinel reports to clients for the named primary. */
   reportedPrimary(name = primaryName): string {
     const primary = this.node?.sentinel.state.primaries.get(name);
     return primary?.currentAddress.ip ?? '';
@@ -234,7 +237,7 @@ export class Group {
     const lines = this.shards.flatMap(({ name, servers }, shard) => {
       const plan = { ...this.plan, ...this.plan.own?.(sentinel, shard) };
       const [{ machine }] = servers;
-      // The first Sentinel always uses the IP address, even if the others use the name.
+      // The first Sentinel always uses the IP address, even if the others use the host name.
       const host = sentinel === 0 ? machine.address : this.#hostOf(machine);
       return [
         `sentinel monitor ${name} ${host} ${serverPort} ${plan.quorum}`,
@@ -267,7 +270,10 @@ export class Group {
     this.advance(2000);
   }
 
-  /** Returns true if the Sentinel knows every replica and other Sentinel, and no stale ones. */
+  /**
+   * Returns true if the Sentinel knows every replica and every other Sentinel, and has no stale
+   * entries.
+   */
   knowsAll({ node }: SentinelMember): boolean {
     return this.shards.every(({ name, servers }) => {
       const primary = node?.sentinel.state.primaries.get(name);

@@ -1,19 +1,20 @@
 /**
  * Checks the invariants of a Sentinel group after every event, separately for each primary.
  *
- *   I45  a Sentinel votes once per primary and epoch, even across restarts
- *   I46  an epoch has at most one leader, elected by the quorum and a majority of the Sentinels
- *        it knows; a second leader is possible only if a voter has lost its file
- *   I47  a Sentinel's config epoch never decreases; the primary's address changes only when the
- *        epoch rises, except that a Sentinel whose primary is down may adopt the address that
- *        another Sentinel has for the same epoch
- *   I49  a failover starts only on ODOWN or on request; the next attempt is delayed, unless the
- *        last one found no replica; a silent primary is detected in time
- *   I50  in TILT mode, a Sentinel takes no action and reports no primary as down
- *   I51  a Sentinel can start from the file that it wrote; no primary is its own replica
- *   I52  the best of the clearly eligible replicas is promoted, and never one with priority 0;
- *        the exception is a replica that reports priority 0 only because it lacks its primary's
- *        data, which may be promoted if no server in the shard has any keys
+ *   I45  A Sentinel votes once per primary and epoch, even across restarts.
+ *   I46  An epoch has at most one leader. The leader's votes reach the quorum and a majority of the
+ *        Sentinels that it knows. A second leader is possible only if a voter has lost its
+ *        configuration file.
+ *   I47  A Sentinel's config epoch never decreases, and the primary's address changes only when the
+ *        epoch rises. As an exception, a Sentinel whose primary is down may adopt the address that
+ *        another Sentinel has for the same epoch.
+ *   I49  A failover starts only on ODOWN or on request. The next attempt is delayed, unless the
+ *        previous attempt found no replica. An unresponsive primary is detected in time.
+ *   I50  In TILT mode, a Sentinel takes no action and reports no primary as down.
+ *   I51  A Sentinel can start from the file that it wrote. No primary is listed as its own replica.
+ *   I52  No clearly eligible replica is better than the promoted one, and a replica with priority 0
+ *        is never promoted. The exception is a replica that reports priority 0 only because it
+ *        lacks its primary's data. It may be promoted if no server in the shard has any keys.
  */
 import type { Sentinel } from '../../sentinel/sentinel.ts';
 import type { Primary, Replica } from '../../sentinel/watched.ts';
@@ -49,14 +50,17 @@ interface Watching {
 }
 
 /**
- * Tolerance for a retry that seems early: Sentinel adds up to a second at random to the start time
- * that it records for a failover attempt.
+ * Tolerance for a failover retry that seems early. Sentinel adds a random delay of up to 1 second
+ * to the start time that it records for a failover attempt.
  */
 const desyncMs = 1000;
-/** Allows for the gap between the last reply and the next PING, and for reconnecting. */
+/**
+ * Time allowed beyond `down-after` to detect an unresponsive primary. It covers the gap between the
+ * last reply and the next PING, and the time to reconnect.
+ */
 const noticeMs = 5000;
 const checkIntervalMs = 200;
-/** A server that was heard from within this time is clearly eligible. */
+/** A replica counts as clearly eligible only if the Sentinel has heard from it within this time. */
 const freshMs = 1000;
 
 export class Observer {
@@ -86,7 +90,10 @@ export class Observer {
     if (this.violations.length === 0) this.violations.push({ invariant, text });
   }
 
-  /** `acting` is the only machine that can have changed since the last check, if known. */
+  /**
+   * `acting` is the only machine that can have changed since the last check. It is undefined if any
+   * machine can have changed.
+   */
   check(members: readonly SentinelMember[], nowMs: number, acting: Machine | undefined): void {
     const isDue = nowMs - this.#checkedMs >= checkIntervalMs;
     if (isDue) this.#checkedMs = nowMs;
@@ -100,7 +107,10 @@ export class Observer {
     }
   }
 
-  /** Caches the key, because a new string would have to be hashed after every event. */
+  /**
+   * Returns the map key for a Sentinel and a primary. The key is cached, because a newly built
+   * string would have to be hashed after every event.
+   */
   #keyOf(machine: Machine, primary: Primary): string {
     let key = this.#keys.get(primary);
     if (key === undefined) {
@@ -132,7 +142,7 @@ export class Observer {
       return;
     }
     if (primary.leader !== '' && isKept) this.#voted([state.myId, machine.address], primary);
-    // A Sentinel that has lost its file counts as a different Sentinel.
+    // A Sentinel that has lost its configuration file has a new ID, and counts as a new Sentinel.
     const isSame = before?.id === state.myId;
     if (isSame && (before.life === sentinel || before.isKept)) {
       this.#compareEpochs(key, primary, before, wasDown);
@@ -176,7 +186,7 @@ export class Observer {
   #compareFailovers(key: string, { before, primary, sentinel }: Change): void {
     const { state } = sentinel;
     const { failover, isForced, promoted } = primary;
-    // A forced failover may be requested in TILT mode, and then waits.
+    // SENTINEL FAILOVER is accepted in TILT mode, but the failover stays in `wait_start`.
     const isAsked = failover === 'wait_start' && isForced;
     if (state.isTilted && failover !== 'none' && !isAsked) {
       this.report('I50', `${key}: from ${before.failover} to ${failover} in TILT`);
@@ -244,16 +254,19 @@ export class Observer {
       const { commands, messages } = contact.openedMs;
       const isThere = !isDown && commands !== 0 && messages !== 0 && isFresh(contact.availableMs);
       const { isLinkUp, primary, primaryHost, primaryPort, role } = other;
-      // During a handover, `other` is an alternative only if it is connected to the primary. If it
-      // reports the primary role instead, it has just taken over.
+      // During a handover (the primary gives up its role with FAILOVER), `other` is an alternative
+      // only if it is connected to the primary. If `other` reports the primary role instead, it has
+      // just taken over.
       const isOwn =
         primary.handover === 'none' ||
         (role === 'slave' && isLinkUp && state.isAt(primary.address, primaryHost, primaryPort));
-      // A replica with an unanswered INFO may be hung, and is not waited for.
+      // A replica that has not answered the latest INFO may be hung, so Sentinel can skip it.
       const isReported = isFresh(infoMs) && infoMs >= other.infoAskedMs;
       const isFit = isThere && isReported && linkDownMs <= freshMs && priority !== 0 && isOwn;
-      // While replicas are fenced (src/sentinel/fence.ts), the offset takes precedence over the
-      // priority. I53 checks that, so only replicas at the same position are compared here.
+      // Fenced replicas have stopped acknowledging the old primary's writes
+      // (src/sentinel/fence.ts). Among them, the offset takes precedence over the priority. The
+      // check for lost writes (I53) covers that rule, so only replicas with the same replication ID
+      // and offset are compared here.
       const isAsFar = positionOf(other) === positionOf(chosen);
       if (isFit && (primary.fence === undefined || isAsFar) && isBetter(other, chosen)) {
         this.report('I52', `${key}: ${chosen.name} is chosen, ${other.name} is better`);
@@ -281,8 +294,9 @@ export class Observer {
     if (state.isTilted && sentinel.isPrimaryDown(address.ip, serverPort, 0, '*').isDown) {
       this.report('I50', `${key}: reports the primary as down in TILT mode`);
     }
-    // Restart the timer after a restart, a switch of primary, a pause or TILT. Switches are
-    // detected by the `contact` object, as two in one event may lead back to the same address.
+    // Restart the detection timer after a Sentinel restart, a switch of primary, a pause or TILT. A
+    // switch is detected by a new `contact` object rather than by the address, because two switches
+    // in one event can lead back to the same address.
     const since = this.#watching.get(key);
     const isSame = since?.life === sentinel && since.contact === primary.contact;
     if (!isSame || state.isTilted || machine.isPaused) {

@@ -1,5 +1,5 @@
 /**
- * Measures how long a shard is without a primary although it could have one:
+ * Measures how long a shard has no primary while a failover is possible, and checks this invariant:
  *
  *   I54  if a majority of the Sentinels and an eligible replica are up and can reach each other,
  *        those Sentinels agree on one writable primary within the documented time
@@ -9,8 +9,8 @@
  *
  * (1) The time counts from the latest start or end of a fault, since either may restart the
  *     failover.
- * (2) A Sentinel that has started a failover, or voted in another's, starts none for twice its
- *     `failover-timeout`.
+ * (2) After a Sentinel has started a failover or voted for another Sentinel, it starts no new
+ *     failover for twice its `failover-timeout`.
  */
 import { largestClique } from '../clique.ts';
 import type { Machine } from '../machine.ts';
@@ -20,9 +20,12 @@ import type { Observer } from './observer.ts';
 const checkIntervalMs = 100;
 const pingMs = 1000;
 const askMs = 1000;
-/** Time for the votes, the replicas' INFO replies, the promotion and its propagation. */
+/** Time for the votes, the replicas' INFO replies, the promotion and its announcement. */
 const electionMs = 2000;
-/** The INFO period, which limits how late a role change is seen. `helloMs` is the hello period. */
+/**
+ * The INFO period, which is the longest delay before a Sentinel sees a role change. `helloMs` is
+ * the period of hello messages.
+ */
 const infoMs = 10_000;
 const helloMs = 2000;
 
@@ -65,8 +68,8 @@ export class Outages {
   }
 
   /**
-   * Returns the Sentinels that must perform a failover. Returns none if there are too few of them
-   * or no server is eligible.
+   * Returns the Sentinels that are able to perform a failover together. Returns an empty list if
+   * there are too few of them or if no server is eligible for promotion.
    */
   #able(shard: Shard): readonly SentinelMember[] {
     const { sentinels, world } = this.#group;
@@ -81,7 +84,8 @@ export class Outages {
     const needed = views.map((view) => {
       return Math.max(view?.quorum ?? 1, Math.floor((view?.peers.size ?? 0) / 2 + 0.5) + 1);
     });
-    // A Sentinel that has lost its file believes that it is alone, and may know no replica.
+    // Also require a majority of all Sentinels. A Sentinel that has lost its configuration file
+    // believes that it is alone, and might not know any replica.
     if (able.length < Math.max(...needed) || able.length <= sentinels.length / 2) return [];
     const isFit = (member: DataMember): boolean => {
       const { machine, server } = member;
@@ -93,14 +97,15 @@ export class Outages {
   }
 
   #limitMs(shard: Shard, able: readonly SentinelMember[]): number {
-    // A Sentinel that has lost its file reports the originally configured primary.
+    // A Sentinel that has lost its configuration file reports the originally configured primary,
+    // which may since have become a replica.
     const reportedPrimary = new Set(able.map((sentinel) => sentinel.reportedPrimary(shard.name)));
     const replicas = shard.servers.filter(({ machine, server }) => {
       return reportedPrimary.has(machine.address) && server?.replication.isReplica === true;
     });
-    // A demotion counts as a handover only if the demoted server replicates from the new primary
-    // and all these Sentinels know the new primary. A server that they do not know might belong to
-    // another group.
+    // A demotion counts as a planned handover only if the demoted server replicates from the new
+    // primary and all Sentinels in `able` know the new primary. A server that they do not know
+    // might belong to another group.
     const hasHandedOver = replicas.every(({ follows }) => {
       const successor = shard.servers.find(({ machine }) => machine.address === follows);
       const isKnown = able.every(({ node }) => {
@@ -132,14 +137,17 @@ function isServed({ name, servers }: Shard, sentinels: readonly SentinelMember[]
   return others.length === 0 && primary?.isPrimary === true && !primary.machine.isPaused;
 }
 
-/** Returns true if the server holds some version of the shard's data, judging by its history. */
+/**
+ * Returns true if the server holds some version of the shard's data, judging by its replication
+ * history.
+ */
 function hasData({ servers }: Shard, member: DataMember): boolean {
   if (member.isPrimary) return true;
   const { state } = member.syncRecord;
   if (state === 'flushed') return false;
-  // It has received writes or messages, or produced them as a primary.
+  // The server has received writes or Pub/Sub messages, or produced them as a primary.
   if (member.hasKeys || member.server?.replication.offset !== 0) return true;
-  // An empty replica that has synced with an empty primary has all the data. It does not count if
-  // another server has keys, which promoting it would erase.
+  // An empty replica that has synced with an empty primary has all the data. This does not apply if
+  // another server has keys, because promoting the empty replica would erase them.
   return state === 'synced' && !servers.some(({ hasKeys }) => hasKeys);
 }

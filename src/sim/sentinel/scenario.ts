@@ -19,7 +19,7 @@ export type Fault =
   | { readonly is: 'kill' | 'crash' | 'pause'; readonly member: number; readonly forMs: number }
   /** The wall clock of a machine jumps. */
   | { readonly is: 'skew'; readonly member: number; readonly ms: number }
-  /** Fails the current primary of a shard, or of all shards if `shard` is -1. */
+  /** Kills, crashes or pauses the current primary of a shard, or of all shards if `shard` is -1. */
   | {
       readonly is: 'lose';
       readonly shard: number;
@@ -28,7 +28,7 @@ export type Fault =
     }
   /**
    * Partitions a primary from the Sentinels, and with `isAlone` also from its replicas. Clients can
-   * still reach it.
+   * still reach the primary.
    */
   | {
       readonly is: 'hide';
@@ -40,15 +40,18 @@ export type Fault =
   | { readonly is: 'blackout'; readonly forMs: readonly number[] }
   /** A Sentinel restarts without its saved state, as a new Sentinel at the same address. */
   | { readonly is: 'renew'; readonly sentinel: number; readonly forMs: number }
-  /** A Sentinel cannot write its file. */
+  /** A Sentinel's disk is full, so the Sentinel cannot write its configuration file. */
   | { readonly is: 'fill'; readonly sentinel: number; readonly forMs: number }
   /** An operator asks a Sentinel for a failover. */
   | { readonly is: 'failover'; readonly sentinel: number; readonly shard: number }
-  /** An operator sends REPLICAOF, with another server of the shard or NO ONE (-1). */
+  /** An operator sends REPLICAOF to `server`. `whom` is in the same shard, or -1 for NO ONE. */
   | { readonly is: 'follow'; readonly server: number; readonly whom: number }
   | ({ readonly is: 'rush' } & Rush);
 
-/** Nearly simultaneous SENTINEL FAILOVER requests, during which some members hang. */
+/**
+ * A rush is a set of nearly simultaneous SENTINEL FAILOVER requests, during which some servers or
+ * Sentinels hang.
+ */
 export interface Rush {
   readonly shard: number;
   readonly asks: readonly { readonly sentinel: number; readonly afterUs: number }[];
@@ -56,7 +59,7 @@ export interface Rush {
 }
 
 export interface Hang {
-  /** If undefined, the shard's primary at that time. */
+  /** The member that hangs. If undefined, the shard's current primary hangs. */
   readonly member: number | undefined;
   readonly afterUs: number;
   readonly forMs: number;
@@ -76,7 +79,10 @@ export interface Scenario {
   readonly priorities: readonly number[];
   readonly steps: readonly Step[];
   readonly troubleMs: number;
-  /** Whether clients' writes are semi-synchronous; undefined if there are no clients. */
+  /**
+   * `confirmed` if the clients' writes are semi-synchronous, `plain` if they are asynchronous, and
+   * undefined if there are no clients.
+   */
   readonly writes: 'confirmed' | 'plain' | undefined;
   /** How many replicas must acknowledge each write. */
   readonly syncReplicas: number;
@@ -104,19 +110,22 @@ const second = 1000;
 const stepsMax = 10;
 const rushesMax = 4;
 /**
- * The minimum downtime of a Sentinel that loses its state. It outlasts any election in progress, so
- * that the Sentinel cannot vote twice in one epoch.
+ * The minimum downtime of a Sentinel that loses its state. The downtime outlasts any election in
+ * progress, so that the Sentinel cannot vote twice in one epoch.
  */
 const renewalMsMin = 11 * second;
 
-/** Newer options use a separate generator, so that existing seeds keep their steps. */
+/**
+ * Added to the seed for a second random generator. That generator chooses the profile and generates
+ * `rushes` and `confirmed` scenarios, so these do not affect a seed's `accidents` scenario.
+ */
 const lateSeed = 1e12;
 
-/** `confirmed` runs only if requested by name. */
+/** The kinds of scenario. A seed never chooses `confirmed`, which must be requested by name. */
 export const groupProfiles = ['accidents', 'rushes', 'confirmed'] as const;
 export type GroupProfile = (typeof groupProfiles)[number];
 
-/** Without `profile`, the seed chooses one. */
+/** Generates the scenario for a seed. If `profile` is undefined, the seed chooses the profile. */
 export function scenarioOf(seed: number, profile?: GroupProfile): Scenario {
   const late = new Prng(seed + lateSeed);
   if (profile === 'confirmed') return confirmedOf(late, seed);
@@ -165,7 +174,10 @@ function faultScenarioOf(random: Prng, seed: number): Scenario {
   };
 }
 
-/** Planned failovers under write load. No server dies, so every write can be accounted for. */
+/**
+ * Generates planned failovers under write load. No server is killed, so every write can be
+ * accounted for.
+ */
 function rushesOf(random: Prng, seed: number): Scenario {
   const pick = <T>(...values: readonly T[]): T => values[random.below(values.length)];
   const sentinels = pick(1, 2, 3, 3, 3);
@@ -173,7 +185,7 @@ function rushesOf(random: Prng, seed: number): Scenario {
   const hangsAtAll = random.chance(0.7);
   let atMs = 4 * second;
   const steps = Array.from({ length: 1 + random.below(rushesMax) }, (): Step => {
-    // Some start during or just after the previous one.
+    // Some rushes start during or just after the previous rush.
     atMs += random.below(pick(100, 4 * second, 20 * second));
     return { atMs, is: 'rush', ...rushOf(random, { sentinels, servers, hangsAtAll }) };
   });
@@ -202,9 +214,9 @@ function rushesOf(random: Prng, seed: number): Scenario {
 }
 
 /**
- * Semi-synchronous writes under partitions. If all replicas must acknowledge, any partition is
- * allowed. Otherwise one server at a time is partitioned, either from all members or only from the
- * Sentinels.
+ * Generates a scenario with semi-synchronous writes and partitions. If all replicas must
+ * acknowledge each write, any partition is allowed. Otherwise one server at a time is partitioned,
+ * either from all members or only from the Sentinels.
  */
 function confirmedOf(random: Prng, seed: number): Scenario {
   const group = rushesOf(random, seed);

@@ -25,7 +25,7 @@ export interface Outcome {
 const tiltMs = 30_000;
 const retries = 3;
 const checkIntervalUs = 50_000;
-/** Longer than the INFO period. */
+/** How long the group must stay in agreement. This is longer than the INFO period. */
 const lastingMs = 11_000;
 
 export function play(
@@ -47,7 +47,7 @@ export class Stage {
   readonly #writers: Writers | undefined;
   readonly #outages: Outages;
   #isHealed = false;
-  /** When the group was last seen to disagree. */
+  /** When the servers and Sentinels were last seen to disagree about the topology. */
   #disagreedUs = 0;
   /** When agreement was last checked. */
   #checkedUs = 0;
@@ -147,7 +147,7 @@ export class Stage {
     for (const line of lines.sort()) if (!line.includes('saved on disk')) this.#trace(line);
   }
 
-  // Steps.
+  // Injecting faults.
 
   #do(step: Step): void {
     if (this.#isHealed) return;
@@ -240,8 +240,9 @@ export class Stage {
   }
 
   /**
-   * Returns true if `address` is `other` or replicates from it, even indirectly. Used to avoid
-   * replication cycles: a cycle has no primary, and no Sentinel can find the latest data in it.
+   * Returns true if `address` equals `other`, or if the server at `address` replicates from
+   * `other`, even indirectly. Used to avoid replication cycles: a cycle has no primary, and no
+   * Sentinel can find the latest data in it.
    */
   #isBehind(address: string | undefined, other: string): boolean {
     let at = address;

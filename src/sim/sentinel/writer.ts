@@ -8,7 +8,10 @@ import { type RequestClient, textOf } from '../cluster/request-client.ts';
 import type { SentinelMember, Shard } from './group.ts';
 
 const delayMsMax = 100;
-/** Write less often after healing, when only a late failover remains to be observed. */
+/**
+ * The maximum delay between writes after the faults are healed. Writes can be less frequent then,
+ * because only a late failover remains to be observed.
+ */
 const calmMsMax = 1000;
 const retryMs = 50;
 
@@ -48,7 +51,7 @@ export class Writer {
     this.#requestClient.ask(this.#host, ['SET', key, 'v'], (reply) => this.#answered(key, reply));
   }
 
-  /** Asks a random running Sentinel, whose view may be stale. */
+  /** Returns the primary's address according to a random running Sentinel. It may be stale. */
   #askSentinel(): string {
     const awake = this.#sentinels.filter(({ machine }) => machine.isRunning && !machine.isPaused);
     return (

@@ -3,8 +3,11 @@
  *
  *   I53  every acknowledged write exists, or is in a ledger of lost writes
  *
- * (1) In these cases the write must exist, and a ledger entry is not enough:
- *     - No member ever hung.
+ * A server's ledger holds the writes that the server discarded when it synced with a primary whose
+ * history had diverged.
+ *
+ * (1) In each of these cases the write must exist, and a ledger entry is not enough:
+ *     - No server or Sentinel ever hung.
  *     - All replicas had to acknowledge the write (`repl-sync-replicas`).
  *     - k replicas had to acknowledge it (k > 0), and at most k servers were unavailable at once. A
  *       server with priority 0 always counts as unavailable.
@@ -25,9 +28,9 @@ export class Writers {
   readonly #requestClient: RequestClient;
   readonly #group: Group;
   readonly #scenario: Scenario;
-  /** Until when each hung server counts as unavailable. */
+  /** Maps each hung server to the time until which it counts as unavailable. */
   readonly #awayUntilUs = new Map<DataMember, number>();
-  /** Whether a write may be lost, provided that a ledger records it. See (1). */
+  /** True if a write is allowed to be lost, provided that a ledger records it. See (1). */
   #mayLose = false;
 
   constructor(group: Group, observer: Observer, scenario: Scenario) {
@@ -74,7 +77,8 @@ export class Writers {
   }
 
   /**
-   * Stops the clients and checks every write. `runs` advances the world until a condition holds.
+   * Stops the clients and checks every write. `runs` advances the simulation until a condition
+   * holds.
    */
   account(runs: (condition: () => boolean) => boolean): void {
     for (const writer of this.#writers) writer.isDone = true;

@@ -20,7 +20,7 @@ const writing: readonly DiskCall[] = ['write', 'rename', 'unlink', 'mkdir', 'rep
 
 export type Settings = readonly (readonly [name: string, value: string])[];
 
-/** A client of one server that sends requests and collects replies without waiting. */
+/** A client that sends requests to one server without waiting, and collects the replies. */
 export class PipelinedClient {
   readonly #connection: Connection;
   readonly #requestClient: RequestClient;
@@ -69,7 +69,9 @@ export class Shard {
   /** Machines whose directories are read-only. */
   readonly sealed = new Set<Machine>();
 
-  /** The first machine's server is the primary of the others. */
+  /**
+   * Starts one server per name. The first server is the primary, and the others are its replicas.
+   */
   constructor(seed: number, names: readonly string[], settings: Settings) {
     this.world = new World(seed);
     this.#settings = settings;
@@ -80,7 +82,7 @@ export class Shard {
     this.until('replicas follow', () => replicas.every((replica) => this.isLinked(replica)));
   }
 
-  /** Starts a server. `more` adds settings for this run only. */
+  /** Starts a server. `more` adds settings that apply only until the server stops. */
   boot(machine: Machine, ...more: Settings): void {
     const platform = this.#platformOf(machine);
     let isUp = false;

@@ -1,6 +1,6 @@
 /**
- * Checks every snapshot of a simulated server. Whether it becomes an RDB file, an AOF base or a
- * full sync payload, it must contain the data as of the moment when it began (I25).
+ * Checks every snapshot of a simulated server. A snapshot can become an RDB file, an AOF base or a
+ * full sync payload. In each case it must contain the data as of the moment when it began (I25).
  *
  *   threads.run ──▶ digest of the live data ──▶ the unchanged job ──▶ digest of its output
  */
@@ -18,7 +18,7 @@ import type { Server } from '../../server/server.ts';
 import type { Machine } from '../machine.ts';
 import { digestOf, putFile, SimServer } from '../testing.ts';
 
-/** The output format of a snapshot. */
+/** The output of a snapshot: an RDB file, an AOF of commands, or an RDB streamed to replicas. */
 export type Product = 'file' | 'commands' | 'stream';
 
 export class SnapshotWatch {
@@ -65,7 +65,7 @@ export class SnapshotWatch {
     return this.server === undefined ? '' : new Digester(this.server.engine.keyspace).dataSet();
   }
 
-  /** The file still has its temporary name. */
+  /** Checks the file that a save job wrote. The file still has its temporary name. */
   #saved({ plan }: SaveJobData, machine: Machine, digest: string): void {
     const bytes = machine.disk.contentOf(pathIn(plan.directory, plan.temporary));
     if (bytes === undefined) this.findings.push(`${plan.temporary} does not exist`);
@@ -79,7 +79,10 @@ export class SnapshotWatch {
   }
 }
 
-/** Returns the digest of an RDB file, including expired keys, or the load error. */
+/**
+ * Returns the digest of an RDB file, including expired keys. If the file cannot be loaded, returns
+ * the error message instead.
+ */
 export function digestOfRdb(bytes: Uint8Array): string {
   const keyspace = new Keyspace({ databases: 16, random: new Prng(1) });
   const reader = new RdbReader({
@@ -96,7 +99,10 @@ export function digestOfRdb(bytes: Uint8Array): string {
   return reader.error?.lines.join(' ') ?? new Digester(keyspace).dataSet();
 }
 
-/** Returns the digest of an AOF, by loading it on a server whose clock precedes all expiries. */
+/**
+ * Returns the digest of an AOF. The file is loaded on a server whose clock is earlier than all
+ * expiry times.
+ */
 function digestOfCommands(bytes: Uint8Array): string {
   const server = new SimServer(1);
   const args = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];
