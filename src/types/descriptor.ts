@@ -1,8 +1,10 @@
 /**
- * The interface of a value type outside the core. CONTRIBUTING.md explains how to add one.
+ * The interface for value types other than the core Redis types, such as JSON or Bloom filters.
+ * CONTRIBUTING.md explains how to add a type.
  *
- * Every server loads the descriptor, so it holds only tables. The code is reached through
- * `implementation`, which is first called when a value or command of the type is used.
+ * Every server loads every type's descriptor, so a descriptor holds only tables. The type's code is
+ * reached through `implementation`, which is not called until a value or command of the type is
+ * used.
  */
 import type { CommandDefinition, CommandRows } from '../engine/command.ts';
 import type { CommandDoc } from '../engine/command-doc.ts';
@@ -18,15 +20,15 @@ export interface TypeDescriptor
   /** The command that returns the size of a key, for `--bigkeys` and the console. */
   readonly size?: { readonly command: string; readonly unit: string };
   /**
-   * The ACL category that the type's commands use, and the category after which ACL CAT lists it.
+   * The ACL category of the type's commands. ACL CAT lists it after the category named by `after`.
    */
   readonly aclCategory?: { readonly name: string; readonly after?: string };
   /** The module that provides the type in Redis. Types of one module share the same object. */
   readonly module?: ModuleDescriptor;
   readonly rows: CommandRows;
-  /** Loaded on first use, like the implementation. */
+  /** Returns the documentation of the type's commands, which is loaded on first use. */
   docs(): Readonly<Record<string, CommandDoc>>;
-  /** State of the type that is not stored in keys. */
+  /** The kinds of state that the type stores outside of keys, such as search indexes. */
   readonly auxiliary?: readonly AuxiliaryKind[];
   implementation(): TypeImplementation;
 }
@@ -38,11 +40,12 @@ export interface TypeImplementation
   /** The commands declared in `TypeDescriptor.rows`, each with its handler. */
   readonly commands: readonly CommandDefinition[];
   /**
-   * Does a few milliseconds of background work, and returns true if there is more. It is called on
-   * every tick, but only after one of the type's `auxiliary` states has been created.
+   * Does a few milliseconds of background work, and returns true if more work remains. It is called
+   * on every tick of the server's periodic timer, but only after one of the type's `auxiliary`
+   * states has been created.
    */
   work?(engine: Engine): boolean;
 }
 
-/** `redisTypeNumber` of all types that are modules in Redis. */
+/** The `redisTypeNumber` of every type that Redis implements in a module. */
 export const moduleTypeNumber = 5;

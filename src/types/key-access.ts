@@ -1,7 +1,8 @@
 /**
- * Completes the ACL check of a module command. For many of these commands, Redis's key specs omit
- * keys, or lack the flags from which read or write access is derived. With only the standard ACL
- * check, a user with `%R~*` could run JSON.SET or TS.DEL.
+ * Additional ACL key checks for commands that Redis implements in modules. For many of these
+ * commands, Redis's key specs omit keys, or lack the flags from which read or write access is
+ * derived. With only the standard ACL check, a read-only user (`%R~*`) could run JSON.SET or
+ * TS.DEL.
  */
 import { access, type Selector } from '../engine/acl/selector.ts';
 import type { CommandDefinition } from '../engine/command.ts';
@@ -13,7 +14,7 @@ const loggedKeyBytesMax = 1024;
 
 /**
  * Throws NOPERM unless one of the user's selectors both allows the command and grants the `wanted`
- * access (bits of `access`) to the key in argument `index`.
+ * access to the key in argument `index`. `wanted` is `access.read`, `access.write` or both.
  */
 export function checkAccess(ctx: Context, index: number, wanted: number): void {
   const { args, command, db, engine, session } = ctx;
@@ -27,7 +28,10 @@ export function checkAccess(ctx: Context, index: number, wanted: number): void {
   fail('NOPERM No permissions to access a key');
 }
 
-/** Adds the check to a command that writes or reads its first key, and reads any others. */
+/**
+ * Wraps a command so that access to its keys is checked first. A write command needs write access
+ * to its first key. All other keys, and all keys of a read command, need read access.
+ */
 export function withKeyAccess(definition: CommandDefinition): CommandDefinition {
   const run = definition.run!;
   return {

@@ -1,9 +1,9 @@
 /**
- * Describes the Redis module that a type corresponds to, and accepts `loadmodule` lines for it, so
- * that the configuration files of Redis 8 and Redis Stack work unchanged.
+ * Describes the Redis module that a value type corresponds to, and accepts `loadmodule` lines for
+ * that module, so that the configuration files of Redis 8 and Redis Stack work unchanged.
  *
- * A module's settings are ordinary directives: put them in a file in
- * `src/engine/config/directives/` and add it to `table.ts` there.
+ * A module's settings are ordinary configuration directives. To add settings, define them in a file
+ * in `src/engine/config/directives/`, and list that file in `table.ts` in the same directory.
  */
 import { asciiLower } from '../base/ascii.ts';
 import type { Config } from '../engine/config/config.ts';
@@ -11,15 +11,16 @@ import type { DirectiveName } from '../engine/config/directives/table.ts';
 import type { ListedModule } from '../engine/modules.ts';
 
 export interface ModuleDescriptor extends ListedModule {
-  /** Matches the lower-case file name of Redis's library, such as `rejson.so`. */
+  /** Matches the lower-cased file name of the module's shared library, such as `rejson.so`. */
   readonly file?: RegExp;
-  /** The directive that each argument of `loadmodule` sets. The arguments are in lower case. */
+  /** Maps the name of each `loadmodule` argument, in lower case, to the directive that it sets. */
   readonly arguments?: Readonly<Record<string, DirectiveName>>;
 }
 
 /**
  * Applies the arguments of a `loadmodule` line to the configuration. As in Redis, they take
- * precedence over directives. Returns the log message if the server must not start.
+ * precedence over directives. If the line is invalid, returns an error message to log, and the
+ * server must not start.
  */
 export function loadModule(
   [path, ...args]: readonly string[],
@@ -53,7 +54,10 @@ export function loadModule(
   return undefined;
 }
 
-/** A boolean argument may stand alone, or be followed by its value. */
+/**
+ * Parses the word after a boolean argument. The value is optional, so this returns undefined if the
+ * word is not a boolean.
+ */
 function switchValue(word: string | undefined): string | undefined {
   const lower = asciiLower(word ?? '');
   if (lower === 'true' || lower === 'yes') return 'yes';

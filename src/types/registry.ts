@@ -1,7 +1,7 @@
 /**
- * The list of registered value types. Importing this module adds them to the tables of the lower
- * layers, such as the RDB codecs and the ACL categories. Every program and worker thread that
- * handles values therefore imports it.
+ * The list of value types other than the core Redis types. Importing this file registers the types
+ * with the lower layers, for example in the tables of RDB codecs and ACL categories. Every program
+ * and worker thread that handles values must therefore import this file.
  */
 import {
   addAclCategory,
@@ -41,7 +41,10 @@ registerType(topKType);
 registerType(tDigestType);
 registerType(timeSeriesType);
 
-/** Must run before the server's modules are loaded, because they build the command table. */
+/**
+ * Must be called before the server's source files are imported, because importing them builds the
+ * command table.
+ */
 export function registerType(type: TypeDescriptor): void {
   all.push(type);
   addStoredType({ ...type, createStore: (host) => type.implementation().createStore(host) });
@@ -61,7 +64,10 @@ export function typeDocs(): Readonly<Record<string, CommandDoc>> {
   return Object.assign({}, ...all.map((type) => type.docs()));
 }
 
-/** The commands of a type. The first call of a handler loads the implementation. */
+/**
+ * Returns the command definitions of a type. The type's implementation is not loaded until one of
+ * the handlers is called.
+ */
 export function commandsOf(type: TypeDescriptor): CommandDefinition[] {
   return Object.entries(type.rows).map(([name, row]) => {
     const { group, runsWithoutSubcommand, subcommands } = row;

@@ -49,11 +49,14 @@ export class CommandHelp {
     return session.help;
   }
 
-  /** Returns the arguments that may follow, or undefined if the line has no known command. */
+  /**
+   * Returns the syntax of the arguments that can still be typed on the line, or undefined if the
+   * line does not start with a known command.
+   */
   hint(line: string): string | undefined {
     const words = splitWords(line);
     if (words === undefined) return undefined;
-    // The last word counts only once it is followed by a space.
+    // Ignore the last word while it is still being typed, that is, until a space follows it.
     const isFinished = line !== '' && isSpace(line[line.length - 1]);
     const finished = isFinished ? words : words.slice(0, -1);
     const entry = this.#find(finished);
@@ -74,7 +77,7 @@ export class CommandHelp {
       .map((topic) => line.slice(0, start) + topic);
   }
 
-  /** Returns the help for a command, or for a group if the word starts with @. */
+  /** Returns the help for a command, or for a command group if the first word starts with @. */
   describe(words: readonly string[]): string {
     const group = words[0].startsWith('@') ? words[0].slice(1).toLowerCase() : undefined;
     const wanted = words.map((word) => word.toUpperCase());

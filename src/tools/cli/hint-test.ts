@@ -1,7 +1,7 @@
 /**
- * Test modes for hints. `--test_hint <line>` prints the hint for one line, and `--test_hint_file
- * <file>` checks many. Each line of the file has two quoted words: the input and the expected hint.
- * `#` starts a comment.
+ * Test modes for the argument hints that the prompt shows. `--test_hint <line>` prints the hint for
+ * one input line, and `--test_hint_file <file>` checks a file of test cases. Each line of the file
+ * has two quoted strings: the input and the expected hint. Lines that start with `#` are comments.
  */
 import { readFileSync } from 'node:fs';
 import { splitWords } from '../../base/words.ts';

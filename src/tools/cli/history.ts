@@ -47,7 +47,7 @@ export class History {
       });
       chmodSync(name, ownerOnly);
     } catch {
-      // A history that cannot be written must not disturb the session.
+      // A failure to write the history file is ignored, so that it does not disturb the session.
     }
   }
 }
@@ -100,14 +100,15 @@ export function isSensitive(words: readonly string[]): boolean {
   }
 }
 
-/** `rest` follows the version: [AUTH user password] [SETNAME name]. */
+/** `rest` holds the arguments after the protocol version: [AUTH user password] [SETNAME name]. */
 function helloHasPassword(rest: readonly string[]): boolean {
   const at = rest[0] === 'setname' ? 2 : 0;
   return rest[at] === 'auth' && rest.length > at + 2;
 }
 
 /**
- * `rest` follows the timeout: [COPY] [REPLACE] [AUTH password] [AUTH2 user password] [KEYS key…].
+ * `rest` holds the arguments after the timeout: [COPY] [REPLACE] [AUTH password] [AUTH2 user
+ * password] [KEYS key…].
  */
 function migrateHasPassword(rest: readonly string[]): boolean {
   const keys = rest.indexOf('keys');

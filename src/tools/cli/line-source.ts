@@ -1,8 +1,8 @@
 /** The prompt's source of input: a terminal, or a pipe or file with one command per line. */
 export interface LineSource {
   /**
-   * Returns the next line as a byte string without its terminator, or undefined at the end of input
-   * or after Ctrl-C.
+   * Returns the next line without its terminator, as a latin1 string with one character per byte.
+   * Returns undefined at the end of input or after Ctrl-C.
    */
   next(prompt: string): Promise<string | undefined>;
   /** Resolves when the user starts typing or input is available. Consumes nothing. */

@@ -1,6 +1,7 @@
 /**
- * The entry point of `starling-cli`: parses the command line and runs one mode. Modes are imported
- * on demand, because most invocations run one short command and load time dominates.
+ * The entry point of `starling-cli`: parses the command line and runs one mode, such as the prompt
+ * or `--scan`. Modes are imported on demand, because most invocations run one short command and
+ * spend most of their time loading code.
  */
 import { isatty } from 'node:tty';
 import { cliVariable, exactWords } from './exact-words.ts';

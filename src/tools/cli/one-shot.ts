@@ -68,7 +68,10 @@ export function readScript(file: string): string {
   }
 }
 
-/** Words before the first lone comma are keys. */
+/**
+ * Builds the EVAL command. The words before the first standalone `,` are keys, and the words after
+ * it are the script's arguments.
+ */
 export function evalWords(script: string, words: readonly string[]): string[] {
   const comma = words.indexOf(',');
   const keys = comma < 0 ? words : words.slice(0, comma);

@@ -1,7 +1,7 @@
 /**
- * The options of `starling-cli`. Each row has the option's names, its value placeholder if any, its
- * help text and its effect. Rows are in the order of `--help`; those without help text are not
- * listed there.
+ * The table of `starling-cli` options. Each row has the option's names, the placeholder for its
+ * value (if it takes one), its help text and the function that applies it. `--help` lists the rows
+ * in table order and omits those that have no help text.
  */
 
 import { unquoteWord } from '../../base/words.ts';
@@ -14,7 +14,10 @@ import { UsageError } from './usage-error.ts';
 export interface OptionRow {
   readonly names: readonly string[];
   readonly value?: string;
-  /** Returns true if a following word also belongs to the option. */
+  /**
+   * Set for an option that takes a list of words. The following command-line words belong to the
+   * option for as long as this function returns true for them.
+   */
   readonly takes?: (word: string) => boolean;
   readonly help?: string;
   readonly apply: (

@@ -3,13 +3,14 @@
  *
  *   starling-cli [option [value]]… [command [argument]…]
  *
- * (1) An option must match a name in the table exactly. Its value, if any, is the entire next word,
- *     even if that looks like an option.
+ * (1) An option must exactly match a name in the option table. If the option takes a value, the
+ *     value is the entire next word, even if that word looks like an option.
  * (2) The first word that does not start with a dash ends the options and begins the command.
  * (3) The last of several conflicting options wins, except for the pairs that `checkPairs` rejects.
- * (4) All words and option values are byte strings, including host and file names.
- * (5) With `--cluster` there is no server command. The subcommand's arguments may follow its name
- *     or appear anywhere among the options.
+ * (4) All words and option values, including host and file names, are byte strings (latin1 strings
+ *     with one character per byte).
+ * (5) With `--cluster` there is no server command. The arguments of the cluster subcommand can
+ *     follow its name or appear anywhere among the options.
  *
  * docs/decisions/command-line-parsing.md explains why no library is used.
  */
@@ -49,12 +50,18 @@ export interface Options {
   askPassword: boolean;
   noAuthWarning: boolean;
   database: number;
-  /** Undefined uses RESP2 without HELLO. 'preferred' tries RESP3 and falls back to RESP2. */
+  /**
+   * If undefined, the client uses RESP2 and sends no HELLO. With 'preferred', it tries RESP3 and
+   * falls back to RESP2.
+   */
   protocol: 'resp3' | 'preferred' | undefined;
   forceResp2: boolean;
   followRedirects: boolean;
   repeat: number;
-  /** Seconds between repetitions, and the pace of the sampling modes. */
+  /**
+   * The value of `-i`, in seconds: the pause between repetitions of a command, or the interval of
+   * modes such as `--stat`, `--latency` and `--scan`.
+   */
   interval: number;
   output: OutputFormat;
   showPushes: boolean;
@@ -88,7 +95,10 @@ export interface Options {
   hintFile: string | undefined;
 }
 
-/** The parsed command line: run with options, or print the help or version. */
+/**
+ * The parsed command line: a request to run with the given options, or to print the help or the
+ * version.
+ */
 export type Invocation =
   | { readonly kind: 'run'; readonly options: Options; readonly firstWord: number }
   | { readonly kind: 'help' | 'version' };
@@ -144,7 +154,9 @@ function wordsWhile(
   return end < 0 ? words : words.slice(0, end);
 }
 
-/** Takes the subcommand's arguments (5) and returns the number of words consumed. */
+/**
+ * Stores the arguments of the cluster subcommand; see (5). Returns the number of words consumed.
+ */
 function takeClusterWords(cluster: ClusterOptions, words: readonly string[]): number {
   if (cluster.words.length > 0) return 1;
   cluster.words = wordsWhile(words, (word) => !word.startsWith('-'));

@@ -1,6 +1,7 @@
 /**
- * Writes byte strings to standard output and standard error. Writes are synchronous, so the program
- * can exit at any point without losing output, and the two streams stay in order on a terminal.
+ * Writes byte strings (latin1 strings with one character per byte) to standard output and standard
+ * error. Writes are synchronous, so the program can exit at any point without losing output, and
+ * the two streams stay in order on a terminal.
  */
 import { writeSync } from 'node:fs';
 

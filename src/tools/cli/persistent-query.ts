@@ -1,6 +1,7 @@
 /**
- * Sends a command for the modes that run indefinitely. If the connection is lost, it reconnects
- * every second and shows the number of attempts.
+ * Sends a command on behalf of a mode that runs indefinitely, such as `--stat`. If the connection
+ * is lost, tries to reconnect every second, shows the number of attempts, and then resends the
+ * command.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Reply } from '../../resp/reply.ts';

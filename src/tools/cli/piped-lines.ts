@@ -1,6 +1,6 @@
 /**
- * Reads binary-safe lines of any length from a pipe or file. An unterminated last line counts. Also
- * used for dumb terminals, for which it prints the prompt.
+ * Reads binary-safe lines of any length from a pipe or file. The last line is returned even if it
+ * has no newline. This reader is also used for dumb terminals, in which case it prints the prompt.
  */
 import type { Readable } from 'node:stream';
 import type { LineSource } from './line-source.ts';

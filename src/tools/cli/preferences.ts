@@ -38,7 +38,11 @@ export function loadPreferences(preferences: Preferences): void {
   }
 }
 
-/** Returns the file named by the variable, or else the one in the home directory, if any. */
+/**
+ * Returns the path of the history file or the preferences file. The environment variable
+ * `VALKEYCLI_<variable>` or `REDISCLI_<variable>` overrides the default, which is `name` in the
+ * home directory. Returns undefined if no file should be used.
+ */
 export function dotFile(variable: 'HISTFILE' | 'RCFILE', name: string): string | undefined {
   const override = cliVariable(variable);
   if (override === '/dev/null') return undefined;

@@ -17,7 +17,7 @@ import { PipedLines } from './piped-lines.ts';
 import { type Preferences, setPreference } from './preferences.ts';
 import { Session } from './session.ts';
 
-/** The duration is printed for commands that take at least this long. */
+/** If a command takes at least this long, its duration is printed. */
 const slowCommandMs = 500;
 const weakTerminals = ['dumb', 'cons25', 'emacs'];
 const readingMessages = 'Reading messages... (press Ctrl-C to quit or any key to type command)\r';
@@ -76,7 +76,10 @@ class Prompt {
     }
   }
 
-  /** While subscribed, the end of input ends only the subscription. Returns true in that case. */
+  /**
+   * Handles the end of input. If the session is subscribed, reconnects to end the subscription and
+   * returns true, so that the prompt continues.
+   */
   async #leaveSubscription(): Promise<boolean> {
     return this.#session.subscribed && (await this.#session.connect({ force: true }));
   }
@@ -130,7 +133,10 @@ class Prompt {
     }
   }
 
-  /** Reads EVAL's final reply and reconnects, because the server closes the connection. */
+  /**
+   * Reads the final reply of the debugged EVAL. Then reconnects, because the server closes the
+   * connection when debugging ends.
+   */
   async #endDebugging(): Promise<void> {
     const session = this.#session;
     const { debugging } = session;

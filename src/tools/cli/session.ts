@@ -6,15 +6,16 @@
  *                                       ▲     │ `connect` typed, redirected
  *                                       └─────┘
  *
- * The *wanted* database is the one to select after reconnecting; the *current* one is selected on
- * this connection. Pushes are *in-band* while SUBSCRIBE awaits its replies, which are pushes in
- * RESP3.
+ * The *wanted* database is the one to select after reconnecting. The *current* database is the one
+ * that is selected on this connection. RESP3 pushes are normally printed or dropped. While
+ * SUBSCRIBE awaits its confirmations, which are themselves pushes, pushes are handled *in-band*:
+ * they are returned like ordinary replies.
  *
- * (1) If AUTH, SELECT or HELLO fails, the session stays connected. The command is still sent and
- *     its error is shown.
- * (2) A lost connection is reported by the next command, because a transaction may have been lost
- *     with it.
- * (3) `subscribed` and `inMulti` belong to the connection and are reset with it.
+ * (1) If AUTH, SELECT or HELLO fails while connecting, the session stays connected. The user's
+ *     command is still sent, and any error that it returns is shown.
+ * (2) If the connection is lost, the next command reports the loss, because an open transaction may
+ *     have been lost with the connection.
+ * (3) `subscribed` and `inMulti` describe the connection, so they are reset when it is closed.
  */
 
 import type { Reply } from '../../resp/reply.ts';
@@ -46,7 +47,7 @@ export class Session {
   shutdownSent = false;
   /** Set if the last reply redirected the command to another node. */
   redirected: 'no' | 'moved' | 'ask' = 'no';
-  /** Loaded when it is first needed. */
+  /** The command help, which is loaded on first use. */
   help: CommandHelp | undefined;
   #interrupted = false;
 
@@ -119,7 +120,10 @@ export class Session {
     }
   }
 
-  /** Sends an internal command and returns its reply. Throws `ConnectionLost`. */
+  /**
+   * Sends a command that the CLI itself needs, such as AUTH, and returns the reply without printing
+   * it. Throws `ConnectionLost`.
+   */
   async command(...words: readonly string[]): Promise<Reply> {
     this.connection?.send(words);
     return this.nextReply();

@@ -7,10 +7,12 @@
  *
  * (1) The terminal is in raw mode only while a line is being read, so that Ctrl-C can stop a
  *     running command.
- * (2) readline's history mirrors ours: a line that `History` rejects is removed from it.
+ * (2) readline keeps its own history, which must match our `History`. A line that `History` rejects
+ *     is therefore removed from readline's history too.
  * (3) Lines that were pasted together are queued and returned one by one.
- * (4) readline's completer returns nothing and only records that Tab requested completion. In
- *     pasted text, Tab is an ordinary character.
+ * (4) The completer that is passed to readline returns no candidates. It only records that Tab was
+ *     pressed, and this class then completes the line. In pasted text, Tab is an ordinary
+ *     character.
  */
 import { createInterface, type Interface } from 'node:readline';
 import { Completion } from './completion.ts';
@@ -24,7 +26,7 @@ export interface LineHelpers {
   readonly hint: (line: string) => string | undefined;
   /** Returns all completions of the line. */
   readonly complete: (line: string) => string[];
-  /** Called for Ctrl-C while messages are being shown. */
+  /** Called if the user presses Ctrl-C while Pub/Sub messages are being shown. */
   readonly interrupt: () => void;
 }
 
@@ -90,7 +92,7 @@ export class TerminalLines implements LineSource {
     this.#isPrompting = true;
     process.stdin.setRawMode(true);
     editor.setPrompt(prompt);
-    // Keep keys that were typed before the prompt as the start of this line.
+    // Keys that were typed before the prompt appeared become the start of this line.
     editor.prompt(true);
   }
 
@@ -125,7 +127,7 @@ export class TerminalLines implements LineSource {
     return editor;
   }
 
-  /** Removes the line that readline has just added if `History` rejects it; see (2). */
+  /** If `History` rejects the newest line, removes that line from readline's history; see (2). */
   #syncHistory(lines: string[]): void {
     const newest = lines[0];
     if (newest !== undefined && !this.#history.accepts(utf8ToText(newest))) lines.shift();

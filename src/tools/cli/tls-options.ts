@@ -1,4 +1,7 @@
-/** The TLS options and their rows for the programs' option tables. */
+/**
+ * The TLS command-line options, and the option table rows that the command-line tools share for
+ * parsing them.
+ */
 
 /** An empty string means that the option was not given. */
 export interface TlsOptions {

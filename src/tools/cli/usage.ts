@@ -1,4 +1,6 @@
-/** What `--help` and `--version` print. The option lines come from the option table. */
+/**
+ * The output of `--help` and `--version`. The list of options is generated from the option table.
+ */
 import { starlingVersion } from '../../engine/version.ts';
 import { optionRows } from './option-table.ts';
 

@@ -1,7 +1,8 @@
 /**
  * Text inside the CLI is a *byte string*, with one character per byte (latin1), so binary arguments
- * are preserved. `utf8ToText` converts strings from Node, `textToUtf8` and `fileName` convert
- * strings and paths for Node, and `output.ts` writes them.
+ * are preserved. `utf8ToText` converts an ordinary string from Node to a byte string, and
+ * `textToUtf8` converts it back. `fileName` converts a byte string to a path for Node. `output.ts`
+ * prints byte strings.
  */
 
 /** Converts a string from Node, such as a terminal line, to a byte string of its UTF-8 encoding. */

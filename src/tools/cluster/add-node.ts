@@ -41,7 +41,10 @@ export async function runAddNode(context: ToolContext): Promise<boolean> {
   return true;
 }
 
-/** Returns the new node's primary, or undefined if it is not to be a replica. */
+/**
+ * Returns the primary that the new node will replicate, or undefined if the node is being added as
+ * a primary.
+ */
 function choosePrimary({ options }: ToolContext, members: readonly Member[]): Member | undefined {
   const { asReplica, primaryId } = options;
   if (!asReplica) return undefined;
@@ -55,7 +58,7 @@ function choosePrimary({ options }: ToolContext, members: readonly Member[]): Me
   return primary;
 }
 
-/** Returns the first primary with the fewest replicas. */
+/** Returns the primary with the fewest replicas. On a tie, the first in the list wins. */
 function leastReplicated(members: readonly Member[], primaries: readonly Member[]): Member {
   const count = (node: Member): number => replicaCountOf(members, node);
   return primaries.reduce((best, node) => (count(node) < count(best) ? node : best));

@@ -2,12 +2,13 @@
  * Pure functions that lay out a new cluster: the primaries, their slots and their replicas.
  *
  * Primaries are chosen round-robin across hosts, and a replica is placed on a different host from
- * its primary if possible. Replicas that still share a host with their primary or with each other
- * are then swapped in pairs, because two replicas may have to change before either is well placed.
+ * its primary if possible. If some replicas still share a host with their primary or with each
+ * other, pairs of replicas swap primaries. Swaps are used because two replicas may both have to
+ * change before either is well placed.
  *
- * (1) Slots and replicas match redis-cli's choices, except for the swaps, which are random in both
- *     tools. Slot ranges are computed in single precision, as in redis-cli, because the rounding
- *     determines where they end.
+ * (1) The assignment of slots and replicas matches redis-cli's, except for the swaps, which are
+ *     random in both tools. Slot ranges are computed in single precision, as in redis-cli, because
+ *     the rounding determines where each range ends.
  * (2) The result includes swaps only if they improve the layout.
  */
 
@@ -39,7 +40,7 @@ export function primaryCount(nodes: number, replicas: number): number {
   return Math.floor(nodes / (replicas + 1));
 }
 
-/** `replicas` is the number per primary. */
+/** `replicas` is the number of replicas per primary. */
 export function allocate<N extends NodeAddress>(
   nodes: readonly N[],
   replicas: number,
@@ -92,13 +93,16 @@ function shareSlots<N>(primaries: readonly N[]): Share<N>[] {
 }
 
 /**
- * The penalty for a replica on its primary's host. Replicas of one primary that share another host
- * get a penalty of 1 each.
+ * The penalty for a replica that is on the same host as its primary. If replicas of one primary
+ * share a host only with each other, each gets a penalty of 1.
  */
 const sharedWithPrimary = 10_000;
 const swapsPerNode = 500;
 
-/** Returns the total penalty: 0 if no replica shares a host with its primary or a sibling. */
+/**
+ * Returns the total penalty. It is 0 if no replica shares a host with its primary or with another
+ * replica of that primary.
+ */
 export function hostConflicts<N extends NodeAddress>(
   assignments: readonly Assignment<N>[],
 ): number {

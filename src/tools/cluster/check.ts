@@ -130,7 +130,8 @@ class Check implements Finding {
   }
 
   /**
-   * Finds slots with keys on a second node, which can happen even if a slot is closed and owned.
+   * Finds slots that have keys on a node other than their owner. This can happen even if the slot
+   * has an owner and is not being migrated.
    */
   async owners(): Promise<void> {
     printLine('info', '>>> Check for multiple slot owners...');

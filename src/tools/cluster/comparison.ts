@@ -1,7 +1,7 @@
 /**
- * Compares the values of keys on two nodes, using DEBUG DIGEST-VALUE if both allow it and DUMP
- * otherwise. Equal dumps prove equal values, but the same value in two encodings counts as a
- * difference.
+ * Compares the values of keys on two nodes. Uses DEBUG DIGEST-VALUE if both nodes allow that
+ * command, and DUMP otherwise. Equal dumps prove that the values are equal. However, a value that
+ * is encoded differently on the two nodes has different dumps and is reported as a difference.
  */
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';

@@ -123,7 +123,9 @@ async function shareSlots({ shares }: Allocation<Member>): Promise<boolean> {
   return true;
 }
 
-/** Distinct initial epochs spare the nodes from resolving epoch collisions. */
+/**
+ * Gives each node a different config epoch, so that the nodes have no epoch collisions to resolve.
+ */
 async function setEpochs(nodes: readonly Member[]): Promise<void> {
   printLine('info', '>>> Assign a different config epoch to each node');
   await Promise.all(nodes.map(({ link }, i) => link.ask('CLUSTER', 'SET-CONFIG-EPOCH', i + 1)));

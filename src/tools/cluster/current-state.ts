@@ -1,13 +1,13 @@
 /**
- * The current state of each server, printed after the timeline: its role, its primary, and advice
- * on writes that were lost in a failover.
+ * Prints the current state of each server after the event timeline of `--cluster journal`. The
+ * state includes the server's role, its primary, and advice on writes that were lost in a failover.
  */
 import { replyText } from '../cli/format.ts';
 import { errorOf, Link, type Login } from './link.ts';
 import type { NodeAddress } from './node.ts';
 import { printLine } from './screen.ts';
 
-/** A server's INFO reply, or the error that prevented it. */
+/** A server's INFO reply, or the error that occurred while connecting or querying. */
 export interface Answer {
   readonly address: string;
   readonly info?: string;
@@ -37,7 +37,10 @@ async function answerOf(endpoint: NodeAddress, login: Login): Promise<Answer> {
   return error === undefined ? { address, info: replyText(reply) ?? '' } : { address, error };
 }
 
-/** Describes each server from its INFO reply and adds advice. Pure. */
+/**
+ * Returns lines that describe each server from its INFO reply, followed by any advice on lost
+ * writes. Performs no I/O.
+ */
 export function present(answers: readonly Answer[]): string[] {
   const known = new Map(answers.map(({ address, info }) => [address, fieldsOf(info ?? '')]));
   const lines = answers.map(({ address, error, info = '' }) => {

@@ -6,7 +6,7 @@ export function address({ host, port }: NodeAddress): string {
   return `${host}:${port}`;
 }
 
-/** `[0-5460],[5462]` */
+/** Formats slots as a list of ranges, such as `[0-5460],[5462]`. */
 export function slotText(slots: SlotSet): string {
   return slots
     .ranges()

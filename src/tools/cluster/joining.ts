@@ -17,7 +17,9 @@ const serviceMsMax = 10_000;
 const dotsBeforeWarning = 20;
 const busPortDistance = 10_000;
 
-/** Introduces `node` to `member`. CLUSTER MEET needs an IP address, so names are resolved here. */
+/**
+ * Makes `node` meet `member`. CLUSTER MEET needs an IP address, so a host name is resolved first.
+ */
 export async function meet(node: Member, member: Member): Promise<boolean> {
   const host = await resolve(member);
   const hasUsualBusPort = member.busPort === member.port + busPortDistance;
@@ -56,7 +58,7 @@ export async function waitForAgreement(nodes: readonly Member[]): Promise<void> 
 }
 
 /**
- * Waits until all nodes serve clients. As in Redis, they reply CLUSTERDOWN for a few seconds after
+ * Waits until all nodes serve clients. As in Redis, nodes reply CLUSTERDOWN for a few seconds after
  * they have agreed on the slots.
  */
 export async function waitForService(nodes: readonly Member[]): Promise<void> {

@@ -1,4 +1,7 @@
-/** `journal`: merges the nodes' records of failures and elections into one timeline. */
+/**
+ * `--cluster journal`: fetches each node's journal, which is its event log of failures and
+ * elections, and merges the journals into one timeline.
+ */
 import type { Reply } from '../../resp/reply.ts';
 import type { ObservedEvent } from '../../services/journal/timeline.ts';
 import { replyText } from '../cli/format.ts';
@@ -21,7 +24,7 @@ export async function runJournal({ options, login, isVerbose }: ToolContext): Pr
   link.close();
   const { all } = await findMembers(endpoint, login);
   const nodes = await askNodes(all[0].link);
-  // Events can refer to failed nodes, so take the addresses from a list that includes them.
+  // Events can refer to failed nodes, which `all` omits, so take the addresses from CLUSTER NODES.
   const known = typeof nodes === 'string' ? [] : nodes;
   const endpoints = new Map(known.map((node) => [node.id, address(node)]));
   const replies = await Promise.all(all.map(({ link }) => link.askSoon('CLUSTER', 'JOURNAL', -1)));

@@ -17,7 +17,10 @@ export interface Login {
   readonly tls?: TlsOptions;
 }
 
-/** Ample for a healthy node. A host that drops packets would never reply. */
+/**
+ * This timeout is ample for a healthy node. Without it, the tool would wait indefinitely for a host
+ * that drops packets.
+ */
 const answerMsMax = 5000;
 /** The pipeline batch size. The replies to one batch must fit in memory at both ends. */
 const requestsAtOnce = 1000;
@@ -64,7 +67,10 @@ export class Link {
     return this.#next();
   }
 
-  /** Like `ask`, for a cheap query. The connection is closed if it times out; see (2). */
+  /**
+   * Like `ask`, but for a query that the node should answer quickly. If the query times out, the
+   * connection is closed; see (2).
+   */
   async askSoon(...words: readonly (string | number)[]): Promise<Reply> {
     const limit = setTimeout(() => this.#connection.giveUp(answerMsMax), answerMsMax);
     try {

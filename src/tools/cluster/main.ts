@@ -1,6 +1,7 @@
 /**
- * The cluster tool, `starling-cli --cluster <command>`, with one table row per command. Its
- * messages match redis-cli's, because scripts depend on them. A command that fails exits with 1.
+ * The entry point of the cluster tool, `starling-cli --cluster <command>`, and its table of
+ * commands. The tool's messages match redis-cli's, because scripts depend on them. If a command
+ * fails, the exit code is 1.
  */
 import { likelyName } from '../../base/likely-name.ts';
 import type { ClusterOptions } from '../cli/cluster-options.ts';

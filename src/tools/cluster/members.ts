@@ -1,9 +1,11 @@
 /**
- * Discovers the members of a cluster through one node, then asks each for its own role and slots.
+ * Discovers the members of a cluster through one node, then asks each member for its own role and
+ * slots.
  *
- * (1) A node that is unreachable or marked as failed is left out. If it is a primary, it is counted
- *     in `unreachablePrimaries`, because its slots then appear to be uncovered. A primary that a
- *     failover has replaced is not counted, because it will return as a replica.
+ * (1) A node that is unreachable or marked as failed is left out. If such a node is a primary, it
+ *     is counted in `unreachablePrimaries`, because leaving it out makes its slots appear
+ *     uncovered. A primary that was replaced in a failover is not counted, because it will return
+ *     as a replica.
  */
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';
@@ -59,7 +61,10 @@ export async function findMembers(endpoint: NodeAddress, login: Login): Promise<
   return { all, unreachablePrimaries };
 }
 
-/** Returns the failed nodes in a CLUSTER SHARDS reply whose shards have a working primary. */
+/**
+ * Parses a CLUSTER SHARDS reply and returns the IDs of the failed nodes that belong to a shard with
+ * a working primary.
+ */
 export function replacedIn(reply: Reply): string[] {
   return itemsOf(reply).flatMap((shard) => {
     const [, slots, , members] = itemsOf(shard);
@@ -78,7 +83,10 @@ function itemsOf(reply: Reply | undefined): readonly Reply[] {
   return reply?.is === 'array' ? reply.items : [];
 }
 
-/** Connects to a required node and returns it with its node table. Ends the program on failure. */
+/**
+ * Connects to a node that the command cannot do without. Returns the node and its parsed CLUSTER
+ * NODES reply. Ends the program on failure.
+ */
 export async function openNode(
   endpoint: NodeAddress,
   login: Login,
@@ -95,7 +103,10 @@ export async function openNode(
   return { node: memberOf(table, endpoint, link), table };
 }
 
-/** Returns the member, or the reason for leaving it out (1). An empty reason is not reported. */
+/**
+ * Returns the member, or the reason for leaving it out; see (1). If the reason is an empty string,
+ * the node is left out silently.
+ */
 async function openMember(known: ClusterNode, login: Login): Promise<Member | string> {
   if (known.host === '' || known.port === 0) return '';
   const link = await Link.open(known, login);

@@ -3,7 +3,8 @@
  *
  *   id host:port@bus,hostname flags primary ping pong epoch link 0-5460 [5461->-id] [5462-<-id]
  *
- * (1) Open slots appear only in a node's own line.
+ * (1) Open slots (those in the migrating or importing state) appear only in the line of the node
+ *     that sent the reply.
  */
 import { slotCount } from '../../base/crc16.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
@@ -21,10 +22,10 @@ export interface ClusterNode extends NodeAddress {
   /** Set only for a replica. */
   readonly primaryId: string | undefined;
   readonly epoch: number;
-  /** Whether the reporting node is connected to this one. */
+  /** True if the node that sent the reply is connected to this node. */
   readonly isConnected: boolean;
   readonly slots: SlotSet;
-  /** Open slots, with the id of the node at the other end. */
+  /** These two maps give, for each open slot, the ID of the other node in the migration. */
   readonly migrating: ReadonlyMap<number, string>;
   readonly importing: ReadonlyMap<number, string>;
 }
@@ -72,7 +73,10 @@ function addRange(slots: SlotSet, word: string): void {
   for (let slot = first; slot <= last && slot < slotCount; slot++) slots.add(slot);
 }
 
-/** Parses `host:port`, optionally followed by `@bus-port` and more. The host may contain colons. */
+/**
+ * Parses `host:port`, optionally followed by `@bus-port` and further text, which is ignored. The
+ * host can contain colons.
+ */
 export function readAddress(
   text: string,
 ): { readonly host: string; readonly port: number; readonly busPort: number } | undefined {
@@ -91,8 +95,8 @@ export function isPrimary(node: ClusterNode): boolean {
 }
 
 /**
- * Returns one node's view of slot ownership as a string that is equal for nodes that agree, or
- * undefined if no node has slots.
+ * Returns one node's view of slot ownership as a string. Nodes that agree produce the same string.
+ * Returns undefined if no node has slots.
  */
 export function slotView(nodes: readonly ClusterNode[]): string | undefined {
   const owners = nodes.filter(({ slots }) => slots.size > 0);

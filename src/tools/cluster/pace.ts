@@ -1,9 +1,10 @@
 /**
- * Adapts the number of keys per MIGRATE. The command blocks the source, so the batch grows while it
- * completes quickly, and shrinks if keys are large or the network is slow.
+ * Adapts the number of keys per MIGRATE command (the batch size). MIGRATE blocks the source node,
+ * so the size grows only while batches complete quickly. It shrinks if keys are large or the
+ * network is slow.
  *
  * (1) A single batch can be slow by chance on a busy machine, so the size is reduced only after
- *     consecutive slow batches.
+ *     several consecutive slow batches.
  */
 const keysMin = 10;
 const keysMax = 1000;

@@ -1,18 +1,19 @@
 /**
- * Pure functions that derive facts about planned failovers from the combined journals of all
- * Sentinels.
+ * Pure functions that derive facts about planned (manually requested) failovers from the merged
+ * journals, or event logs, of all Sentinels.
  *
  * (1) Failover requests that are sent to several Sentinels result in one failover. The timeline
  *     must still show an outcome for each request.
  * (2) If a primary hangs during a planned failover, it is replaced before `down-after-milliseconds`
- *     has passed. If it is marked as down afterwards, the timeline treats that as the same fault.
+ *     has passed. If the Sentinels mark the old primary as down afterwards, the timeline treats the
+ *     hang and the down report as one fault.
  */
 import type { MergedEvent } from '../../services/journal/timeline.ts';
 
 const unanswered = 'no answer';
 /**
- * A node that is reported as down this long after it hung counts as a new fault, because it may
- * have recovered unnoticed in between.
+ * If a node is reported as down more than this long after it hung, the report counts as a new
+ * fault, because the node may have recovered unnoticed in between.
  */
 const sameFaultMs = 35_000;
 
@@ -39,9 +40,15 @@ function withRequests(moments: readonly MergedEvent[]): MergedEvent[] {
   });
 }
 
-/** Marks a suspicion that only repeats an earlier hang of the same node; see (2). */
+/**
+ * Changes a `suspected` (node is down) event to `still-silent` if it only reflects an earlier hang
+ * of the same node; see (2).
+ */
 function withSilence(moments: readonly MergedEvent[]): MergedEvent[] {
-  /** The time at which each address stopped responding, kept until its next event. */
+  /**
+   * The time at which each node stopped responding, by address. An entry is removed at the next
+   * event about that node.
+   */
   const hanging = new Map<string, number>();
   return moments.map((moment) => {
     const { atMs, detail, event, node } = moment;

@@ -1,15 +1,17 @@
 /**
- * Plans the steps with which `fix` repairs an open or uncovered slot. The functions are pure: they
- * receive each node's state for the slot and its number of keys.
+ * Plans the steps with which `--cluster fix` repairs a slot that is open (migrating or importing)
+ * or uncovered (without an owner). The functions are pure. Their input is each node's state for the
+ * slot and the number of keys that the node holds in the slot.
  *
  *   an interrupted migration          is completed
  *   a migration that never started    is closed
  *   anything else                     all keys move to one owner, which is announced to all nodes
  *
- * (1) The owner is the node that the configuration names. If it names none or several, the node
- *     with the most keys becomes the owner.
+ * (1) The owner is the node to which the cluster configuration assigns the slot. If the slot is
+ *     assigned to no node or to several, the node with the most keys becomes the owner.
  * (2) A node that holds keys but will not be the owner is set to importing before another node
- *     claims the slot. Otherwise it would delete its keys on learning of the new owner.
+ *     claims the slot. Otherwise the node that holds the keys would delete them on learning of the
+ *     new owner.
  */
 import { address } from './description.ts';
 import type { ClusterNode } from './node.ts';
@@ -22,7 +24,7 @@ export interface Holder<N> {
 
 export type Step<N> =
   | { readonly do: 'say'; readonly tone: Tone; readonly text: string }
-  /** The node takes the slot, with a new highest epoch. */
+  /** The node takes the slot and bumps its config epoch to the highest in the cluster. */
   | { readonly do: 'take'; readonly node: N }
   /** The node gives up the slot, but keeps its keys for migration; see (2). */
   | { readonly do: 'yield'; readonly node: N; readonly owner: N }
@@ -36,7 +38,7 @@ export type Step<N> =
 
 export type Tone = 'plain' | 'info' | 'warning';
 
-/** Returns the repair steps, or undefined if `holders`, the list of all primaries, is empty. */
+/** Returns the repair steps. `holders` lists all primaries; if it is empty, returns undefined. */
 export function repairOpenSlot<N extends ClusterNode>(
   slot: number,
   holders: readonly Holder<N>[],
@@ -88,7 +90,10 @@ class OpenSlot<N extends ClusterNode> {
     );
   }
 
-  /** Returns the migration target or, if that is no longer a primary, the only importing node. */
+  /**
+   * Returns the node to which `owner` is migrating the slot. If that node is no longer a primary
+   * and exactly one node is importing the slot, returns the importing node instead.
+   */
   #targetOf(owner: N): N | undefined {
     const id = owner.migrating.get(this.#slot);
     const named = this.#holders.find(({ node }) => node.id === id)?.node;
@@ -166,7 +171,7 @@ class OpenSlot<N extends ClusterNode> {
   }
 }
 
-/** Returns the first node with the most keys. */
+/** Returns the node with the most keys. On a tie, the first in the list wins. */
 export function nodeWithMostKeys<N>(holders: readonly Holder<N>[]): N {
   return holders.reduce((best, holder) => (holder.keys > best.keys ? holder : best)).node;
 }

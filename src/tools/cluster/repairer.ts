@@ -37,7 +37,7 @@ export class Repairer {
     });
   }
 
-  /** Returns false if any slot could not be closed. */
+  /** Repairs slots that are open (migrating or importing). Returns false if any repair fails. */
   async closeSlots(slots: readonly number[]): Promise<boolean> {
     this.#refuseUnreachable('open slots');
     for (const slot of slots) {
@@ -85,7 +85,10 @@ export class Repairer {
     return !covered.includes('failed') && covered.includes('done');
   }
 
-  /** Moves all keys of a slot to the node that has the most. */
+  /**
+   * Moves all keys of a slot to the node that already holds the most of them, and makes that node
+   * the owner.
+   */
   async chooseOwner(slot: number, owners: readonly Member[]): Promise<boolean> {
     printLine('info', `>>> Fixing multiple owners for slot ${slot}...`);
     const holders = await this.#holdersOf(slot);
@@ -171,8 +174,9 @@ export class Repairer {
 }
 
 /**
- * Only ADDSLOTS must succeed. DELSLOTS clears any existing assignment of the slot, to this or
- * another node, and fails if there is none.
+ * Makes `node` the owner of the slot. Only ADDSLOTS has to succeed. DELSLOTS clears any existing
+ * assignment of the slot, whether to `node` or to another node, and fails harmlessly if the slot is
+ * unassigned.
  */
 async function takeOwnership(slot: number, node: Member): Promise<boolean> {
   const isDone = await transact(node, 1, [
@@ -185,7 +189,10 @@ async function takeOwnership(slot: number, node: Member): Promise<boolean> {
   return isDone;
 }
 
-/** Must be atomic, or the node would delete its keys on learning of the new owner. */
+/**
+ * Makes `node` give up the slot and put it in the importing state. The commands must run
+ * atomically, or the node would delete its keys on learning of the new owner.
+ */
 async function yieldSlot(slot: number, node: Member, owner: Member): Promise<boolean> {
   const isDone = await transact(node, 2, [
     ['CLUSTER', 'DELSLOTS', slot],

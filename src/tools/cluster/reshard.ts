@@ -156,7 +156,10 @@ interface MoveBatch {
   readonly isQuiet: boolean;
 }
 
-/** Migrates slots and shows progress. After the first Ctrl-C it finishes open slots and stops. */
+/**
+ * Migrates slots and shows progress. After the first Ctrl-C, it finishes the slots that are being
+ * migrated and then stops.
+ */
 class ReshardProgress {
   readonly #progress = new Progress();
   readonly #slotCount: number;

@@ -1,7 +1,8 @@
 /**
  * Pure functions that choose the slots and nodes for `reshard` and `rebalance`.
  *
- * (1) The choices match redis-cli's. To round as it does, they use single-precision arithmetic.
+ * (1) The choices match redis-cli's. The functions use single-precision arithmetic so that they
+ *     round as redis-cli does.
  */
 import { slotCount } from '../../base/crc16.ts';
 import type { SlotSet } from '../../cluster/slot-set.ts';
@@ -17,7 +18,10 @@ export interface SlotMove<N> {
 
 const { fround } = Math;
 
-/** Takes the lowest slots of each source, in proportion to the number that it owns. */
+/**
+ * Chooses `count` slots to move. Each source contributes its lowest-numbered slots, in proportion
+ * to the number of slots that it owns.
+ */
 export function chooseSlots<N extends SlotHolder>(
   sources: readonly N[],
   count: number,
@@ -27,7 +31,7 @@ export function chooseSlots<N extends SlotHolder>(
   const moves: SlotMove<N>[] = [];
   largestFirst.forEach((source, i) => {
     const share = fround(fround(fround(count) / total) * source.slots.size);
-    // The largest source rounds up, to make up for the others rounding down.
+    // The largest source's share is rounded up, because all other shares are rounded down.
     const wanted = Math.min(i === 0 ? Math.ceil(share) : Math.floor(share), count - moves.length);
     moves.push(...lowestSlots(source, wanted));
   });
@@ -47,7 +51,7 @@ export interface Weighted<N> {
   readonly weight: number;
 }
 
-/** A node's slots in excess of its weighted share. Negative for a deficit. */
+/** The number of slots that a node owns beyond its weighted share. Negative if it owns too few. */
 export interface Surplus<N> {
   readonly node: N;
   slots: number;
@@ -87,7 +91,10 @@ function isOver(slots: number, due: number, threshold: number): boolean {
   return slots === 0 ? due > 1 : Math.abs(100 - (100 * due) / slots) > threshold;
 }
 
-/** Shares are rounded down, so the leftover slots go to the nodes without a surplus. */
+/**
+ * Distributes the slots that are left over because the shares were rounded down. They go to the
+ * nodes that have no surplus.
+ */
 function spreadRemainder<N>(surpluses: readonly Surplus<N>[]): void {
   let rest = surpluses.reduce((sum, { slots }) => sum + slots, 0);
   const takers = surpluses.filter(({ slots }) => slots <= 0);

@@ -66,7 +66,10 @@ export class Progress {
     else print(`${clearLine}${text}${this.#text}`);
   }
 
-  /** Prints `#` for one unit of work. On a terminal the marks are deferred until `end`. */
+  /**
+   * Prints `#` for one completed item, such as a slot. On a terminal, these characters are buffered
+   * and printed by `end`.
+   */
   mark(): void {
     if (isScreen) this.#marks += '#';
     else print('#');

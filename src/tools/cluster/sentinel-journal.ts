@@ -1,4 +1,7 @@
-/** `journal` for Sentinels: merges their records of failovers into one timeline. */
+/**
+ * `--cluster journal` for Sentinels: fetches each Sentinel's journal, which is its event log of
+ * failovers, and merges the journals into one timeline.
+ */
 import type { Reply } from '../../resp/reply.ts';
 import {
   observedEvent,
@@ -50,7 +53,7 @@ export async function printSentinelJournal(
     else entries.push(...sentinelTimeline(noted, sentinel.id));
   }
   const addresses = new Map(sentinels.map((sentinel) => [sentinel.id, address(sentinel)]));
-  // All other names are the addresses of servers.
+  // If an event's node is not a Sentinel ID, it is already the address of a server.
   for (const { node } of entries) if (!addresses.has(node)) addresses.set(node, node);
   const lines = timeline(entries, addresses, isVerbose);
   const known = 1 + others.length;
@@ -84,7 +87,10 @@ async function idOf(link: Link): Promise<string> {
   return replyText(await link.askSoon('SENTINEL', 'MYID')) ?? '';
 }
 
-/** Connects to the other Sentinels of all monitored primaries. Unreachable ones are undefined. */
+/**
+ * Connects to the other Sentinels of all monitored primaries. The result has `undefined` for each
+ * Sentinel that is unreachable.
+ */
 async function findOthers(
   link: Link,
   login: Login,

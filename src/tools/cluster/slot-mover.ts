@@ -1,16 +1,19 @@
 /**
- * Migrates slots and their keys to one node while clients are served. If both nodes support it, all
- * slots of a source migrate atomically (whole-slots.ts). Otherwise each slot moves key by key:
+ * Migrates slots and their keys to one target node while the cluster serves clients. If both the
+ * source and the target support atomic slot migration, all of that source's slots move in one
+ * operation (whole-slots.ts). Otherwise each slot moves key by key:
  *
  *   target: SETSLOT IMPORTING ▶ source: SETSLOT MIGRATING ▶ MIGRATE until no key is left ▶
  *   target: SETSLOT NODE ▶ the other primaries: SETSLOT NODE
  *
- * (1) All sources run concurrently. Each migrates a few slots at once, so that it is not idle
- *     between steps. There is one target at a time, and only the target raises its config epoch.
+ * (1) All sources migrate concurrently. Each source migrates a few slots at once, so that it is not
+ *     idle between steps. There is one target at a time, and only the target raises its config
+ *     epoch.
  * (2) The target becomes the owner before any other node is notified, so the slot has an owner even
  *     if a crash follows.
- * (3) After a failure or `stop`, no new slot is started, but those in progress are completed. A
- *     slot that is interrupted anyway stays open for `fix`.
+ * (3) After a failure or a call to `stop`, no new slot migration starts, but those in progress are
+ *     completed. If a migration is interrupted anyway, its slot stays open (migrating or importing)
+ *     until `--cluster fix` repairs it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { findDifferences } from './comparison.ts';
@@ -63,7 +66,7 @@ export class SlotMover {
     this.#events = events;
   }
 
-  /** Starts no further slots; see (3). */
+  /** Prevents the migration of any further slot from starting; see (3). */
   stop(): void {
     this.#isStopped = true;
   }
@@ -78,7 +81,8 @@ export class SlotMover {
 
   async #moveFrom(source: Member, waiting: number[], target: Member): Promise<boolean> {
     const { batchKeys, replaces } = this.#settings;
-    // `batchKeys` and `replaces` apply only to key-by-key migration, so either option selects it.
+    // `batchKeys` and `replaces` apply only to key-by-key migration, so setting either one disables
+    // atomic migration.
     if (batchKeys === undefined && !replaces && waiting.length > 0) {
       const moved = (slot: number, keys: number): void => {
         this.#events.movedKeys(keys);
@@ -103,7 +107,7 @@ export class SlotMover {
     }
   }
 
-  /** Migrates one slot and its keys. Prints any error and returns false. */
+  /** Migrates one slot and its keys. On failure, prints the error and returns false. */
   async move(slot: number, source: Member, target: Member): Promise<boolean> {
     if (!(await setSlot(target, slot, 'IMPORTING', source))) return false;
     if (!(await setSlot(source, slot, 'MIGRATING', target))) return false;
@@ -160,7 +164,10 @@ export class SlotMover {
     return succeeded(source, await this.#request({ keys, source, target, replaces: true }));
   }
 
-  /** Sends MIGRATE and returns any error. Retries CLUSTERDOWN, which a new node returns briefly. */
+  /**
+   * Sends MIGRATE and returns the error, if any. Retries after CLUSTERDOWN, which a new node
+   * returns for a short time after it joins.
+   */
   async #request({ keys, source, target, replaces }: Migration): Promise<string | undefined> {
     const { login, timeoutMs } = this.#settings;
     const words = [

@@ -1,4 +1,4 @@
-/** Nodes for tests of the cluster tool. */
+/** Builds fake cluster nodes for the tests of the cluster tool. */
 import { SlotSet } from '../../cluster/slot-set.ts';
 import type { ClusterNode } from './node.ts';
 

@@ -1,9 +1,10 @@
 /**
- * Formats the merged journals of all nodes as a timeline for operators. Pure.
+ * Merges the journals (event logs) of all nodes and formats them as a timeline for operators.
+ * Performs no I/O.
  *
  * (1) Redundant events are left out, unless the complete timeline is requested.
- * (2) If only one node reports several others as unreachable, that node is the one that is
- *     partitioned, and a single line says so.
+ * (2) If a node reports several others as unreachable and no other node agrees, the reporting node
+ *     itself is partitioned. Its reports are combined into a single line.
  */
 import {
   describeEvent,
@@ -37,7 +38,10 @@ export function timeline(
 /** Combines the reports of a partitioned node into one event; see (2). */
 function fromIsolatedNodes(moments: readonly MergedEvent[]): MergedEvent[] {
   const merged: MergedEvent[] = [];
-  /** For each event and reporter: the index of the latest line and the nodes that it covers. */
+  /**
+   * For each event type and reporting node: the index in `merged` of the latest such event, and the
+   * nodes that the event is about.
+   */
   const latest = new Map<string, { readonly at: number; readonly nodes: string[] }>();
   for (const moment of moments) {
     const { atMs, node, witness, witnesses } = moment;

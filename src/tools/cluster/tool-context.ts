@@ -23,8 +23,8 @@ export class ToolContext {
   }
 
   /**
-   * Asks for confirmation. `--cluster-yes` skips the prompt, unless data may be lost
-   * (`isDestructive`).
+   * Asks for confirmation. `--cluster-yes` skips the prompt, unless `isDestructive` indicates that
+   * the operation can lose data.
    */
   confirm(question: string, isDestructive = false): Promise<boolean> {
     if (this.options.yes && !isDestructive) return Promise.resolve(true);

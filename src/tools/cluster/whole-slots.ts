@@ -32,7 +32,10 @@ export interface WholeMove {
   readonly moved: (slot: number, keys: number) => void;
 }
 
-/** Returns `unable`, with nothing changed, if either node lacks support. Prints other errors. */
+/**
+ * Migrates the slots atomically. If either node does not support this, changes nothing and returns
+ * `unable`. On any other error, prints the error and returns `failed`.
+ */
 export async function moveWhole(move: WholeMove): Promise<'moved' | 'unable' | 'failed'> {
   const { moved, slots, source, target } = move;
   const inOrder = [...slots].sort((one, other) => one - other);

@@ -1,8 +1,9 @@
 /**
- * AROP: sums, compares or counts the elements of a range. Numeric operations skip non-numbers.
+ * AROP: sums, compares or counts the elements in a range of an array. Numeric operations skip
+ * elements that are not numbers.
  *
- * (1) Arithmetic uses `long double`, as in Redis. Plain decimals, the common case, are summed
- *     exactly and rounded once.
+ * (1) Arithmetic uses `long double`, as in Redis. Plain decimals such as 12.5, which are the common
+ *     case, are summed exactly, and only their total is rounded.
  */
 import { bytesEqual, latin1Bytes } from '../../base/bytes.ts';
 import {
@@ -92,12 +93,13 @@ class Count implements Operation {
 
 class Sum implements Operation {
   /**
-   * The sums of the decimals, indexed by the number of fraction digits. Each decimal is added as an
-   * integer, without its point. Before a sum would exceed 2^53, it is moved to `#carried`.
+   * The sums of the plain decimals, indexed by the number of fraction digits. Each decimal is added
+   * as an integer, with its decimal point removed. If an addition would take a sum beyond 2^53, the
+   * sum so far is first moved to `#carried`.
    */
   readonly #sums = new Float64Array(fractionMax + 1);
   readonly #carried = new Array<bigint>(fractionMax + 1).fill(0n);
-  /** Sum of all other numbers. */
+  /** The sum of the numbers that are not plain decimals. */
   #others: LongDouble | undefined = zeroLongDouble;
   #isAny = false;
 
@@ -150,8 +152,8 @@ class Extreme implements Operation {
   readonly #sign: 1 | -1;
   #best: LongDouble | undefined;
   /**
-   * The best value as a double, or NaN if it is not a plain decimal. Comparing with it rejects most
-   * candidates cheaply.
+   * `#best` as a double, or NaN if `#best` is not a plain decimal. A cheap comparison with this
+   * double rejects most candidates.
    */
   #about = Number.NaN;
 
@@ -163,7 +165,7 @@ class Extreme implements Operation {
     const isDecimal = readDecimal(bytes, start, end, decimal);
     const about = isDecimal ? decimal.digits / powers[decimal.fraction] : Number.NaN;
     if (this.#sign * about < this.#sign * this.#about) return;
-    // Integers are exact as doubles, so this is a tie.
+    // Doubles represent these integers exactly, so the candidate equals `#best`.
     if (about === this.#about && Number.isInteger(about)) return;
     const value = parseLongDouble(bytes, start, end);
     if (value === undefined) return;

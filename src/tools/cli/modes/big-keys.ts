@@ -24,12 +24,18 @@ const sizings = new Map<string, Sizing>([
   ['stream', { command: 'XLEN', unit: 'entries' }],
 ]);
 
-/** Registered types appear in the report only if they have keys. */
+/**
+ * Returns the size command and unit of a type from `types/registry.ts`, such as JSON. Unlike the
+ * types above, these types appear in the report only if the scan finds keys of that type.
+ */
 function registeredSizing(name: string): Sizing | undefined {
   return registeredTypes.find((type) => type.name === name)?.size;
 }
 
-/** For module types, whose keys are counted but can be measured only by memory usage. */
+/**
+ * Used for types that have no known size command, such as those of unknown modules. Their keys are
+ * counted, but only `--memkeys` can measure them.
+ */
 const otherSizing: Sizing = { command: undefined, unit: '?' };
 
 interface TypeTotals {

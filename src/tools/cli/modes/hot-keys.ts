@@ -1,6 +1,7 @@
 /**
- * `--hotkeys`: scans the keyspace and keeps the keys with the highest access counters. The counters
- * exist only under an LFU maxmemory-policy; otherwise the server's error ends the run.
+ * `--hotkeys`: scans the keyspace and reports the keys with the highest access counters. The
+ * counters exist only under an LFU maxmemory-policy. Under any other policy, the server returns an
+ * error and the program exits.
  */
 
 import { quoteText } from '../../../base/words.ts';

@@ -1,7 +1,7 @@
 /**
- * `--intrinsic-latency`: measures the scheduling latency of the machine. A short computation is
- * timed repeatedly without system calls. Any time above the average was taken by the kernel or the
- * hypervisor.
+ * `--intrinsic-latency`: measures the scheduling latency of the machine. A short computation that
+ * makes no system calls is timed repeatedly. If a run takes longer than average, the extra time is
+ * attributed to the kernel or the hypervisor.
  */
 
 import type { Options } from '../options.ts';
@@ -36,7 +36,7 @@ export async function runIntrinsicLatency(options: Options): Promise<number> {
   return 0;
 }
 
-/** Some work of a few microseconds that cannot be optimised away. */
+/** Performs a few microseconds of work that the compiler cannot optimise away. */
 function stir(cells: Uint8Array): void {
   let at = 0;
   for (let i = 0; i < stirsPerRun; i++) {

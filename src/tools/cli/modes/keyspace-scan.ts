@@ -1,5 +1,6 @@
 /**
- * The SCAN loop of the sampling modes. It runs until the cursor is 0 or the user presses Ctrl-C.
+ * The SCAN loop of `--scan`, `--bigkeys`, `--memkeys` and `--hotkeys`. It runs until the cursor is
+ * 0 or the user presses Ctrl-C. A *page* is the list of keys in one SCAN reply.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { quoteText } from '../../../base/words.ts';
@@ -9,7 +10,7 @@ import { replyText } from '../format.ts';
 import { failure } from '../output.ts';
 import type { Session } from '../session.ts';
 
-/** The sampling modes pause once per this many pages; `--scan` pauses after each. */
+/** With `-i`, `--scan` pauses after every page. The other modes pause after this many pages. */
 const pagesPerPause = 100;
 
 export class KeyspaceScan {

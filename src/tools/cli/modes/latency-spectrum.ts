@@ -1,7 +1,7 @@
 /**
  * `--latency-dist`: shows round-trip times as a spectrum, with one line per interval and one column
- * per latency range. A column's colour indicates its share of the samples. Requires a terminal with
- * 256 colours.
+ * per latency range. A column's colour indicates the share of the samples that fall in its range.
+ * Requires a terminal with 256 colours.
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -1,14 +1,15 @@
 /**
- * Pipe mode: sends raw protocol from standard input to the server, counts replies and prints
+ * Pipe mode: sends raw RESP data from standard input to the server, counts replies and prints
  * errors.
  *
  *   stdin ──chunks──▶ socket                reading pauses while the socket is full
  *   then  CR LF, ECHO <20 random bytes>     its reply marks the end, whatever the input was
  *
- * (1) Replies are read continuously, because a server whose output is not read stops reading too.
- * (2) The empty line before ECHO terminates an incomplete inline command in the input.
- * (3) After the end of the input, the program waits at most `pipeTimeout` seconds for each reply. 0
- *     means no limit.
+ * (1) Replies are read continuously, because the server stops reading commands if the client does
+ *     not read its replies.
+ * (2) The CR LF before ECHO terminates any incomplete inline command at the end of the input.
+ * (3) After the end of the input, the program waits at most `pipeTimeout` seconds for each reply. A
+ *     timeout of 0 means no limit.
  */
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';

@@ -11,8 +11,9 @@ import type { Session } from '../session.ts';
 import { nextBytes, receiveDataSet, replconf } from './sync.ts';
 
 /**
- * After a diskless transfer, the stream starts when the replica sends an ACK. The server ignores
- * ACKs until it has finished its side of the transfer, so they are repeated.
+ * After a diskless transfer, the server starts the replication stream only when the replica sends
+ * an ACK. The server ignores ACKs until it has finished its side of the transfer, so the ACK is
+ * repeated at this interval.
  */
 const acknowledgeEveryMs = 1000;
 const headerBytesMax = 4096;
@@ -71,7 +72,10 @@ async function skipDataSet(connection: Connection): Promise<Uint8Array> {
   return rest;
 }
 
-/** Reads the first line. Consumes it only if it is a reply to PSYNC, which starts with `+`. */
+/**
+ * Reads the first line that the server sends. A reply to PSYNC, which starts with `+`, is consumed.
+ * Any other line is left at the start of `rest`.
+ */
 async function readAnswer(connection: Connection): Promise<{ line: string; rest: Uint8Array }> {
   let bytes = new Uint8Array(0);
   for (;;) {

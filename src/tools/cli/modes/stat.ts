@@ -30,7 +30,10 @@ export async function runStat(session: Session): Promise<number> {
   }
 }
 
-/** Formats one line. `requestsBefore` is 0 for the first. */
+/**
+ * Formats one line of statistics. `requestsBefore` is the server's command count at the previous
+ * line, or 0 for the first line.
+ */
 export function statLine(info: Info, requestsBefore: number): string {
   const requests = info.number('total_commands_processed');
   const more = requestsBefore === 0 ? 0 : requests - requestsBefore;
@@ -57,7 +60,7 @@ export class Info {
     }
   }
 
-  /** 0 if there is no such field. */
+  /** Returns the field's value as an integer, or 0 if there is no such field. */
   number(name: string): number {
     return Number.parseInt(this.#fields.get(name) ?? '0', 10) || 0;
   }
@@ -81,7 +84,7 @@ function childName(info: Info): string {
   return info.number('loading') !== 0 ? 'LOAD' : '';
 }
 
-/** 100B, 1.50K, 2.00M, 1.00G. */
+/** Formats a byte count, for example as 100B, 1.50K, 2.00M or 1.00G. */
 export function humanBytes(bytes: number): string {
   if (bytes < 0) return `-${humanBytes(-bytes)}`;
   if (bytes < 1024) return `${bytes}B`;

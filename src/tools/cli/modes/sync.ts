@@ -17,7 +17,10 @@ export async function replconf(session: Session, name: string, value: string): P
   return reply.is !== 'error';
 }
 
-/** Receives the whole payload. Returns any bytes after it, which belong to the stream. */
+/**
+ * Receives the whole RDB payload. Returns any bytes that arrived after the payload, which are the
+ * start of the replication stream.
+ */
 export async function receiveDataSet(
   connection: Connection,
   first: Uint8Array,
