@@ -1,10 +1,11 @@
 /**
  * A machine's simulated disk: a map from absolute paths to files and directories.
  *
- * (1) After a power failure, each file keeps what `inode.ts` describes. Of the directory changes
- *     that were not synced, a prefix survives.
- * (2) A drive is the disk as one process sees it: paths are relative to its working directory, and
- *     calls complete in virtual time unless the process has exited.
+ * (1) After a power failure, each file keeps its synced contents and a random part of its later
+ *     changes (`inode.ts`). The unsynced directory changes survive in order, up to a random point.
+ * (2) A process accesses the disk through a `SimDrive`, which resolves paths against the process's
+ *     working directory. Asynchronous calls complete after a delay in virtual time, or never if the
+ *     process exits first.
  */
 import { assert } from '../base/assert.ts';
 import { latin1 } from '../base/bytes.ts';
@@ -25,7 +26,10 @@ interface NameChange {
 }
 
 export class SimDisk {
-  /** What a crash may leave after a file's surviving prefix. One is chosen per file. */
+  /**
+   * What a power failure may leave in a file after the point at which its unsynced changes are cut
+   * off. One of these options is chosen at random for each file.
+   */
   remains: readonly CrashResidue[] = ['nothing'];
   /** Limit on the total size of all files. Writes beyond it fail. */
   quotaBytes = Number.POSITIVE_INFINITY;
@@ -78,7 +82,7 @@ export class SimDisk {
     return entry instanceof Inode ? entry.content() : undefined;
   }
 
-  /** Returns true if some file contains `text` durably. */
+  /** Returns true if the synced contents of some file contain `text`. */
   keeps(text: string): boolean {
     for (const entry of this.#durableNames.values()) {
       if (entry === 'directory') continue;
@@ -115,8 +119,8 @@ export class SimDisk {
       if (this.#names.has(to)) return failure(found === 'directory' ? 'ENOTDIR' : 'EISDIR');
     }
     if (found === 'directory' && this.#below(to).length > 0) return failure('ENOTEMPTY');
-    // Syncing the destination directory makes the entry durable, even if it was not durable in the
-    // source directory.
+    // Syncing the destination directory makes the renamed entry durable, even if the source
+    // directory was never synced.
     const moved = [from, ...this.#below(from)].map((path) => ({
       path,
       entry: this.#names.get(path),

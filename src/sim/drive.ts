@@ -1,6 +1,6 @@
 /**
- * The `Disk` of one simulated process. An asynchronous call takes effect when it completes, some
- * virtual time later, so an earlier crash leaves it undone.
+ * The `Disk` of one simulated process. An asynchronous call takes effect only when it completes,
+ * after a delay in virtual time. If the process crashes during that delay, the call has no effect.
  */
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import type { Prng } from '../base/prng.ts';
@@ -194,7 +194,7 @@ class SimFile implements File {
   }
 
   sync(done: Done<undefined>): void {
-    // The sync covers earlier writes, but not those made while it is in progress.
+    // The sync covers earlier writes, but not writes made while the sync is in progress.
     let mark = 0;
     this.#later(
       1,

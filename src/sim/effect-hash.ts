@@ -1,7 +1,8 @@
 /**
- * A running hash of all effects in a simulated world: what was sent, written, logged or randomly
- * drawn, with the machine and time. Two runs of one seed must end with the same hash, and any
- * difference in an effect or its timing changes it. The hash is not cryptographic.
+ * A running hash of all effects in a simulation. An effect is anything that was sent, written,
+ * logged or randomly drawn, together with the machine and the time. Two runs of one seed must end
+ * with the same hash. Any difference in an effect or its timing changes the hash, which is not
+ * cryptographic.
  */
 
 export class EffectHash {
@@ -44,7 +45,7 @@ export class EffectHash {
     this.#b = b ^ (b >>> 15) ^ this.#a;
   }
 
-  /** 16 hexadecimal digits. */
+  /** The hash as 16 hexadecimal digits. */
   get text(): string {
     return hex(this.#a) + hex(this.#b);
   }

@@ -5,7 +5,7 @@
 import type { Disk, File, FileStat, OpenHow } from '../platform/disk.ts';
 import { type Done, Failure } from '../platform/failure.ts';
 
-/** `sync` covers both fsync and fdatasync. */
+/** The kinds of calls that can fail. `sync` covers both fsync and fdatasync. */
 export type DiskCall =
   | 'open'
   | 'read'
@@ -21,7 +21,7 @@ export type DiskCall =
   | 'readDirectory'
   | 'replace';
 
-/** An injected failure. `doneBytes` is how much of a write succeeds before it. */
+/** An injected failure. For a write, `doneBytes` bytes are written before the call fails. */
 export interface Fault {
   readonly failure: Failure;
   readonly doneBytes: number;
@@ -120,7 +120,10 @@ export class FaultyDisk implements Disk {
     return this.#faultOf('replace', path)?.failure ?? this.#disk.replaceTextNow(path, text);
   }
 
-  /** Runs a call that has no result. If the call is to fail, a `stat` supplies its usual delay. */
+  /**
+   * Runs an asynchronous call that returns no value. A call that is chosen to fail is replaced by a
+   * `stat`, so that the error arrives after the usual delay.
+   */
   #void(
     call: DiskCall,
     path: string,

@@ -143,7 +143,9 @@ export class SimHost implements Host {
     this.#signals.set(name, [...(this.#signals.get(name) ?? []), run]);
   }
 
-  /** Delivers a signal. Without a handler the program exits, as by default. */
+  /**
+   * Delivers a signal. If the signal has no handler, the program exits, as a real process would.
+   */
   deliver(name: string): void {
     if (this.#life.isOver) return;
     const runs = this.#signals.get(name);
@@ -163,7 +165,7 @@ export class SimHost implements Host {
     done(undefined);
   }
 
-  /** Every program runs for one second and exits with code 0. */
+  /** Simulates a child process. Nothing is executed; it exits with code 0 after one second. */
   runProgram(args: readonly string[], ended: (end: ProgramEnd) => void): RunningProgram {
     const { machine } = this.#life;
     machine.world.note(machine.name, `runs ${args.join(' ')}`, args.length);

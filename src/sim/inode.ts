@@ -1,13 +1,12 @@
 /**
- * The contents of a simulated file, and what survives a power failure.
+ * The contents of a simulated file, and the part of them that survives a power failure. A file
+ * consists of its durable (synced) bytes and an ordered list of the changes since the last sync.
  *
- *     durable bytes, then the changes since the last sync, in order
- *
- * (1) A crash keeps the durable bytes and a prefix of the changes, the last of which may be torn.
- *     What else survives depends on the disk; see `CrashResidue`.
- * (2) A sync covers the changes made before it began.
- * (3) While changes only append, the durable bytes are a prefix of the current ones and are not
- *     stored twice.
+ * (1) A power failure keeps the durable bytes and a random prefix of the list of changes. The last
+ *     change in that prefix may be a torn write. `CrashResidue` describes what else may survive.
+ * (2) A sync covers the changes that were made before the sync began.
+ * (3) As long as all changes are appends, the durable bytes are a prefix of the current contents
+ *     and need no separate copy.
  */
 import type { Prng } from '../base/prng.ts';
 
@@ -16,8 +15,10 @@ type Change =
   | { readonly is: 'truncate'; readonly size: number };
 
 /**
- * What a power failure leaves after the surviving prefix of changes: `nothing`, `zeros` if the file
- * grew but its data was not written, or `later` changes that reached the disk out of order.
+ * What a power failure leaves after the surviving prefix of changes:
+ * - `nothing`: the remaining changes are lost.
+ * - `zeros`: the file grew, but the new data was not written and reads as zeros.
+ * - `later`: some of the remaining changes survive, because they reached the disk out of order.
  */
 export type CrashResidue = 'nothing' | 'zeros' | 'later';
 
@@ -28,7 +29,7 @@ export class Inode {
   #changes: Change[] = [];
   #changesForgotten = 0;
   #durableSize = 0;
-  /** Set when the durable bytes are no longer a prefix of the current ones. */
+  /** A copy of the durable bytes, made when they stop being a prefix of the current contents. */
   #durable: Uint8Array | undefined;
 
   constructor(nowMs: number) {
@@ -67,12 +68,12 @@ export class Inode {
     this.#resize(size);
   }
 
-  /** The number of changes so far, for use as the mark in `synced`. */
+  /** The number of changes so far. Read it when a sync begins, and pass it to `synced`. */
   get changesMade(): number {
     return this.#changesForgotten + this.#changes.length;
   }
 
-  /** Makes the changes up to `mark` durable. */
+  /** Makes the first `mark` changes durable. `mark` is an earlier value of `changesMade`. */
   synced(mark: number): void {
     const count = mark - this.#changesForgotten;
     if (count <= 0) return;

@@ -1,16 +1,19 @@
 /**
- * Simulated I/O threads, which add a hop between the program and its connections:
+ * Simulated I/O threads, which add a hop between the program and its connections. The program gives
+ * orders to a thread, such as write, pause or close. The thread sends back reports, such as data
+ * received or connection closed.
  *
  *   program ──orders──▶ thread ──▶ connection (`connection.ts`)
  *           ◀─reports──
  *
- * (1) Orders and reports are delayed. They arrive in order, in batches that cover all connections
- *     of a thread. The program may therefore learn of a close late, and write to a peer that is
- *     gone.
- * (2) A write is copied and accepted immediately, up to a limit, but its bytes still count as
- *     pending.
- * (3) A connection with nothing in transit may randomly move to another thread.
- * (4) Short reads start at a random offset in the receive buffer.
+ * (1) Orders and reports are delayed. They arrive in sequence, in batches that cover all
+ *     connections of a thread. The program may therefore learn of a close late, and write to a peer
+ *     that is gone.
+ * (2) Written bytes are copied and accepted immediately, up to a limit. They count as pending until
+ *     the thread reports that it has sent them.
+ * (3) A connection with no order or report in transit may randomly move to another thread.
+ * (4) A short read (fewer than `shortReadBytesMax` bytes) is delivered at a random offset in the
+ *     receive buffer.
  */
 import type { Prng } from '../base/prng.ts';
 import { Failure } from '../platform/failure.ts';
@@ -50,7 +53,7 @@ export class SimIoThreads {
     this.#threads = numbers.map((number) => new SimThread(number, this.#life, this.#random, this));
   }
 
-  /** Assigns a connection to a thread and returns the program's view of it. */
+  /** Assigns a connection to a thread and returns the wrapper that the program uses instead. */
   serve(inner: Connection): Connection {
     const thread = this.choose();
     return thread === undefined ? inner : new DistantConnection(inner, thread, this.#random);
@@ -266,7 +269,7 @@ class DistantConnection implements Connection {
   }
 
   #close(reason: string): void {
-    // A paused program does not see the close until it reads or writes again.
+    // A program that has paused reading does not see the close until it reads or writes again.
     this.#isGone = this.#isOpen && this.#isPaused && reason === '';
     if (!this.#isGone) this.#finish(reason);
   }

@@ -1,6 +1,6 @@
 /**
- * The simulated `Log`, which keeps lines in the machine's `lines`. A log file is accepted but not
- * written, so that the simulated disk holds only what matters for recovery.
+ * The simulated `Log`, which appends each line to `Machine.lines`. If a log file is configured, it
+ * is not written, so that the simulated disk holds only the files that matter for recovery.
  */
 import type { Log } from '../platform/log.ts';
 import type { Life } from './machine.ts';

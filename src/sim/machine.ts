@@ -1,9 +1,9 @@
 /**
- * A simulated machine: an address, a disk, and one program at a time.
+ * A simulated machine. It has an address and a disk, and runs one program at a time.
  *
- * Each run of the program is a `Life`, which lasts from `boot` to `crash`, `stop` or `exit`. Its
- * timers, callbacks and connections end with it and have no effect on the next run. The disk
- * persists across runs.
+ * Each run of the program is a `Life`, which lasts from `boot` to `crash`, `stop` or `exit`. The
+ * timers, callbacks and connections of a run end with that run and have no effect on the next one.
+ * The disk persists across runs.
  */
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
@@ -84,16 +84,16 @@ export class Life {
 export class Machine {
   readonly world: World;
   readonly name: string;
-  /** The last byte of its first address. */
+  /** The last byte of the IP address that the machine was created with. */
   readonly number: number;
-  /** Changes only between runs, as when a container is rescheduled. */
+  /** The IP address. It changes only between runs, as when a container is rescheduled. */
   address: string;
   readonly disk: SimDisk;
   /** Offset of this machine's wall clock. */
   clockSkewMs = 0;
-  /** Extra latency of all traffic from other machines. */
+  /** Extra latency of all traffic that this machine receives from other machines. */
   lateMs = 0;
-  /** All lines that its programs have logged. */
+  /** All lines that programs on this machine have logged. */
   readonly lines: string[] = [];
   readonly #random: Prng;
   #life: Life | undefined;
@@ -118,7 +118,7 @@ export class Machine {
     return this.#life?.isPaused === true;
   }
 
-  /** A machine without power sends nothing, not even a connection refusal. */
+  /** False after `crash`. Without power, a machine sends nothing, not even a connection refusal. */
   get isPowered(): boolean {
     return this.#isPowered;
   }

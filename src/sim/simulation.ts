@@ -13,7 +13,7 @@ export interface SimulationPlan {
   readonly requestsEach: number;
   /** Starts the server, which must listen on `serverPort` on all addresses. */
   startServer(platform: Platform): void;
-  /** Receives one line per effect. */
+  /** Receives a trace line for each effect, such as a network write, disk call or log message. */
   readonly trace?: (line: string) => void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reads a server's replication state from its log. Checks use this when they must not rely on the
- * server's own opinion of whether it may be promoted.
+ * Derives a server's replication state from its log. The simulator's checks use this state to
+ * decide whether a replica is fit for promotion, without relying on the server's own decision.
  */
 import type { Machine } from './machine.ts';
 
@@ -12,15 +12,16 @@ export class SyncRecord {
   #linesRead: number;
   #state: 'unsynced' | 'synced' | 'flushed' = 'unsynced';
 
-  /** Covers what the machine logs from now on. */
+  /** Tracks only the lines that the machine logs after this call. */
   constructor(machine: Machine) {
     this.#machine = machine;
     this.#linesRead = machine.lines.length;
   }
 
   /**
-   * `synced`: a sync was completed, or the server was promoted. `flushed`: it has discarded its
-   * data for a full sync that has not been completed.
+   * The state according to the log so far. `synced` means that the server has completed a sync or
+   * was promoted. `flushed` means that it has discarded its data for a full sync that is
+   * incomplete.
    */
   get state(): 'unsynced' | 'synced' | 'flushed' {
     const { lines } = this.#machine;

@@ -87,7 +87,9 @@ export class SimServer {
     this.#requestClient = undefined;
   }
 
-  /** Runs the world until the server has loaded its data. Returns false if it exited instead. */
+  /**
+   * Runs the simulation until the server has loaded its data. Returns false if the server exits.
+   */
   isReady(): boolean {
     const { lines } = this.machine;
     const from = lines.findLastIndex((line) => line.includes('is starting'));
@@ -159,7 +161,7 @@ export class SimServer {
   }
 }
 
-/** Starts a server on another machine and waits until it has loaded. See `SimServer.start`. */
+/** Starts a server on another machine and waits until it accepts clients. See `SimServer.start`. */
 export function startOnMachine(
   { world }: SimServer,
   machine: Machine,
@@ -217,7 +219,7 @@ export function digestOf(server: SimServer): string {
 
 export type Unit = readonly (readonly RequestWord[])[];
 
-/** Returns a random write command or transaction. No key that it writes expires soon. */
+/** Returns a random write command or transaction. Any TTL that it sets outlasts the test. */
 export function someUnit(random: Prng): Unit {
   const key = (type: string): string => `${type}:${random.below(4)}`;
   const value = (): string => 'v\r\n$1\r\n*'.slice(0, random.below(9)) + random.below(1000);

@@ -1,6 +1,7 @@
 /**
- * The simulated `Threads`. A job runs in slices, each a separate event. Slice durations are drawn
- * from the seed, so commands interleave with a job's steps differently for each seed.
+ * The simulated `Threads`. A background job runs one step at a time, and each step is a separate
+ * simulation event, called a slice. The delays between slices are drawn from the seed, so commands
+ * interleave with a job's steps differently for each seed.
  */
 import type { Prng } from '../base/prng.ts';
 import type { Disk } from '../platform/disk.ts';
@@ -77,7 +78,10 @@ class SlicedJob implements RunningJob {
     this.#life.after(0, () => this.#finish(failure('ECANCELED')));
   }
 
-  /** Schedules one slice: runs `work`, delivers its reports, then continues or finishes. */
+  /**
+   * Schedules a slice, which runs `work` and delivers the messages that the job has reported. The
+   * job finishes if `work` returns true or throws. Otherwise the next slice is scheduled.
+   */
   #slice(work: () => boolean): void {
     const delayUs = 1 + this.#random.below(sliceUsMax) + Math.ceil(this.#pausedUs);
     this.#pausedUs = 0;
@@ -111,7 +115,7 @@ class SlicedJob implements RunningJob {
   }
 }
 
-/** Copies data as `postMessage` does: shared memory is passed by reference. */
+/** Copies data as `postMessage` does. Only shared memory is passed by reference. */
 function copyOf(data: ThreadData): ThreadData {
   if (typeof data !== 'object' || data instanceof SharedArrayBuffer) return data;
   if (data instanceof Uint8Array) {

@@ -1,4 +1,7 @@
-/** Adapts a simulated machine for the conformance suites. Waiting means running its world. */
+/**
+ * Lets the platform conformance suites run on a simulated machine. When a test waits for a
+ * condition, the simulation runs until the condition holds.
+ */
 import type { Trial } from '../platform/trial.conformance.ts';
 import { World } from './world.ts';
 

@@ -1,11 +1,12 @@
 /**
- * The simulated network between all machines of a world. It tracks listeners, latency and
- * partitions. A connection is a pair of `SimConnection`s (`connection.ts`).
+ * The simulated network between all machines of a simulation. It tracks listeners, latency and
+ * partitions. A connection is a pair of `SimConnection`s (`connection.ts`). A route is one
+ * direction between two machines.
  *
  * (1) Bytes in one direction arrive in order and exactly once. A partition delays them, as with
  *     TCP.
  * (2) There is no ordering between connections: each has its own latency.
- * (3) A partition (`cut`) is one-way, from one machine to another.
+ * (3) A partition (`cut`) blocks one route, so it is one-way.
  */
 import type { Prng } from '../base/prng.ts';
 import { type Done, type Failure, failure } from '../platform/failure.ts';
@@ -29,9 +30,9 @@ const loopback = '127.0.0.1';
 const anyAddress = '0.0.0.0';
 const ephemeralPortMin = 32_768;
 const ephemeralPortMax = 60_999;
-/** The connect timeout if there is no response. */
+/** A connection attempt fails after this long without a response. */
 const connectTimeoutUs = 127_000_000;
-/** Delay before the first SYN retransmission. It doubles each time. */
+/** Delay before the first SYN retransmission. The delay doubles with each retransmission. */
 const repeatFirstUs = 1_000_000;
 const inFlightBytes = 65_536;
 const loopBytesMax = 64;
@@ -53,11 +54,11 @@ export class Wire {
   readonly #cuts = new Map<number, (() => void)[]>();
   /** End times of timed partitions. */
   readonly #cutUntilUs = new Map<number, number>();
-  /** Routes on which a connection will break, each with the number of bytes that pass first. */
+  /** Routes on which a connection is due to break (`snip`), each with the bytes left until then. */
   readonly #snips = new Map<number, number>();
   /** Lets an observer see every write before it is sent. */
   tap: ((from: Machine, to: Machine, bytes: Uint8Array) => void) | undefined;
-  /** The connections that have written within `batchWrites`; undefined outside of it. */
+  /** The connections with writes deferred by the current `batchWrites` call, if one is running. */
   batch: SimConnection[] | undefined;
   /** One receive buffer for all connections, as on the real platform. */
   readonly received = new Uint8Array(65_536);
@@ -89,7 +90,8 @@ export class Wire {
       },
       connect: (to, handler, done) => this.#connect(life, to, handler, done),
       resolve: (name, done) => this.#resolve(life, name, done),
-      // Nothing is encrypted. TLS only requires both ends of a connection to agree on it.
+      // Nothing is encrypted. Simulated TLS only checks that both ends use TLS, or that neither
+      // does.
       secure: () => undefined,
       batchWrites: (work) => this.#batchWrites(work),
     };
@@ -109,7 +111,7 @@ export class Wire {
     for (const writer of writers) writer.sendPostponed();
   }
 
-  /** Blocks all traffic from one machine to the other. Bytes in flight are held until it heals. */
+  /** Blocks all traffic from `from` to `to`. Bytes in flight are delayed until the route heals. */
   cut(from: Machine, to: Machine): void {
     const way = wayOf(from, to);
     if (!this.#cuts.has(way)) this.#cuts.set(way, []);
@@ -149,7 +151,10 @@ export class Wire {
     this.#snips.set(wayOf(from, to), afterBytes);
   }
 
-  /** Returns how many of `length` bytes get through: fewer if the connection breaks now. */
+  /**
+   * Returns how many of `length` bytes get through. That is fewer than `length` if a break
+   * scheduled by `snip` falls within these bytes.
+   */
   passing(from: Machine, to: Machine, length: number): number {
     if (this.#snips.size === 0) return length;
     const way = wayOf(from, to);
@@ -170,7 +175,10 @@ export class Wire {
     }
   }
 
-  /** Runs a delivery now, or when the route heals. The caller maintains the order in (1). */
+  /**
+   * Runs a delivery now or, if the route is partitioned, when it heals. The caller is responsible
+   * for delivering bytes in order (1).
+   */
   arrive(from: Machine, to: Machine, run: () => void): void {
     const waiting = this.#cuts.get(wayOf(from, to));
     if (waiting === undefined) run();
@@ -186,7 +194,7 @@ export class Wire {
     }
     const at = this.#inFlightEnd;
     this.#inFlightEnd += length;
-    // Avoid `copyBytes`, which creates a view for each buffer. Most source buffers are used once.
+    // Avoid `copyBytes`: it creates a view of each source buffer, and most are used only once.
     const flying = this.#inFlight;
     if (length > loopBytesMax) flying.set(bytes.subarray(start, start + length), at);
     else for (let i = 0; i < length; i++) flying[at + i] = bytes[start + i];
@@ -282,7 +290,7 @@ export class Wire {
     };
     const request = (): void => {
       if (caller.isGivenUp()) return;
-      // A machine that has since changed its address does not respond either.
+      // A target does not respond if it has no power or has moved to another address.
       if (!target.isPowered || this.#machineOf(life, to) !== target) {
         repeat();
         return;
@@ -298,7 +306,7 @@ export class Wire {
         return;
       }
       if (listener.life.isPaused) {
-        // If the program exits before it resumes, the request is lost and must be retransmitted.
+        // If the paused listener exits instead of resuming, the SYN is lost and is retransmitted.
         listener.life.atEnd(repeat);
         listener.life.after(0, () => {
           listener.life.notAtEnd(repeat);

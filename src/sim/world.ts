@@ -1,11 +1,13 @@
 /**
- * A world in virtual time: machines, the network between them, and one event queue.
+ * The world of a simulation: its machines, the network between them, and one event queue that runs
+ * in virtual time. Observable actions, such as network writes, disk calls and log lines, are
+ * recorded as effects.
  *
  * (1) Time does not advance during an event. Between events it jumps to the next due time.
  * (2) All randomness comes from the seed, so the same seed and programs produce the same effects at
  *     the same times, and therefore the same `hash`.
- * (3) Each component has its own generator, so drawing more or fewer numbers in one does not affect
- *     the others.
+ * (3) Each component has its own random number generator, so a change in how many numbers one
+ *     component draws does not affect the other components.
  */
 import { assert } from '../base/assert.ts';
 import { Prng } from '../base/prng.ts';
@@ -20,7 +22,7 @@ const beginMs = 1_704_067_200_000;
 export class World {
   readonly seed: number;
   readonly wire: Wire;
-  /** Duration of an event loop turn: the delay before a `soon` callback runs. */
+  /** Duration of one event loop iteration, which is the delay before a `Clock.soon` callback. */
   turnUs = 1;
   /** The machine whose program ran in the latest event, if any. */
   acting: Machine | undefined;
@@ -52,12 +54,12 @@ export class World {
     return this.#hash.text;
   }
 
-  /** Returns an independent generator for one component (3). */
+  /** Returns an independent random number generator for one component (3). */
   forkRandom(): Prng {
     return this.#random.fork();
   }
 
-  /** Adds a machine; its address is 10.0.0.n, counted from 1. */
+  /** Adds a machine. The nth machine gets the address 10.0.0.n, starting with n = 1. */
   addMachine(name: string): Machine {
     assert(this.#machines.length < 254, 'world: one network holds 254 machines');
     const machine = new Machine(this, name, this.#machines.length + 1);

@@ -6,7 +6,10 @@ export class AddressPool {
   readonly #released: string[] = [];
   #issued = 0;
 
-  /** The machines must not be running. With `reuses`, they take each other's addresses. */
+  /**
+   * Gives each machine a different address. The machines must not be running. With `reuses`, a
+   * machine takes an address that another machine has released, if there is one.
+   */
   reassign(machines: readonly Machine[], reuses: boolean): void {
     this.#released.push(...machines.map(({ address }) => address));
     for (const machine of machines) {

@@ -1,9 +1,10 @@
 /**
- * A client of a simulated cluster. It writes its own keys, follows redirects, and records which
- * writes were acknowledged.
+ * A client of a simulated cluster. It writes to keys that no other client uses, follows redirects,
+ * and records which writes were acknowledged.
  *
- * (1) Writes are most at risk in the short time while their primary is being replaced. A client
- *     that finds such a primary keeps writing to it with almost no delay.
+ * (1) Writes are most likely to be lost in the short time while a primary is being replaced. If a
+ *     write is acknowledged while a replica considers the slot's primary failed, the client keeps
+ *     writing to that slot with almost no delay.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';
@@ -23,7 +24,9 @@ const redirectsMax = 5;
 
 export interface Written {
   readonly kind: Kind;
-  /** All values sent, and those that must exist if no acknowledged write is lost. */
+  /**
+   * `sent` lists all values sent. `kept` lists the acknowledged values that do not expire early.
+   */
   readonly sent: string[];
   readonly kept: string[];
 }
@@ -119,7 +122,7 @@ export class ClusterCaller {
     } else this.#later(1 + this.#random.below(delayMsMax));
   }
 
-  /** See (1). */
+  /** Returns true if some replica of the slot's primary has marked that primary as failed (1). */
   #isBeingReplaced(slot: number): boolean {
     return this.#members.some(({ cluster }) => {
       const primary = cluster?.myself.primary;

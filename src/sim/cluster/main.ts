@@ -13,8 +13,8 @@ import {
 import { type ClusterOutcome, ClusterStage, type ClusterTrace } from './stage.ts';
 
 /**
- * Every seed that is a multiple of this uses the `addresses` profile. Adding that profile to the
- * random choice instead would change the scenarios of the other seeds.
+ * Every seed that is a multiple of this number uses the `addresses` profile. Adding that profile to
+ * the randomly chosen profiles would change the scenarios of the other seeds.
  */
 const addressSeedPeriod = 7;
 

@@ -1,4 +1,4 @@
-/** A node of a simulated cluster, across restarts. */
+/** A node of a simulated cluster. The same object represents the node across server restarts. */
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Server } from '../../server/server.ts';
 import type { Machine } from '../machine.ts';
@@ -9,7 +9,7 @@ import type { ClusterScenario } from './scenario.ts';
 export class ClusterMember {
   readonly index: number;
   readonly machine: Machine;
-  /** Whether its data survives a restart. */
+  /** True if the node's data survives a restart. */
   readonly keepsData: boolean;
   readonly syncRecord: SyncRecord;
   readonly #args: readonly string[];
@@ -56,7 +56,10 @@ export class ClusterMember {
     startServer(platform, started, this.#args);
   }
 
-  /** Runs `work` on the cluster state machine as a server event. Returns its error, if any. */
+  /**
+   * Calls `work` with the cluster state machine, inside a server event. Returns the error that
+   * `work` returns, if any, or `down` if the server is not running.
+   */
   order(work: (cluster: Cluster) => string | undefined): string | undefined {
     const { server } = this;
     const mode = server?.cluster;

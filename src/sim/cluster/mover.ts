@@ -2,8 +2,9 @@
  * A simulated operator that migrates slots with the commands of `redis-cli --cluster reshard`, and
  * repairs unfinished migrations as `--cluster fix` does.
  *
- * (1) Any failure abandons the migration in its current state.
- * (2) A slot is never migrated to two targets at once, because `reshard` refuses an open slot.
+ * (1) If any command fails, the operator abandons the migration in its current state.
+ * (2) A slot is never migrated to two targets at once, because `reshard` refuses an open slot (one
+ *     that is already migrating or importing).
  */
 
 import type { Words } from '../../link/link.ts';
@@ -73,7 +74,7 @@ export class Mover {
       this.moved++;
       const others = this.#members.filter((member) => member !== to);
       let waiting = others.length;
-      // Wait for all replies, because a late SETSLOT could take the slot from a later owner.
+      // Wait for all replies. A delayed SETSLOT could otherwise undo the slot's next migration.
       const told = (): void => {
         waiting--;
         if (waiting === 0) end();
@@ -86,7 +87,7 @@ export class Mover {
     this.#order(to, setSlot('IMPORTING', fromId), leave, end);
   }
 
-  /** Atomically migrates up to `count` of these slots. On failure they stay where they are. */
+  /** Atomically migrates up to `count` of these slots. On failure, the source keeps the slots. */
   moveWhole(slots: readonly number[], count: number, to: ClusterMember): void {
     const owners = to.cluster?.slots.owners ?? [];
     const from = this.#members.find((member) => {
@@ -125,8 +126,9 @@ export class Mover {
   }
 
   /**
-   * Runs one repair pass on a quiet cluster. Stray keys move to their slot's owner, or are deleted
-   * if the owner has them too, and open slots are closed. Returns true if nothing was left to do.
+   * Runs one repair pass on an idle cluster. For each open slot, keys on other nodes are moved to
+   * the slot's owner, or deleted if the owner already has them. The slot is then set to STABLE.
+   * Returns true if there was nothing left to repair.
    */
   fix(): boolean {
     let isFixed = true;

@@ -1,9 +1,10 @@
 /**
- * Creates a cluster that is complete from the start: each node gets a nodes.conf that lists all the
- * others. That takes a fifth of the work of forming the cluster with commands.
+ * Creates a cluster that is already formed when it starts: each node gets a nodes.conf that lists
+ * all the others. This takes a fifth of the work of forming the cluster with commands.
  *
- * (1) The first nodes share the slots equally. The next ones are their replicas, assigned
- *     round-robin, and the rest are empty primaries.
+ * (1) The first `shards` nodes are primaries that share the slots equally. They are followed by
+ *     their replicas, which are assigned round-robin. Any remaining nodes are primaries without
+ *     slots.
  */
 import type { Prng } from '../../base/prng.ts';
 import { serverPort } from '../simulation.ts';
@@ -43,7 +44,7 @@ export function nodesFiles(
   });
 }
 
-/** 40 hexadecimal digits. */
+/** Returns a random ID of 40 hexadecimal digits. */
 function idOf(random: Prng): string {
   const digits = Array.from({ length: 40 }, () => random.below(16).toString(16));
   return digits.join('');

@@ -1,20 +1,21 @@
 /**
- * Checks the invariants of a simulated cluster: on every bus packet, on every write, and on the
- * final view of all nodes.
+ * Checks the invariants of a simulated cluster. The checks run on every bus packet, on every write,
+ * and on each node's final view of the cluster. A voter is a primary with slots, and a turn is one
+ * iteration of a node's event loop.
  *
  *   I17  a manual failover on a healthy cluster succeeds
  *   I27  a primary grants one vote per epoch, even across crashes
  *   I29  primaries eventually have distinct config epochs
  *   I30  all nodes eventually agree on one owner for each slot
- *   I31  a primary that cannot reach the majority stops accepting writes in time
+ *   I31  a primary that cannot reach the majority stops accepting writes within a time limit
  *   I32  the epoch that a node announces never decreases
  *   I33  every key is eventually in the shard that owns its slot
  *   I35  eventually, no node replicates from a replica
  *   I38  a node is marked as failed only when a majority of the voters has reported it
  *   I40  all nodes eventually know the same nodes, with the same roles
  *   I42  a primary that fails permanently is replaced
- *   I43  a replica stands for election only after a complete sync with its primary, and
- *        synchronizes with no other node
+ *   I43  a replica stands for election only after a complete sync with its primary, and never
+ *        synchronizes with a node other than its primary
  */
 import { decodePacket, packetLength, prefixBytes, readHeader } from '../../cluster/bus/codec.ts';
 import { readNumber } from '../../cluster/bus/fields.ts';
@@ -44,11 +45,14 @@ import { WriteCounter } from './write-counter.ts';
 const nodesMax = 254;
 const tickMs = 100;
 const lateMs = 200;
-/** A node may have been replaced if its pause exceeded both this time and the node timeout. */
+/**
+ * A primary that was paused for longer than both this time and the node timeout may have been
+ * replaced in the meantime.
+ */
 const sleepMsMin = 500;
 /**
- * Extra time for which a failure report stays valid. A paused node timestamps a report when it
- * reads it, which may be long after it was sent.
+ * Extra time for which a failure report stays valid. A node timestamps a report on reading it. If
+ * the node was paused, that may be long after the report was sent.
  */
 const heldMsMax = 15_000;
 const noSlots = new SlotSet();
@@ -65,23 +69,26 @@ export class ClusterObserver {
   readonly #preferredCandidates = new Map<number, string>();
   /** Maps "voter epoch" to the candidate that got the vote. */
   readonly #votes = new Map<string, string>();
-  /** The highest epoch that each node has announced, and when it first did. */
+  /** The highest epoch that each node has announced, and when it first announced that epoch. */
   readonly #epochs = new Map<string, { readonly epoch: number; readonly atUs: number }>();
   /** Each server's write counts as of the last check. */
   readonly #counts = new Map<Server, WriteCounter>();
-  /** For each suspected node, the voters that reported it and when they last did. */
+  /** For each suspected node, the voters that reported it and the time of their latest reports. */
   readonly #failureReports = new Map<string, Map<string, number>>();
   /** When each node last sent a packet as a voter. */
   readonly #votersUs = new Map<string, number>();
-  /** The primary that each member last synchronized with, and the server instance that did so. */
+  /**
+   * For each member, the ID of the primary that it last synchronized with, and the member's own
+   * server instance at the time of that sync.
+   */
   readonly #synced = new Map<ClusterMember, { readonly id: string; readonly server: Server }>();
   /** Replicas whose link was up at the last check. */
   readonly #linked = new Set<ClusterMember>();
   /** Members of `#synced` that have neither restarted nor changed their primary since the sync. */
   readonly #loyal = new Set<ClusterMember>();
   /**
-   * For each node, the lowest number of voters that it has known of since it last sent packets. A
-   * voter is a primary with slots.
+   * For each node, the lowest number of voters in its view of the cluster since it last sent
+   * packets.
    */
   readonly #voters: (number | undefined)[] = [];
   /** The machine that has sent a packet since the last check. */
@@ -96,7 +103,7 @@ export class ClusterObserver {
     this.violations.push({ invariant, text });
   }
 
-  /** Inspects bytes written from one node to another. A turn's packets are written together. */
+  /** Inspects bytes that one node sends to another. They may hold several packets of one turn. */
   sent(from: Machine, to: string, bytes: Uint8Array, atUs: number): void {
     for (let at = 0; at + prefixBytes <= bytes.length; ) {
       const end = at + packetLength(bytes, at);
@@ -121,7 +128,7 @@ export class ClusterObserver {
 
   #checkEpoch({ currentEpoch, sender }: Header, atUs: number): void {
     // Within a turn, packets are sent connection by connection, not in order of creation. A lower
-    // epoch is therefore a violation only if it is sent in a later turn.
+    // epoch is therefore a violation only if it is sent in a later turn than the higher epoch.
     const before = this.#epochs.get(sender) ?? { epoch: 0, atUs };
     if (currentEpoch < before.epoch && before.atUs < atUs) {
       const text = `${sender.slice(0, 8)} announces epoch ${currentEpoch} after ${before.epoch}`;
@@ -153,7 +160,7 @@ export class ClusterObserver {
 
   #recordFailureReports(header: Header, { gossip }: Heartbeat, atUs: number): void {
     const doubted = gossip.filter(({ flags }) => (flags & failing) !== 0);
-    // A node that has recently lost its slots may still count as a voter on other nodes.
+    // Other nodes may still count the sender as a voter if it lost its slots only recently.
     const votedUs = this.#votersUs.get(header.sender) ?? Number.NEGATIVE_INFINITY;
     if (atUs - votedUs > heldMsMax * 1000) return;
     for (const { id } of doubted) {
@@ -236,15 +243,16 @@ export class ClusterObserver {
   }
 
   /**
-   * Checks I31. A node detects unreachable peers in its periodic tick, which a short pause may
-   * delay, so the silence is measured up to the latest tick.
+   * Checks I31 after a primary has accepted a write. A node detects unreachable peers in its
+   * periodic tick, and a short pause may delay that tick. The time without contact to the majority
+   * is therefore measured up to the latest tick, not up to the write.
    */
   #checkWrite({ name, server }: ClusterMember, cluster: Cluster): void {
     const { members, myself, settings, ticks } = cluster;
     const nowMs = server?.cluster?.nowMs ?? 0;
     const voters = members.all.filter(({ isVoter }) => isVoter);
     const heard = voters
-      // A pong learned through gossip postpones the next ping, as it does in Redis.
+      // Also count pongs learned through gossip, because they postpone the next ping, as in Redis.
       .map((node) => (node === myself ? nowMs : Math.max(node.dataReceivedMs, node.pongReceivedMs)))
       .sort((one, other) => other - one);
     const heardMs = heard[Math.floor(voters.length / 2)];

@@ -1,19 +1,20 @@
 /**
- * Measures how long a slot is unavailable although it could be served:
+ * Measures how long a slot is unavailable although it could be served, and checks this invariant:
  *
- *   I55  if a majority of the voters and a node with the slot's data can all reach each other, the
- *        slot is served within the documented time
+ *   I55  if a majority of the voters (the primaries with slots) and a node with the slot's data can
+ *        all reach each other, the slot is served within the documented time limit
  *
- * If nothing else fails, that time is two node timeouts to detect the failure, plus one second per
- * replica and one more for the election, plus the time for the result to propagate.
+ * If nothing else fails, the limit is the sum of three parts. Detecting the failure takes two node
+ * timeouts. The election takes one second per replica, plus one second. The result then needs
+ * `propagationMs` to reach the other nodes.
  *
  * (1) The time counts from the latest start or end of a fault, since either may restart the
  *     failover.
  * (2) The election may have to be repeated if the vote is split, or if a node has recently voted on
  *     replacing the same primary. One repeat is allowed, which adds four node timeouts (at least
  *     four seconds).
- * (3) One slot per shard is checked. If any shard has lost its data permanently, no slot is served
- *     (`cluster-require-full-coverage`).
+ * (3) One slot per shard is checked. If any shard has lost its data permanently, no slot is
+ *     expected to be served, because of `cluster-require-full-coverage`.
  */
 import { slotCount } from '../../base/crc16.ts';
 import type { ClusterNode } from '../../cluster/node.ts';
@@ -24,7 +25,10 @@ import type { ClusterScenario } from './scenario.ts';
 
 const checkIntervalMs = 100;
 const secondMs = 1000;
-/** Time for the result to propagate, including the rejoin delay of a node that was partitioned. */
+/**
+ * Time for the election result to reach the other nodes. It includes the time that a primary waits
+ * after a partition before it serves clients again.
+ */
 const propagationMs = 2500;
 const electionMsMin = 4 * secondMs;
 
@@ -94,8 +98,8 @@ export class SlotOutages {
     const splits = this.#observer.splitEpochs.size;
     const outage = this.#open.get(slot) ?? {
       sinceMs: nowMs,
-      // If the owner of any slot has failed, all slots are unavailable (3). Votes about that owner
-      // therefore count too.
+      // If the owner of any slot has failed, all slots are unavailable (3). Recent votes on
+      // replacing that owner can therefore prolong this slot's outage too.
       hasVoted: this.#slots.some((each) => {
         const hasFailed = ownersOf(group, each).some((owner) => owner?.hasFailed === true);
         return (each === slot || hasFailed) && this.#hasVoted(group, each);
@@ -128,7 +132,10 @@ function ownersOf(group: readonly ClusterMember[], slot: number): (ClusterNode |
   return group.map(({ cluster }) => cluster?.slots.owners[slot]);
 }
 
-/** An owner may be serving the slot even if some nodes cannot reach it. */
+/**
+ * Returns true if the group agrees on the slot's owner and that owner is serving clients. The owner
+ * need not be in the group, because it may serve clients even if some nodes cannot reach it.
+ */
 function isServed(
   group: readonly ClusterMember[],
   awake: readonly ClusterMember[],

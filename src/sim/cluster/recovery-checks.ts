@@ -1,15 +1,16 @@
 /**
- * Operations that must succeed once the cluster has healed and converged:
+ * Operations that must succeed once the cluster has healed and converged. Three scenario options
+ * select them, and the indented entries are variants:
  *
- *   handover   a replica gets CLUSTER FAILOVER and takes over within the failover timeout
- *              `struck`: a primary that has just voted for it briefly loses power
+ *   handover   a replica receives CLUSTER FAILOVER and takes over within the failover timeout
+ *              `struck`: a primary briefly loses power just after voting for the replica
  *              `rivals`: replicas of two shards fail over at once, and may split the vote
  *              `seized`: the replica uses TAKEOVER, and then the former primary does the same
- *   gift       a primary gives a slot to another and bumps its own epoch before all nodes have
- *              learned of it; the slot must stay with the new owner
- *   loss       a primary fails permanently, and a replica serves its slots in time
- *              `unheard`: the primary had a new epoch that its replicas did not know
- *              `joined`: another replica has just been assigned to it and has none of its data
+ *   givesSlot  a primary gives a slot to another primary, and bumps its own epoch before all nodes
+ *              have learned of the transfer; the slot must stay with the new owner
+ *   loses      a primary fails permanently, and a replica serves its slots within a time limit
+ *              `unheard`: the primary has a new epoch that its replicas have not learned
+ *              `joined`: the primary has just gained a replica that has none of its data yet
  *
  * (1) No other faults are injected, so every operation must complete.
  */
@@ -21,14 +22,14 @@ import type { ClusterScenario } from './scenario.ts';
 const usPerMs = 1000;
 /** Timeout of a manual failover. */
 const handoverUsMax = 5_000_000;
-/** After a lost election, the next starts in four node timeouts, but at least four seconds. */
+/** A failed election is retried after four node timeouts, or after this time if it is longer. */
 const electionMsMin = 4000;
 const voteUs = 1_000_000;
 const gossipUs = 300_000;
 const outageUs = 200_000;
 /**
- * A failed primary can be replaced only if the remaining voters are a majority, which requires at
- * least this many voters (docs/operations/cluster.md).
+ * A failed primary can be replaced only if the remaining voters (primaries with slots) are a
+ * majority. That requires at least this many voters in total (docs/operations/cluster.md).
  */
 const votersMin = 3;
 
@@ -58,7 +59,7 @@ export class RecoveryChecks {
     if (loses !== 'nobody') this.#lose(loses);
   }
 
-  /** Returns the primaries that have slots and replicas, starting at one chosen by the seed. */
+  /** Returns the primaries that have both slots and replicas. The seed decides which is first. */
   #leaders(): ClusterMember[] {
     const { members, scenario } = this.#course;
     const first = scenario.seed % members.length;
@@ -88,7 +89,7 @@ export class RecoveryChecks {
       runs(() => observer.votes > votes, handoverUsMax);
       this.#strike(observer.voter);
     }
-    // Another replica may win, if it got a failover request before the cluster healed.
+    // A different replica may win if it received a failover request before the cluster healed.
     const hasLed = (): boolean =>
       successors.some(
         ({ cluster }, i) => cluster !== undefined && cluster.myself.primary?.id !== ids[i],
@@ -100,7 +101,7 @@ export class RecoveryChecks {
     return isDone && this.#isWhole(members, 2 * handoverUsMax);
   }
 
-  /** Waits until every node may vote again, which is two node timeouts after its last vote. */
+  /** Waits until every node can vote again: two node timeouts after that node's last vote. */
   #awaitBallot(): void {
     const { members, runs, scenario } = this.#course;
     const pauseMs = 2 * scenario.nodeTimeoutMs;
@@ -129,13 +130,14 @@ export class RecoveryChecks {
     this.#renew(giver);
     for (const { machine } of others) world.wire.heal(taker.machine, machine);
     if (!this.#isWhole(members, 2 * handoverUsMax)) return false;
-    // A replica with an earlier failover request may have taken over in the meantime.
+    // Compare with the current primary of the taker's shard. A replica with an earlier failover
+    // request may have replaced the taker in the meantime.
     const isGiven = taker.cluster?.slots.owners[slot] === taker.cluster?.myself.head;
     if (!isGiven) observer.report('I30', `slot ${slot} went back to ${giver.name}`);
     return isGiven;
   }
 
-  /** Bumps the member's epoch and lets it propagate to the reachable nodes. */
+  /** Bumps the member's epoch and waits for the new epoch to reach the connected nodes. */
   #renew(member: ClusterMember): void {
     const { runs, world } = this.#course;
     member.order((cluster) => {
@@ -180,7 +182,7 @@ export class RecoveryChecks {
   #lose(how: 'one' | 'unheard' | 'joined'): void {
     const { members, observer, runs, scenario, tell } = this.#course;
     const [victim, other] = this.#leaders();
-    // Slot assignments may have left only two voters, and one of two is not a majority.
+    // Slot reassignments may have left only two voters. If one fails, the other is not a majority.
     const voters = members.filter(({ cluster }) => cluster?.myself.isVoter === true);
     if (victim === undefined || voters.length < votersMin) return;
     if (how === 'unheard' && other !== undefined) this.#renewUnheard(victim, other);
@@ -189,7 +191,7 @@ export class RecoveryChecks {
       this.#replicasOf(other)[0].order(({ operator }) => operator.replicate(id));
     }
     tell(victim.name, 'is permanently removed');
-    // Do not heal the partitions: the bytes that they hold back are lost with the victim.
+    // Do not heal the partitions, so that the packets that they delay are lost with the victim.
     victim.machine.crash();
     const left = members.filter((member) => member !== victim);
     const { handover, nodeTimeoutMs, replicasEach } = scenario;
@@ -199,7 +201,8 @@ export class RecoveryChecks {
     const usualUs = foundOutMs * usPerMs + votedUs + handoverUsMax;
     const splits = observer.splitEpochs.size;
     if (runs(() => observer.convergenceProblem(left) === undefined, usualUs)) return;
-    // Allow a second election if the vote was split or a restarted node saw the failure late.
+    // Allow time for a second election if the vote was split. Also allow it after `struck`, because
+    // the restarted node may have noticed the failure late.
     const isRepeated = handover === 'struck' || observer.splitEpochs.size > splits;
     this.#isWhole(left, isRepeated ? retryUs : 0);
   }

@@ -1,4 +1,4 @@
-/** A client for many nodes, with one connection to each that is opened on demand. */
+/** A client that sends requests to any node. It opens one connection per node, on demand. */
 import { latin1 } from '../../base/bytes.ts';
 import { Link, type Words } from '../../link/link.ts';
 import type { Platform } from '../../platform/platform.ts';

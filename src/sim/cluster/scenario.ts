@@ -1,6 +1,7 @@
 /**
- * A cluster scenario: the topology, the clients and the schedule of faults. It is generated from a
- * seed before the run, as printable data.
+ * A cluster scenario: the topology, the clients and the schedule of faults. A scenario is plain,
+ * printable data that is generated from a seed before the run. Its profile selects the kinds of
+ * faults.
  *
  * (1) After `troubleMs` all faults are healed, and the cluster must converge without help.
  */
@@ -14,9 +15,10 @@ export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failo
  * - `rushes`: several replicas get CLUSTER FAILOVER at once, and their primary may hang.
  * - `losses`: nodes that have accepted writes are partitioned while their slots are reassigned. No
  *   node restarts.
- * - `confirmed`: writes are semi-synchronous and persisted. If not all replicas must acknowledge,
- *   only one node fails at a time.
- * - `addresses`: nodes restart at new or reused addresses. Some seeds also choose this profile.
+ * - `confirmed`: writes are persisted and replicated semi-synchronously. In scenarios where only
+ *   some replicas must acknowledge a write, only one node fails at a time.
+ * - `addresses`: nodes restart at new or reused addresses. Unlike the others, this profile is also
+ *   the default for some seeds.
  */
 export const namedProfiles = ['handovers', 'rushes', 'losses', 'confirmed', 'addresses'] as const;
 export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[number];
@@ -25,7 +27,7 @@ export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[num
 export type ClusterFault =
   /** A one-way partition from `node` to `to`. */
   | { readonly is: 'cut'; readonly node: number; readonly to: number; readonly forMs: number }
-  /** Partitions these nodes from the rest. With `isOneWay`, they can still receive. */
+  /** Partitions these nodes from the rest. With `isOneWay`, these nodes can still receive. */
   | {
       readonly is: 'split';
       readonly nodes: readonly number[];
@@ -33,8 +35,9 @@ export type ClusterFault =
       readonly forMs: number;
     }
   /**
-   * Partitions the primary of a node's shard from all other shards and from its first `mates`
-   * replicas. The remaining replicas still receive its writes.
+   * Partitions the primary of `node`'s shard from all other shards. The primary also loses contact
+   * with some of its own replicas; `mates` is their number. The remaining replicas still receive
+   * its writes.
    */
   | {
       readonly is: 'apart';
@@ -62,17 +65,19 @@ export type ClusterFault =
       readonly node: number;
       readonly form: 'plain' | 'force' | 'takeover';
     }
-  /** Sends CLUSTER FAILOVER to all replicas in a node's shard, and pauses their primary. */
+  /** Sends CLUSTER FAILOVER to all replicas in `node`'s shard, and may pause their primary. */
   | {
       readonly is: 'rush';
       readonly node: number;
       /** Delay of each replica's request. */
       readonly afterUs: readonly number[];
       readonly hangAfterUs: number;
-      /** Length of the pause, or 0 for none. */
+      /** Length of the primary's pause, or 0 for no pause. */
       readonly forMs: number;
     }
-  /** Injects a fault once, when one end of a migration reaches state `at`. */
+  /**
+   * Injects a fault once, when the importing or exporting node of a migration reaches state `at`.
+   */
   | {
       readonly is: 'strike';
       readonly end: 'import' | 'export';
@@ -80,7 +85,10 @@ export type ClusterFault =
       readonly how: StrikeKind;
       readonly forMs: number;
     }
-  /** Reassigns `slots` non-empty slots without moving their keys. 0 means all slots of one node. */
+  /**
+   * Reassigns non-empty slots to node `to` without moving their keys. `slots` is the number of
+   * slots, and 0 means all slots of one node.
+   */
   | { readonly is: 'assign'; readonly slots: number; readonly to: number }
   /** Migrates some non-empty slots to another shard. */
   | { readonly is: 'move'; readonly slots: number; readonly to: number };
@@ -150,7 +158,10 @@ const stepsMax = 12;
 const lateMost = 0.6;
 const handovers = ['none', 'plain', 'struck', 'rivals', 'seized'] as const;
 const losses = ['nobody', 'one', 'unheard', 'joined'] as const;
-/** Newer options use a separate generator, so that existing seeds keep their steps. */
+/**
+ * Added to the seed of a second random number generator. Some options are drawn from that
+ * generator, so that they do not change the steps that a seed produces.
+ */
 const lateSeed = 1e12;
 
 const faultsOf: Record<ClusterProfile, readonly FaultKind[]> = {
@@ -171,7 +182,8 @@ export function clusterScenarioOf(
   seed: number,
   profile: ClusterProfile,
 ): ClusterScenario {
-  // Prefer small clusters: every node pings every other, and faults overlap more often.
+  // Prefer small clusters. They are cheaper to simulate, since every node pings every other, and
+  // their faults overlap more often.
   const nodesMax = random.chance(0.15) ? 12 : 9;
   const shards = random.chance(0.7) ? 3 : 3 + random.below(3);
   const replicasEach = 1 + random.below(Math.max(1, Math.floor(nodesMax / shards) - 1));
@@ -241,7 +253,10 @@ function withApart(random: Prng, scenario: ClusterScenario): ClusterScenario {
   };
 }
 
-/** One replica must acknowledge each write. Faults do not overlap, and mostly hit primaries. */
+/**
+ * Builds a scenario in which only one replica must acknowledge each write. Its faults do not
+ * overlap, and mostly hit primaries.
+ */
 function withFewer(random: Prng, scenario: ClusterScenario): ClusterScenario {
   const { profile, replicasEach, shards } = scenario;
   const kinds = ['pause', 'kill', 'crash', 'split', 'rush'] as const;
@@ -281,7 +296,8 @@ function faultOf(
     case 'crash':
       return { is: kind, node, forMs };
     case 'readdress': {
-      // The last node keeps its address. If all change at once, an operator has to send MEET.
+      // The last node keeps its address, because the nodes would need CLUSTER MEET to find each
+      // other if all addresses changed at once.
       const others = Array.from({ length: nodes - 1 }, (_, i) => i);
       const share = random.chance(0.3) ? 0.8 : 0.25;
       const moving = others.filter((i) => i === node || random.chance(share));

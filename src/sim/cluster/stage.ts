@@ -23,8 +23,8 @@ const foundUsMax = 60_000_000;
 type Strike = Extract<ClusterStep, { readonly is: 'strike' }>;
 
 /**
- * Long enough to detect a failure, clear a stale FAIL, hold three elections, rejoin and complete a
- * full sync.
+ * The time limit for convergence. It is long enough to detect a failure, clear a stale FAIL flag,
+ * hold three elections, rejoin the cluster and complete a full sync.
  */
 const convergenceUsMax = 90_000_000;
 const fixPeriodUs = 500_000;
@@ -59,7 +59,7 @@ export class ClusterStage {
   #isFounded = false;
   #failovers = 0;
   #isHealed = false;
-  /** Faults waiting for a migration to reach their state. See scenario.ts. */
+  /** Pending faults. Each is injected when a slot migration reaches the state that it names. */
   readonly #strikes: Strike[] = [];
 
   constructor(scenario: ClusterScenario, trace: ClusterTrace = () => {}) {
@@ -164,7 +164,8 @@ export class ClusterStage {
     const files = nodesFiles(members, this.#scenario, world.forkRandom());
     for (const [i, member] of members.entries()) member.boot(files[i]);
     this.#run(() => members.every(({ server }) => server !== undefined), foundUsMax);
-    // Skip the nodes' start-up delay. In a new cluster, no other node can have taken their slots.
+    // Skip the delay before a newly started primary serves clients. In a new cluster, no other node
+    // can have taken over its slots.
     for (const { cluster } of members) if (cluster !== undefined) cluster.health.isNew = true;
     const isReady = this.#runSlowly(
       () => observer.convergenceProblem(members) === undefined,
@@ -175,7 +176,7 @@ export class ClusterStage {
     return isReady && observer.violations.length === 0;
   }
 
-  // Steps.
+  // Scenario steps: faults and operator actions.
 
   #do(step: ClusterStep): void {
     if (this.#isHealed) return;
@@ -293,7 +294,7 @@ export class ClusterStage {
     const otherId = job.operation === 'export' ? job.targetId : job.sourceId;
     const other = this.members.find(({ cluster }) => cluster?.myself.id === otherId);
     const { world } = this;
-    // Run outside the event that caused the state change.
+    // Inject the fault in a new event, after the event that changed the migration's state.
     world.after(1, () => {
       switch (how) {
         case 'cut':
@@ -447,7 +448,10 @@ export class ClusterStage {
     });
   }
 
-  /** Whether no write may be lost: no node fails, or only briefly and with its data intact. */
+  /**
+   * True if the scenario must not lose any acknowledged write. That is the case if no node fails,
+   * if nodes fail only briefly and keep their data, or if replicas must acknowledge each write.
+   */
   get #losesNothing(): boolean {
     const { appendsAlways, nodeTimeoutMs, profile, steps } = this.#scenario;
     if (profile !== 'handovers') return ['moves', 'rushes', 'confirmed'].includes(profile);
@@ -459,15 +463,15 @@ export class ClusterStage {
   }
 
   /**
-   * True if no node restarts. Every lost write must then be in the ledger of some node, the files
-   * in which it records the writes that it had to discard.
+   * True if no node restarts in this scenario. Every lost write must then be in some node's ledger.
+   * A ledger is the set of files in which a node records the writes that it had to discard.
    */
   get #keepsMemory(): boolean {
     const { profile } = this.#scenario;
     return profile === 'partitions' || profile === 'losses';
   }
 
-  /** Checks that every acknowledged write exists or is accounted for. */
+  /** Checks that every acknowledged write is in the data set or, if allowed, in a ledger. */
   #checkWrites(): void {
     // Use new connections, because the old ones may lead to machines that lost power.
     const requestClient = new RequestClient(this.#requestClient.platform);
@@ -500,7 +504,10 @@ export class ClusterStage {
     );
   }
 
-  /** Returns true if the scenario may lose writes and this one is recorded in a ledger. */
+  /**
+   * Returns true if the scenario is allowed to lose writes and some node has recorded this write in
+   * its ledger of discarded writes.
+   */
   #isInLedger(key: string, value: string): boolean {
     const { steps, syncReplicas } = this.#scenario;
     const hangs = steps.some((step) => step.is === 'rush' && step.forMs > 0);

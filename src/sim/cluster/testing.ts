@@ -1,4 +1,4 @@
-/** A ready simulated cluster of three shards, for tests that inject one specific fault. */
+/** A running simulated cluster of three shards, for tests that inject one specific fault. */
 import { assert } from '../../base/assert.ts';
 import type { Words } from '../../link/link.ts';
 import { World } from '../world.ts';
@@ -9,7 +9,7 @@ import { ClusterObserver } from './observer.ts';
 import { RequestClient, textOf } from './request-client.ts';
 
 const shards = 3;
-/** Its slot belongs to the first shard. */
+/** A key whose slot belongs to the first shard. */
 export const firstShardKey = 'b';
 
 /** `members` lists the three primaries first, then their replicas round-robin. */

@@ -1,8 +1,8 @@
-/** Detects from a server's command statistics that it has executed a write to a key. */
+/** Uses a server's command statistics to detect that the server has executed a write to a key. */
 import { commandFlags } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
 
-/** These commands have no key and run in any cluster state, as in Redis. */
+/** These writes are not counted: they take no key and run in any cluster state, as in Redis. */
 const keyless = ['flushall', 'flushdb'];
 
 export class WriteCounter {
@@ -23,7 +23,10 @@ export class WriteCounter {
     this.#writes = this.#countWrites();
   }
 
-  /** Detects a write since the last call. Deleting the keys of a lost slot does not count. */
+  /**
+   * Returns true if the server has executed a write since the last call. Keys that the server
+   * deletes because it has lost their slot do not count.
+   */
   hasWritten(): boolean {
     const { commandsRun, dirty } = this.#engine.stats;
     const writes = commandsRun === this.#commandsRun ? this.#writes : this.#countWrites();

@@ -11,9 +11,9 @@ import { textOf } from './request-client.ts';
 
 export interface Kind {
   readonly write: (key: string, value: string, count: number) => Words;
-  /** Returns true if this value expires before the final check. */
+  /** Returns true if the value of the client's `count`th write expires before the final check. */
   readonly isPassing?: (count: number) => boolean;
-  /** Builds the request that reads the values back, given those that were sent. */
+  /** Builds the request that reads the values back. `sent` lists all values sent for `key`. */
   readonly read: (key: string, sent: readonly string[]) => Words;
   readonly values: (reply: Reply | undefined, sent: readonly string[]) => readonly string[];
 }
@@ -75,7 +75,10 @@ function isPassing(count: number): boolean {
   return count % 4 === 0;
 }
 
-/** Assigned to keys round-robin. Two thirds are strings, which are the cheapest. */
+/**
+ * The value types, which are assigned to keys round-robin. Two thirds are strings, because strings
+ * are the cheapest to simulate.
+ */
 export const kinds: readonly Kind[] = [
   ...[text, text, hash, text, text, list],
   ...[text, text, sortedSet, text, text, stream],

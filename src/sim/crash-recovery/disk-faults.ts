@@ -9,18 +9,18 @@ import { type DiskCall, type Fault, FaultyDisk } from '../faulty-disk.ts';
 
 const callsMax = 150;
 const fullUsMax = 8_000_000;
-/** The limit on a partial write, chosen to be shorter than any command. */
+/** The size limit of a partial write. It is shorter than any command. */
 const doneBytesMax = 9;
 /** Calls that need free space. */
 const growing: ReadonlySet<DiskCall> = new Set(['write', 'mkdir', 'replace']);
 
 export class DiskFaults {
   faults = 0;
-  /** When the first call failed. */
+  /** The virtual time of the first failed call. */
   firstUs = Number.POSITIVE_INFINITY;
   readonly #random: Prng;
   readonly #nowUs: () => number;
-  /** Calls remaining before one fails; negative if none will. */
+  /** The number of calls that succeed before one fails, or negative if no failure is scheduled. */
   #callsLeft = -1;
   #fullFromUs = Number.POSITIVE_INFINITY;
   #fullUntilUs = Number.POSITIVE_INFINITY;
@@ -30,7 +30,7 @@ export class DiskFaults {
     this.#nowUs = nowUs;
   }
 
-  /** Schedules a fault. No call fails before this is called. */
+  /** Schedules a fault. No disk call fails before `begin` is called. */
   begin(): void {
     if (this.#random.chance(0.5)) {
       this.#callsLeft = this.#random.below(callsMax);

@@ -1,23 +1,24 @@
 /**
  * A crash-recovery test. A server is repeatedly killed and restarted on a disk that fails calls and
- * loses unsynced data. Each recovered state is compared with the states that the server went
- * through, and with its durability guarantees. A unit is one command or one transaction.
+ * loses unsynced data. Each recovered state must be one of the states that the server went through,
+ * and must meet the server's durability guarantees. A unit is one command or one transaction.
  *
  *   start ──▶ compare ──▶ units, rewrites, saves, disk faults ──▶ kill or crash ──▶ start ...
  *
- * The invariants, numbered as in the findings:
+ * The invariants, with the numbers that appear in violation reports:
  *
  *   I18  appendfsync always: an acknowledged unit survives a power failure at any point
- *   I19  the recovered state is the state after some unit: no unit is partial, and none is present
- *        without those before it
+ *   I19  the recovered state is the state after some unit: no unit is partially applied, and no
+ *        unit is present unless all earlier units are
  *   I20  everysec: a crash loses at most the last three seconds, even if writes have stopped
- *   I21  data that was recovered by one start is recovered by the next
- *   I22  a crash during a save, a rewrite or a manifest update leaves old or new files that load
+ *   I21  data that was recovered at one start-up is also recovered at the next
+ *   I22  after a crash during a save, a rewrite or a manifest update, either the old files or the
+ *        new files can be loaded
  *   I23  the manifest names existing files, with increasing sequence numbers
- *   I24  rejected files are left unchanged; on a healthy disk, a file is rejected only if it has a
- *        hole, and it loads once it is truncated there
- *   I25  a save contains the state at the time when it began
- *   I26  a disk that accepts no data leads to refused writes or to the process exiting
+ *   I24  files that the server refuses to load are left unchanged; on a healthy disk, a file is
+ *        refused only if it has a hole, and it loads once it is truncated at the hole
+ *   I25  a save contains the state at the time when the save began
+ *   I26  if the disk accepts no data, the server refuses writes or exits
  */
 import { latin1 } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
@@ -42,11 +43,11 @@ const second = 1_000_000;
 const directory = '/appendonlydir';
 const manifestPath = `${directory}/appendonly.aof.manifest`;
 /**
- * The loss that I20 allows: a write waits at most two seconds for a running fsync, and the next
- * fsync follows a second later.
+ * The longest period of writes that I20 allows a crash to lose. A write waits at most two seconds
+ * for a running fsync, and the next fsync follows a second later.
  */
 const forgottenUsMax = 3.1 * second;
-/** A write may be postponed for two seconds while an fsync is in progress. */
+/** An AOF write can be postponed for up to two seconds while an fsync is in progress. */
 const putOffUsMax = 2.2 * second;
 const star = 42;
 const lives = 4;
@@ -90,7 +91,7 @@ class CrashRecovery {
   readonly #states: State[] = [];
   /** Index of the latest state that must survive a power failure. */
   #safe = 0;
-  /** Index of the oldest state that the next start may recover. */
+  /** Index of the oldest state that the server is allowed to recover at its next start. */
   #promised = 0;
   #wasCrash = false;
   #diskFaults: DiskFaults;
@@ -136,7 +137,7 @@ class CrashRecovery {
   #begin(): void {
     if (this.#mode !== 'saves') this.#checkManifest();
     if (this.#random.chance(0.2)) {
-      // Start-up on a failing disk may exit, but must not damage the files.
+      // A server that starts on a failing disk is allowed to exit, but must not damage the files.
       this.#start().begin();
       this.test.isReady();
       this.test.machine.stop();
@@ -157,7 +158,7 @@ class CrashRecovery {
     return diskFaults;
   }
 
-  /** I23 */
+  /** Checks I23: the manifest is valid and names only existing files. */
   #checkManifest(): void {
     const { disk } = this.test.machine;
     const bytes = disk.contentOf(manifestPath);
@@ -203,9 +204,10 @@ class CrashRecovery {
       this.#find('I25: loaded a state that was not saved');
     }
     this.#states.length = found + 1;
-    // What survived a power failure is durable. After a kill, it may still be in the page cache.
+    // A state that survived a power failure is durable. A state that survived a kill may exist only
+    // in the page cache.
     if (this.#wasCrash) this.#safe = found;
-    // The recovered state is visible to clients from now on.
+    // Clients can read the recovered state, so it counts as acknowledged from this time on.
     this.#states[found] = { digest, acknowledgedUs: world.nowUs };
   }
 
@@ -288,7 +290,9 @@ class CrashRecovery {
     this.#saved.add(this.#states[index].digest);
   }
 
-  /** After a kill or crash, works out which state must be recovered. */
+  /**
+   * After a kill or crash, determines the oldest state that the next start is allowed to recover.
+   */
   #died(isCrash: boolean): void {
     const { world } = this.test;
     const { faults, firstUs } = this.#diskFaults;

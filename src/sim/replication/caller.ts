@@ -1,8 +1,10 @@
 /**
- * A client in a replication scenario. It checks its replies against the observer's knowledge.
+ * A client in a replication scenario. It checks the replies that it receives against the
+ * replication history that the `Observer` has recorded. Labels such as I7 name the invariants in
+ * docs/internals/simulation.md.
  *
- * Only actual guarantees are checked. In general, an acknowledged write need not survive a
- * failover, and a replica need not return the latest data.
+ * The client checks only what replication guarantees. In general, an acknowledged write need not
+ * survive a failover, and a replica need not return the latest data.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';
@@ -19,7 +21,9 @@ import { requestSourceOf, type Words } from './requests.ts';
 import type { CallerPlan } from './scenario.ts';
 import type { Stream, StreamPosition } from './streams.ts';
 
-/** A write that WAIT confirmed on `replicas` replicas, and its position in the stream. */
+/**
+ * A write that was confirmed on `replicas` replicas, and its position in the replication stream.
+ */
 export interface AcknowledgedWrite {
   readonly value: string;
   readonly position: StreamPosition;
@@ -34,25 +38,25 @@ interface Written {
 /** State shared by all clients. */
 export interface SharedState {
   readonly observer: Observer;
-  /** The primary, according to the operator. */
+  /** The server that the simulated operator has designated as the primary. */
   readonly primary: Member;
   readonly members: readonly Member[];
   readonly promised: AcknowledgedWrite[];
   /** Queue elements that have been delivered to a client. */
   readonly taken: Set<string>;
   readonly marks: Marks;
-  /** There are no clock jumps or pauses, so timing can be checked. */
+  /** True if the scenario has no clock jumps or pauses, so that timing can be checked. */
   readonly hasTrueClocks: boolean;
-  /** There is no data loss or role change, so each element must be delivered only once. */
+  /** True if the scenario has no data loss or role change, so no element may be delivered twice. */
   readonly isUndisturbed: boolean;
 }
 
 const usPerMs = 1000;
-/** Longer than any request may block. */
+/** The reply timeout. It is longer than any blocking request in the workload can take. */
 const timeoutUs = 5_000_000;
 /**
- * The tolerance of the lag check. It allows for network latency, and for the server measuring lag
- * in whole seconds and only once a second.
+ * The tolerance of `#checkLag`. It allows for network latency and for the server's coarse
+ * measurement: the server computes replica lag in whole seconds, and only once a second.
  */
 const lagToleranceMs = 2300;
 
@@ -69,7 +73,7 @@ export class Caller implements ClientPlan {
   #queue: Words[] = [];
   #written = 0;
   #burstBytes = 0;
-  /** The latest acknowledged value, and the stream that it was written to. */
+  /** The latest acknowledged value, and the replication stream that it was written to. */
   #latest: Written | undefined;
   /** The latest value of the key that only this client writes. */
   #own = '';
@@ -161,14 +165,16 @@ export class Caller implements ClientPlan {
     this.#shared.observer.report(invariant, `${this.name} at ${this.#member.name}: ${text}`);
   }
 
-  /** The two keys are written in one transaction, so they must be equal (I7). */
+  /** Checks that `pair:a` and `pair:b` are equal, since one transaction writes both (I7). */
   #readPair(reply: Reply): void {
     if (reply.is !== 'array') return;
     const [a, b] = reply.items.map(textOf);
     if (a !== b) this.#report('I7', `a transaction is partially visible: ${a} and ${b}`);
   }
 
-  /** An expired key is never returned, even by a replica that cannot delete it (I9). */
+  /**
+   * Checks that no server returns an expired key, not even a replica that cannot delete it (I9).
+   */
   #readUntil(reply: Reply, { sentUs }: Exchange): void {
     const untilMs = Number(textOf(reply));
     if (reply.is !== 'bulk') return;
@@ -191,7 +197,10 @@ export class Caller implements ClientPlan {
     if (isPromised && replicas > 0) this.#promised(this.#latest, replicas);
   }
 
-  /** A primary that hears from no replica stops accepting writes in time (I16). */
+  /**
+   * Checks that a primary stops accepting writes once its replicas have been silent for longer than
+   * `min-replicas-max-lag` (I16).
+   */
   #checkLag(): void {
     const { heardUs, machine, server } = this.#member;
     if (server === undefined || !this.#shared.hasTrueClocks) return;
@@ -216,7 +225,7 @@ export class Caller implements ClientPlan {
     this.#promised(latest, Number(reply.value));
   }
 
-  /** A write that WAITAOF reports as fsynced is durable (I15). */
+  /** Checks that a write is durable on as many servers as WAITAOF reported (I15). */
   #waitedForDisks(reply: Reply): void {
     const value = this.#own;
     this.#own = '';
@@ -226,7 +235,8 @@ export class Caller implements ClientPlan {
     );
     if (here + elsewhere === 0) return;
     const { members, observer } = this.#shared;
-    // A write made before the backlog existed has no offset that a replica could have reached.
+    // Skip a write that is not in the replication stream. It was made before the backlog existed,
+    // so it has no offset that a replica could have reached.
     const { stream } = observer.lastSeenOf(this.#member);
     const told = stream?.slice(stream.from, stream.end) ?? new Uint8Array(0);
     if (!latin1(told, 0, told.length).includes(value)) return;
@@ -256,7 +266,7 @@ export class Caller implements ClientPlan {
     promised.push({ value, position, replicas });
   }
 
-  /** Each element is delivered only once (I11). */
+  /** Checks that each queue element is delivered only once (I11). */
   #took(reply: Reply): void {
     if (reply.is !== 'array') return;
     const { isUndisturbed, taken } = this.#shared;

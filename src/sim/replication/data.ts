@@ -1,7 +1,7 @@
 /**
- * A fingerprint of a server's data set: equal data gives equal strings. In addition to DEBUG
- * DIGEST, it covers the expiry time of each key and the earliest field expiry of each hash. It also
- * checks that every key can be looked up.
+ * Computes a fingerprint of a server's data set, so that equal data sets give equal strings. The
+ * fingerprint consists of the DEBUG DIGEST, the expiry time of each key and the earliest field
+ * expiry of each hash. `dataOf` also checks that every key can be looked up.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { Digester } from '../../engine/digest.ts';
@@ -13,7 +13,7 @@ import { expiryOf } from '../../values/value.ts';
 
 export interface Data {
   readonly word: string;
-  /** A key that is in its database but that a lookup does not find. */
+  /** A key that a scan of its database returns but a lookup does not find, if there is one. */
   readonly lost: string | undefined;
 }
 

@@ -1,13 +1,17 @@
 /**
- * Validates a replication stream (I7, I8). Every command must be complete, and MULTI and EXEC must
- * be paired and not nested. No command may depend on randomness, a clock or a client.
+ * Validates a replication stream (invariants I7 and I8 in docs/internals/simulation.md). Every
+ * command must be complete, and MULTI and EXEC must be paired and not nested. The effect of a
+ * command must not depend on randomness, a clock or a client.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
 import { needMore, protocolError, RequestParser } from '../../resp/request-parser.ts';
 import type { Violation } from './observer.ts';
 
-/** Commands that depend on more than the data, and must be rewritten for propagation. */
+/**
+ * Commands whose effect depends on more than the data set. A primary must propagate them in a
+ * rewritten form.
+ */
 const openCommands = new Set([
   ...['SPOP', 'EXPIRE', 'PEXPIRE', 'SETEX', 'PSETEX', 'GETEX', 'BLPOP', 'BRPOP', 'BLMOVE'],
   ...['INCRBYFLOAT', 'HINCRBYFLOAT', 'EVAL', 'EVALSHA', 'HEXPIRE', 'HPEXPIRE', 'HGETEX'],

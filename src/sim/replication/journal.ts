@@ -1,6 +1,8 @@
 /**
- * Reads a server's log as an operator would, counts coverage marks, and checks the synchronizations
- * that it reports. Ten times a second it also samples blocked clients and replica acknowledgements.
+ * Reads a server's log as an operator would, and checks the synchronizations that the log reports.
+ * It also counts coverage marks, which record the rare branches of replication that a run has
+ * reached. Ten times a second it samples blocked clients and replica acknowledgements. Labels such
+ * as I5 name the invariants in docs/internals/simulation.md.
  */
 import type { Transfer } from '../../replication/transfer.ts';
 import type { Marks } from './marks.ts';
@@ -12,7 +14,7 @@ interface Stage {
   readonly marks: Marks;
   readonly observer: Observer;
   readonly members: readonly Member[];
-  /** There are no clock jumps or pauses, so timing can be checked. */
+  /** True if the scenario has no clock jumps or pauses, so that timing can be checked. */
   readonly hasTrueClocks: boolean;
   record(member: Member, text: string): void;
 }
@@ -92,7 +94,7 @@ export class Journal {
     }
   }
 
-  /** Counts the marks that depend on more than one log line. */
+  /** Counts the coverage marks that cannot be recognized from a single log line. */
   #mark(line: string): void {
     const { marks } = this.#stage;
     if (line.includes(starting)) this.#isFresh = true;
@@ -106,7 +108,7 @@ export class Journal {
     }
   }
 
-  /** A replica gets no full sync if the backlog holds all the data that it is missing (I5). */
+  /** Checks that a full sync was necessary: the backlog did not hold all the missing data (I5). */
   #verify([id, first]: readonly [string, number], given: string, offset: number): void {
     const { members, observer } = this.#stage;
     const above = members.find(({ name }) => name === this.member.follows?.name);
@@ -128,14 +130,18 @@ export class Journal {
     observer.report('I5', `${this.member.name} misses ${missing} bytes but gets a full sync`);
   }
 
-  /** A replica that knows its replication offset requests a partial resync (I5). */
+  /** Reports a replica that requests a full sync although it should still know its offset (I5). */
   #checkForgotten(): void {
     const { backlog } = this.member.latest?.replication.history ?? {};
     if (backlog === undefined || this.#isFresh) return;
     this.#stage.observer.report('I5', `${this.member.name} has lost its replication offset`);
   }
 
-  /** A server that shuts down once its replicas are in sync writes nothing after that (I17). */
+  /**
+   * Checks that all replicas are in sync when a primary stops waiting for them before
+   * `shutdown-timeout`. A replica that lags means that the primary wrote after the replica had
+   * caught up (I17).
+   */
   #checkEnd(line: string): void {
     const [, synced, all] = /(\d+) of (\d+) replicas are in sync/.exec(line) ?? [];
     const waitedUs = this.member.machine.world.nowUs - this.#endsSinceUs;
@@ -145,7 +151,7 @@ export class Journal {
     this.#stage.observer.report('I17', `${this.member.name} exits ahead of its replicas`);
   }
 
-  /** The backlog is kept for `repl-backlog-ttl` after the last replica disconnects (I5). */
+  /** Checks that the backlog was kept for `repl-backlog-ttl` after the last replica left (I5). */
   #checkFreed(): void {
     const { machine, server } = this.member;
     const ttlMs = (server?.config.integer('repl-backlog-ttl') ?? 0) * secondMs;
@@ -169,13 +175,13 @@ export class Journal {
     let isBlocked = false;
     if (isReplica) {
       for (const { blocked, isPrimary } of server.engine.sessions.values()) {
-        // Clients paused by a shutdown or a handover are not blocked on data.
+        // Clients paused by a shutdown or by FAILOVER do not count as blocked on data.
         const hasEnd = blocked?.ended !== undefined && blocked.ignoresClientUnblock !== true;
         const isHeldBack = blocked?.type === undefined && !hasEnd;
         isBlocked ||= !isHeldBack && !isPrimary;
       }
     }
-    // A client blocked on data is unblocked when the server becomes a replica (I11).
+    // A client blocked on data must be unblocked when the server becomes a replica (I11).
     if (isBlocked && this.#blockedBefore) {
       this.#stage.observer.report('I11', `a client waits at ${this.member.name}, a replica`);
     }

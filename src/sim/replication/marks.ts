@@ -1,9 +1,10 @@
 /**
- * Coverage marks: the rare branches of replication, each identified by a log line. A nightly run of
- * many seeds must reach all of them. `npm run sim -- --seeds N --marks` prints the counts.
+ * Coverage marks, which count how often simulations reach the rare branches of replication. Most
+ * branches are recognized by a log line. A nightly run of many seeds must reach all of them.
+ * `npm run sim -- --seeds N --marks` prints the counts.
  */
 
-/** Maps each name to a substring of its log line. */
+/** Maps the name of each mark to a substring of the log line that identifies it. */
 const marks = {
   'first synchronization': 'Full resync requested by replica',
   'partial resync': 'Successful partial resynchronization with master',

@@ -1,4 +1,4 @@
-/** A server in a replication scenario, across restarts. */
+/** A server in a replication scenario. The same object represents the server across restarts. */
 import type { Server } from '../../server/server.ts';
 import type { Machine } from '../machine.ts';
 import { startServer } from '../server.ts';
@@ -9,17 +9,19 @@ export class Member {
   readonly index: number;
   readonly plan: ServerPlan;
   readonly machine: Machine;
-  /** The primary that the operator has assigned to it; undefined if it is a primary. */
+  /**
+   * The primary that the simulated operator has assigned to this server; undefined for a primary.
+   */
   follows: Member | undefined;
-  /** The smallest backlog size configured since it started. */
+  /** The smallest backlog size that has been configured since the server started. */
   backlogBytesMin = 0;
-  /** Cut its next RDB transfer when this many bytes remain. */
+  /** If set, the next RDB transfer to this server is interrupted when this many bytes remain. */
   tearsAt: number | undefined;
-  /** Stall its next RDB transfer for this long; 0 for no stall. */
+  /** How long the next RDB transfer to this server stalls, or 0 for no stall. */
   stallsForMs = 0;
-  /** When it last heard from one of its replicas. */
+  /** When the server last heard from one of its replicas. */
   heardUs = 0;
-  /** When its wall clock last jumped. */
+  /** When the server's wall clock last jumped. */
   clockSetUs = 0;
   /** Set once the server accepts clients. */
   #server: Server | undefined;
@@ -36,12 +38,12 @@ export class Member {
     return this.machine.name;
   }
 
-  /** Identifies its current run. */
+  /** Identifies the server's current run. The value changes with every restart. */
   get life(): string {
     return `${this.name} ${this.#lives}`;
   }
 
-  /** Its replication ID. */
+  /** The server's replication ID. */
   get id(): string | undefined {
     return this.server?.replication.history.id;
   }
@@ -69,7 +71,7 @@ export class Member {
         this.#server = server;
         this.backlogBytesMin = server.config.integer('repl-backlog-size');
         this.heardUs = this.machine.world.nowUs;
-        // The operator may have changed its primary while it was loading.
+        // The operator may have assigned another primary while the server was loading.
         if (this.follows !== follows) this.replicateFrom(this.follows);
       },
       [...plan.args, ...(replicaOf ?? [])],
@@ -96,7 +98,10 @@ export class Member {
     this.backlogBytesMin = Math.min(this.backlogBytesMin, backlogBytes);
   }
 
-  /** Whether it is running and connected to its assigned primary, or is a primary as assigned. */
+  /**
+   * True if the server is running in its assigned role. A replica must also be connected to its
+   * assigned primary.
+   */
   get isLinked(): boolean {
     const { server } = this;
     if (server === undefined) return false;

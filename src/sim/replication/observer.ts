@@ -1,7 +1,8 @@
 /**
- * Inspects every server after every event, maintains the expected replication histories
- * (`streams.ts`), and reports violated invariants. The invariants are numbered as in
- * docs/internals/simulation.md.
+ * Inspects every server after every event, and reports violated invariants. The invariants are
+ * numbered as in docs/internals/simulation.md. For each replication ID, the observer records the
+ * expected replication stream (`streams.ts`). A stream's owner is the primary that writes to it,
+ * and a position is a stream and an offset.
  *
  * (1) The observer only reads a server's replication ID, offset, backlog and data set. It changes
  *     nothing and draws no random numbers.
@@ -36,9 +37,9 @@ class LastSeen {
   id = '';
   offset = 0;
   isReplica = false;
-  /** The offset at which its backlog began. */
+  /** The offset at which the server's backlog began. */
   bornAt = 0;
-  /** The highest offset that it has ever reached in each stream. */
+  /** The highest offset that the server has ever reached in each stream. */
   readonly peaks = new Map<Stream, number>();
 }
 
@@ -95,7 +96,10 @@ export class Observer {
     seen.isReplica = isReplica;
   }
 
-  /** Handles a new backlog: a new history, or one resumed from a file or a full sync. */
+  /**
+   * Handles a new backlog. The server has either started a new replication history, or resumed an
+   * existing history from a file or through a full sync.
+   */
   #begins(member: Member, seen: LastSeen, { engine, replication }: Server, backlog: Backlog): void {
     const { history, isReplica } = replication;
     const { id, secondId, secondOffset } = history;
@@ -106,7 +110,8 @@ export class Observer {
       if (before !== undefined) seen.offset = secondOffset - 1;
       const begin = before === undefined ? backlog.start : { stream: before, offset: seen.offset };
       seen.stream = this.streams.begin(id, member.life, begin);
-      // Data that predates the stream cannot be replayed.
+      // If the server had data that no recorded stream contains, replaying the stream cannot
+      // reproduce its data set.
       const isEmpty = engine.keyspace.databases.every(({ size }) => size === 0);
       const isKnown = before === undefined ? isEmpty : seen.offset <= before.end;
       if (!isKnown) seen.stream.isWhole = false;
@@ -139,7 +144,7 @@ export class Observer {
     this.#reached(seen);
   }
 
-  /** Handles the bytes up to `end` that have been added to its backlog. */
+  /** Handles the bytes that have been added to the server's backlog, up to offset `end`. */
   #grows(member: Member, seen: LastSeen, backlog: Backlog, end: number, isPrimary: boolean): void {
     const stream = seen.stream as Stream;
     const isOwner = stream.owner === member.life && (isPrimary || !seen.isReplica);
@@ -188,12 +193,12 @@ export class Observer {
     if (chosen % compareEvery === 0) this.compareData(member, server);
   }
 
-  /** Servers at the same stream position have the same data (I2). */
+  /** Checks that servers at the same stream position have the same data (I2). */
   compareData(member: Member, server: Server): void {
     const { replication } = server;
     const { backlog, stream } = this.lastSeenOf(member);
-    // A server without a backlog has no position. In the middle of a turn, its data may be ahead of
-    // its offset. Neither state can be compared.
+    // Skip a server that has no backlog, because it has no position. Also skip a server in the
+    // middle of an event loop iteration, when its data may be ahead of its offset.
     if (backlog === undefined || backlog !== replication.history.backlog) return;
     if (stream === undefined || replication.stream.length > 0) return;
     const position = positionOf(stream, replication.history.offset);
@@ -212,7 +217,7 @@ export class Observer {
 
   // Reported offsets.
 
-  /** A replica never acknowledges an offset that it has not reached (I3). */
+  /** Checks that a replica never acknowledges an offset that it has not reached (I3). */
   sent(member: Member, bytes: Uint8Array): void {
     if (bytes.length > ackBytesMax || bytes[0] !== star) return;
     const text = latin1(bytes, 0, bytes.length);

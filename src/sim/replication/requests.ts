@@ -1,6 +1,7 @@
 /**
- * The requests of the clients in a replication scenario. They use few keys, so that they conflict.
- * Every value is unique, so that it can be found in the stream.
+ * The requests of the clients in a replication scenario. They use few keys, so that clients
+ * conflict. Every value is unique, so that it can be found in the replication stream. The following
+ * keys test invariants from docs/internals/simulation.md:
  *
  *   pair:a, pair:b   written only together in a transaction, so readers see equal values (I7)
  *   until:N          holds its own expiry time (I9)
@@ -14,7 +15,7 @@ export type Words = readonly RequestWord[];
 
 export interface RequestSource {
   readonly random: Prng;
-  /** Returns a unique value, which appears verbatim in the stream. */
+  /** Returns a unique value, which appears verbatim in the replication stream. */
   unique(): string;
   readonly nowMs: number;
 }
@@ -30,7 +31,7 @@ const key = (type: string, random: Prng): string => `${type}:${random.below(keys
 
 const field = (random: Prng): string => `f${random.below(9)}`;
 
-/** Writes to all types. Many are rewritten when they are propagated. */
+/** Write commands for each data type. The primary propagates many of them in a rewritten form. */
 const changes: readonly ((random: Prng, value: string) => Words)[] = [
   (random, value) => ['SET', key('s', random), value],
   (random, value) => ['SET', key('s', random), value, 'PX', 1 + random.below(3000)],
@@ -73,7 +74,7 @@ const changes: readonly ((random: Prng, value: string) => Words)[] = [
   () => ['SWAPDB', 1, 2],
 ];
 
-/** Generators of a writer's request groups. */
+/** Each of these functions generates one group of related requests for a client that writes. */
 const writes: readonly Maker[] = [
   ({ random, unique }) => [choose(random, changes)(random, unique())],
   ({ random, unique }) => [choose(random, changes)(random, unique())],
