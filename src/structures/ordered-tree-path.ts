@@ -1,6 +1,7 @@
 /**
- * The path of the latest search in an ordered tree (ordered-tree.ts). When the leaf at its end
- * changes, the methods here update the inner nodes along the path.
+ * Remembers the root-to-leaf path of the latest search in an ordered tree, the B+tree behind a
+ * large sorted set (ordered-tree.ts). When the leaf at the end of the path changes, the methods
+ * here update the inner nodes along the path.
  */
 import type { Arena } from '../memory/arena.ts';
 import {
@@ -16,11 +17,11 @@ import {
 } from './ordered-tree.ts';
 import { countColumn, recordColumn, type TreeNodes } from './ordered-tree-nodes.ts';
 
-/** Inner nodes have at least two children, so that 2^31 entries need at most this many levels. */
+/** Inner nodes have at least two children, so 2^31 entries need at most this many levels. */
 export const levelsMax = 32;
 
 export class TreePath {
-  /** The inner node at each level, and the child that the search took there. */
+  /** The inner node at each level. `places` holds the index of the child taken at that node. */
   readonly nodes = new Int32Array(levelsMax + 1);
   readonly places = new Int32Array(levelsMax + 1);
   placeInLeaf = 0;
@@ -32,7 +33,7 @@ export class TreePath {
     this.#editor = editor;
   }
 
-  /** Descends to the leaf that holds or would hold the entry. */
+  /** Descends to the leaf that holds or would hold the entry (score, record). */
   descend(root: number, score: number, record: number): number {
     const arena = this.#arena;
     const levels = arena.i32(root, rootWords.levels);
@@ -46,7 +47,10 @@ export class TreePath {
     return node;
   }
 
-  /** Descends to the leaf that holds entry `rank`, and stores its index in `placeInLeaf`. */
+  /**
+   * Descends to the leaf that holds the entry with this rank. Sets `placeInLeaf` to the entry's
+   * index within the leaf.
+   */
   descendToRank(root: number, rank: number): number {
     const arena = this.#arena;
     const levels = arena.i32(root, rootWords.levels);
@@ -80,7 +84,7 @@ export class TreePath {
     return node;
   }
 
-  /** Updates the counts along the path after its leaf gained `added` entries. */
+  /** Updates the entry counts along the path after the path's leaf has gained `added` entries. */
   addToCounts(root: number, added: number): void {
     const arena = this.#arena;
     const levels = arena.i32(root, rootWords.levels);
@@ -92,7 +96,9 @@ export class TreePath {
     }
   }
 
-  /** Updates the separator in an ancestor after the first entry of the path's leaf changed. */
+  /**
+   * Updates the separator key in an ancestor after the first entry of the path's leaf has changed.
+   */
   leafBegins(root: number, leaf: number): void {
     const arena = this.#arena;
     let level = arena.i32(root, rootWords.levels) - 1;

@@ -1,9 +1,11 @@
 /**
- * A counted B+tree of records ordered by (score, key). The counts map ranks to entries and back in
- * logarithmic time. A large sorted set has an ordered tree in addition to its hash table.
+ * A counted B+tree of records ordered by (score, key). Inner nodes store the number of entries
+ * under each child, so ranks can be mapped to entries and back in logarithmic time. A large sorted
+ * set has an ordered tree in addition to its hash table.
  *
- * An entry is (score, record). Its key is the record's key (record.ts), compared as by memcmp.
- * Scores are copied into the nodes, so a search reads records only if scores are equal.
+ * An entry is (score, record). A record is a block of memory that starts with a key (record.ts),
+ * and keys are compared as by memcmp. Scores are copied into the nodes, so a search reads records
+ * only if scores are equal. The layout, in 32-bit words:
  *
  *   root     0 entries | 1 levels of inner nodes | 2 top node | 3 next leaf to be freed
  *   leaf     0 range in use | 1 capacity | 2 previous leaf | 3 next leaf
@@ -11,20 +13,20 @@
  *   inner    0 children | 1 capacity | 2 - | 3 -
  *            scores (f64 * capacity), records, children, entries below (i32 * capacity each)
  *
- * The entries of the first leaf need not start at index 0, so the lowest one can be removed without
- * moving the others. The low half of a node's word 0 is its end index and the high half is its
- * start index. All other nodes start at index 0, so a reader can use them without waiting for the
- * start index to load.
+ * The entries of the first leaf need not start at index 0, so the lowest entry can be removed
+ * without moving the others. The low half of a node's word 0 is its end index and the high half is
+ * its start index. All other nodes start at index 0, so a reader can use them without waiting for
+ * the start index to load.
  *
  * (1) The score and record of child i > 0 of an inner node are exactly those of the first entry
- *     under that child. Those of child 0 are undefined.
+ *     under that child. The score and record of child 0 are undefined.
  * (2) The count of entries under each child is exact.
  * (3) An inner node has at least two children. A leaf can be empty only if it is the top node.
  * (4) The tree owns its root and nodes; the caller owns the records. A record that moves is
  *     replaced in the tree before its old block is freed.
  *
- * This file reads trees on any View; `ordered-tree-editor.ts` modifies them, using
- * `ordered-tree-nodes.ts`.
+ * This file reads trees through a `View` (live memory or a snapshot); `ordered-tree-editor.ts`
+ * modifies them, using `ordered-tree-nodes.ts`.
  */
 import { compareBytes } from '../base/bytes.ts';
 import type { View } from '../memory/view.ts';
@@ -70,12 +72,12 @@ export function countIn(view: View, node: number, at: number): number {
   return view.i32(node, nodeHeadWords + 4 * view.i32(node, nodeWords.capacity) + at);
 }
 
-/** Entries in the tree. */
+/** Returns the number of entries in the tree. */
 export function count(view: View, root: number): number {
   return view.i32(root, rootWords.entries);
 }
 
-/** memcmp order of the keys of two records. */
+/** Compares the keys of two records, as memcmp does. */
 export function compareKeys(view: View, a: number, b: number): number {
   const aStart = view.base(a) + keyAt(view, a);
   const bStart = view.base(b) + keyAt(view, b);
@@ -137,7 +139,10 @@ function countBefore(view: View, node: number, at: number): number {
   return sum;
 }
 
-/** Returns the number of entries before (score, record), which is its rank if present. @hot */
+/**
+ * Returns the number of entries before (score, record). If that entry is in the tree, the result is
+ * its rank. @hot
+ */
 export function rankOf(view: View, root: number, score: number, record: number): number {
   let node = view.i32(root, rootWords.top);
   let rank = 0;
@@ -266,12 +271,12 @@ export class TreeCursor {
       node = childIn(view, node, word - counts);
     }
     this.#leaf = node;
-    // `left` equals `rank` only in the first leaf, which may not start at index 0.
+    // `left` equals `rank` only in the first leaf, whose entries need not start at index 0.
     this.#at = left === rank ? firstIn(view, node) + left : left;
     return true;
   }
 
-  /** Moves to the next entry. At the end, returns false and becomes invalid. */
+  /** Moves to the next entry. If there is none, returns false and invalidates the cursor. */
   next(): boolean {
     const view = this.#view;
     if (++this.#at < endIn(view, this.#leaf)) return true;
@@ -280,7 +285,7 @@ export class TreeCursor {
     return this.#leaf !== 0;
   }
 
-  /** Moves to the previous entry. At the start, returns false and becomes invalid. */
+  /** Moves to the previous entry. If there is none, returns false and invalidates the cursor. */
   previous(): boolean {
     const view = this.#view;
     if (--this.#at >= firstIn(view, this.#leaf)) return true;
@@ -293,8 +298,8 @@ export class TreeCursor {
   /**
    * Copies up to `wanted` entries, starting with the current one, into `records` and `scores`, and
    * moves past them. It stops at the end of the leaf or of the arrays, and returns the number
-   * copied. The records are prefetched so that their cache misses overlap: 100 members take 19 µs
-   * instead of 46 µs (bench/reply-elements.ts).
+   * copied. The records are prefetched so that their cache misses overlap: a reply of 100 members
+   * takes 19 µs instead of 46 µs (bench/reply-elements.ts).
    */
   take(wanted: number, isForward: boolean, records: Int32Array, scores: Float64Array): number {
     const view = this.#view;

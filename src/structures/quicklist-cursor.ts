@@ -1,12 +1,14 @@
 /**
- * A reusable cursor that starts before an element of a quicklist and iterates in one direction.
- * `Quicklists.remove` removes the current element without ending the iteration.
+ * A reusable cursor that iterates over a quicklist in one direction. It starts just before an
+ * element, so `next` must be called before the first read. `Quicklists.remove` removes the current
+ * element without ending the iteration.
  *
  *   cursor.start(view, listRef, true);
  *   while (cursor.next()) { cursor.read(element); … }
  *
  * (1) After `next` returns true, the current element is given by `nodeRef`, its `index` within the
- *     node, and its position `at` in the node's listpack (0 in a plain node).
+ *     node, and its position `at` in the node's listpack (0 in a plain node, which holds one large
+ *     element instead of a listpack).
  * (2) Any change to the list other than `remove` or an in-place `replace` invalidates the cursor,
  *     which must then be restarted.
  */
@@ -34,13 +36,15 @@ import {
 
 export class QuicklistCursor {
   listRef = 0;
-  /** 0 before the start and after the end. */
+  /** The current node. It is 0 before the cursor is started and after the iteration has ended. */
   nodeRef = 0;
   /** The index of the element within its node. */
   index = 0;
   at = 0;
   isForward = true;
-  /** True if the fields already describe the element that `next` will return. */
+  /**
+   * True if the fields above already describe the element that the next call of `next` moves to.
+   */
   #arrives = false;
   #view: View;
 
@@ -119,7 +123,7 @@ export class QuicklistCursor {
 
   /**
    * Moves to the next matching element, examining at most `most` elements. If there is none, it
-   * returns false and the iteration ends. `search.passed` is set to the number skipped.
+   * returns false and the iteration ends. `search.passed` is set to the number of elements skipped.
    */
   find(search: ListpackSearch, most: number): boolean {
     let passed = 0;
@@ -133,7 +137,10 @@ export class QuicklistCursor {
     return isFound;
   }
 
-  /** Searches the current node from the current element on. Moves past the node if not found. */
+  /**
+   * Searches the current node, starting at the current element. If nothing matches, the cursor
+   * moves past the node.
+   */
   #findInNode(search: ListpackSearch, most: number): boolean {
     const view = this.#view;
     const node = this.nodeRef;
@@ -188,7 +195,9 @@ export class QuicklistCursor {
     this.at = this.isForward ? firstOf(view, node) : lastOf(view, node);
   }
 
-  /** The position before `at` in the node's listpack, or 0. */
+  /**
+   * Returns the position of the entry before `at` in the node's listpack, or 0 if there is none.
+   */
   #before(at: number): number {
     const data = nodeData(this.#view, this.nodeRef);
     return listpack.previousAt(this.#view, data, at, startOf(this.#view, data));
@@ -196,7 +205,8 @@ export class QuicklistCursor {
 
   /**
    * Advances past `elements` elements that the caller read directly from the node's listpack. `at`
-   * is the next position. It may be the terminator or, going backwards, 0.
+   * is the position of the next entry. If the node has no more entries, `at` is the position of the
+   * listpack's terminator when going forwards, and 0 when going backwards.
    */
   passed(elements: number, at: number): void {
     const node = this.nodeRef;
@@ -207,7 +217,7 @@ export class QuicklistCursor {
     else if (this.index === nodeElements(this.#view, node)) this.#enter(nextNode(this.#view, node));
   }
 
-  /** Positions `element` on the element that the cursor is on. */
+  /** Makes `element` refer to the cursor's current element. */
   read(element: Element): void {
     if (this.at === 0) readPlain(this.#view, this.nodeRef, element);
     else readPacked(this.#view, this.nodeRef, this.at, element);

@@ -1,6 +1,6 @@
 /**
  * Creates and modifies quicklists (quicklist.ts). Nodes are created, split and merged by the same
- * rules as in Redis 7.2.
+ * rules as in Redis 7.2. A packed node holds a listpack, and a plain node holds one large element.
  *
  * (1) The bytes to store must not lie in the list being edited.
  * (2) A cursor argument must be on an element, that is, its `next` must have returned true.
@@ -52,12 +52,12 @@ import {
 /** Merging two listpacks saves one header and one terminator. */
 const mergeSavedBytes = listpack.emptyBytes;
 /**
- * For nodes that are limited by bytes: the initial block size of a new head or tail node.
+ * `nodeFirstBytes` is the initial block size of a new head or tail node if nodes have a byte limit.
  * `roomShare` is the free space added when a node grows, as a multiple of the bytes needed.
  */
 const nodeFirstBytes = 1024;
 const roomShare = 3;
-/** The largest packed threshold: a little below 4 GiB. */
+/** The upper limit for `setPackedThreshold`: a little below 4 GiB. */
 const packedThresholdMax = 2 ** 32 - 2 ** 20;
 
 export class Quicklists {
@@ -78,7 +78,7 @@ export class Quicklists {
     this.#cursor = new QuicklistCursor(arena);
   }
 
-  /** Sets the minimum element size for a plain node (0: default). Returns false if too large. */
+  /** Sets the size from which elements get a plain node (0: default). False if it is too large. */
   setPackedThreshold(bytes: number): boolean {
     if (bytes > packedThresholdMax) return false;
     this.#packedThreshold = bytes === 0 ? packedThresholdDefault : bytes;
@@ -87,7 +87,7 @@ export class Quicklists {
 
   // Whole lists.
 
-  /** An empty list whose nodes are limited by `fill`, see quicklist-limits.ts. */
+  /** Creates an empty list. `fill` is the node size limit, as in list-max-listpack-size. */
   create(fill: number): number {
     const arena = this.#arena;
     const ref = arena.alloc(rootBytes);
@@ -99,7 +99,7 @@ export class Quicklists {
     return ref;
   }
 
-  /** Creates a list that takes ownership of the listpack as its only node, unless it is empty. */
+  /** Creates a list whose only node takes over the listpack. An empty listpack is freed instead. */
   fromListpack(fill: number, listpackRef: number): number {
     const ref = this.create(fill);
     this.appendListpack(ref, listpackRef);
@@ -144,8 +144,8 @@ export class Quicklists {
   }
 
   /**
-   * Frees up to `nodes` nodes. Returns 0 when the list is gone, or else the remainder, which may
-   * only be passed to this method again.
+   * Frees up to `nodes` nodes. Returns 0 if the whole list has been freed. Otherwise returns the
+   * rest of the list, which is valid only as an argument for another call of this method.
    */
   freeSlice(ref: number, nodes: number): number {
     const arena = this.#arena;
@@ -162,7 +162,7 @@ export class Quicklists {
     return 0;
   }
 
-  /** Appends the listpack as a node and takes ownership of it. An empty one is freed. */
+  /** Appends the listpack as a node and takes ownership of it. An empty listpack is freed. */
   appendListpack(ref: number, listpackRef: number): void {
     const start = startOf(this.#arena, listpackRef);
     const elements = listpack.count(this.#arena, listpackRef, start);
@@ -180,7 +180,7 @@ export class Quicklists {
     this.#link(ref, tailNode(this.#arena, ref), node, true);
   }
 
-  // Both ends.
+  // Operations at the head and the tail.
 
   /** Prepends an element. @hot bench/listpack.ts */
   pushHead(ref: number, bytes: Uint8Array, start: number, end: number): void {
@@ -245,7 +245,8 @@ export class Quicklists {
     this.#removedOne(ref, node);
   }
 
-  // Edits in the middle. These first convert a floating listpack to an ordinary one.
+  // Edits in the middle. They first move a floating listpack (one that starts at an offset within
+  // its block) to the start of the block, which makes it an ordinary listpack.
 
   insertBefore(cursor: QuicklistCursor, bytes: Uint8Array, start: number, end: number): void {
     this.#insert(cursor, bytes, start, end, false);
@@ -333,7 +334,6 @@ export class Quicklists {
     this.#addNodeElements(node, 1);
   }
 
-  /** Replaces the cursor's current element. */
   replace(cursor: QuicklistCursor, bytes: Uint8Array, start: number, end: number): void {
     const arena = this.#arena;
     const node = cursor.nodeRef;
@@ -354,7 +354,7 @@ export class Quicklists {
     }
   }
 
-  /** Replaces an element of a packed node with a large one, splitting the node there. */
+  /** Replaces an element of a packed node with a large element, splitting the node there. */
   #replaceByPlain(cursor: QuicklistCursor, bytes: Uint8Array, start: number, end: number): void {
     const arena = this.#arena;
     const ref = cursor.listRef;
@@ -448,8 +448,9 @@ export class Quicklists {
   // Splitting and merging.
 
   /**
-   * Splits a packed node next to the element at `index`, which stays in it. Returns a new, unlinked
-   * node with the elements after it (`isAfter`) or before it. There must be at least one.
+   * Splits a packed node beside the element at `index`, which stays in the node. Returns a new,
+   * unlinked node with the elements after `index` (`isAfter`) or before it. That side must not be
+   * empty.
    */
   #split(node: number, index: number, isAfter: boolean): number {
     const arena = this.#arena;
@@ -545,7 +546,7 @@ export class Quicklists {
     else arena.setI32(next, previousWord, previous);
   }
 
-  /** Unlinks and frees the node. The caller has dealt with its data and element count. */
+  /** Unlinks and frees the node. The caller disposes of its data and updates the element count. */
   #unlink(ref: number, node: number): void {
     const arena = this.#arena;
     if (node === this.bookmark) this.bookmark = nextNode(arena, node);
@@ -577,7 +578,7 @@ export class Quicklists {
     this.#setData(node, data, this.#floating.fit(data));
   }
 
-  /** Converts the packed node's listpack to an ordinary one if it floats, and returns it. */
+  /** Returns the packed node's listpack, after moving it to the start of its block if necessary. */
   #settled(node: number): number {
     const data = nodeData(this.#arena, node);
     const settled = this.#floating.settle(data);

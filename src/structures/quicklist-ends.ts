@@ -1,10 +1,10 @@
 /**
  * Fast paths for pushing and popping at the ends of a quicklist, the most frequent list operations.
- * In uncommon cases they change nothing and return false. The caller then uses the general path
- * (quicklist-editor.ts), which produces the same bytes.
+ * In uncommon cases the fast paths change nothing and return false. The caller then uses the
+ * general path (quicklist-editor.ts), which produces the same bytes.
  *
- * Each function fetches a block's arrays once, because calling the arena for every word would cost
- * more than all the other work.
+ * Each function fetches a block's underlying typed arrays only once, because calling the arena (the
+ * memory allocator) for every word would cost more than all the other work.
  */
 import type { Arena } from '../memory/arena.ts';
 import {
@@ -34,7 +34,7 @@ import {
 } from './quicklist.ts';
 import { entryOverheadBytes, nodeBytesUsual } from './quicklist-limits.ts';
 
-/** No int64 is this long in decimal, so such elements are always stored as strings. */
+/** No int64 takes this many bytes in decimal, so an element this long is always a string. */
 const stringBytesMin = 21;
 
 export class QuicklistEnds {
@@ -44,7 +44,7 @@ export class QuicklistEnds {
     this.#arena = arena;
   }
 
-  /** Adds a string of medium length in front of the first node. @hot bench/listpack.ts */
+  /** Prepends a string of 21 to 4,095 bytes to the first node. @hot bench/listpack.ts */
   pushHead(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     if (length < stringBytesMin || length >= string12Bytes) return false;
@@ -78,7 +78,7 @@ export class QuicklistEnds {
     return true;
   }
 
-  /** Adds a string of medium length to the end of the last node. @hot bench/listpack.ts */
+  /** Appends a string of 21 to 4,095 bytes to the last node. @hot bench/listpack.ts */
   pushTail(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     if (length < stringBytesMin || length >= string12Bytes) return false;

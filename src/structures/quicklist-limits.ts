@@ -1,8 +1,8 @@
 /**
- * Size limits of list nodes. `fill` is the directive list-max-listpack-size. Values from -1 to -5
- * limit a node to 4, 8, 16, 32 or 64 KiB. Other values limit the number of elements (0 counts as
- * 1), and a node with several elements is then also limited to 8 KiB. The same limits apply to a
- * list that is a single listpack.
+ * Size limits of list nodes. `fill` is the value of list-max-listpack-size. Values from -1 to -5
+ * limit a node to 4, 8, 16, 32 or 64 KiB. Values of 0 or more limit the number of elements (0
+ * counts as 1). With such a value, a node that has several elements is also limited to 8 KiB. The
+ * same limits apply to a list that is a single listpack.
  */
 
 const fillBytes = [4096, 8192, 16_384, 32_768, 65_536];
@@ -11,7 +11,10 @@ const fillMax = 32_767;
 /** The byte limit of a node whose `fill` limits the number of elements. */
 const safeBytesMax = 8192;
 
-/** Elements of at least this size get a plain node. `setPackedThreshold` overrides it. */
+/**
+ * An element of at least this size gets a plain node, which holds only that element instead of a
+ * listpack. `setPackedThreshold` overrides this default.
+ */
 export const packedThresholdDefault = 1 << 30;
 /** Longer elements always get a plain node, because a listpack is limited to 512 MiB. */
 export const packedBytesMax = 256 * 1024 * 1024;
@@ -19,12 +22,12 @@ export const packedBytesMax = 256 * 1024 * 1024;
 /** The estimated overhead of an element in a listpack. */
 export const entryOverheadBytes = 8;
 
-/** Returns the fill for a list that is a single listpack. This fill has no upper bound. */
+/** Returns the `fill` for a list that is a single listpack: at least -5, with no upper bound. */
 export function flooredFill(fill: number): number {
   return Math.max(fill, fillMin);
 }
 
-/** Returns the fill that a quicklist stores. */
+/** Returns `fill` clamped to the range that a quicklist stores. */
 export function clampedFill(fill: number): number {
   return Math.min(flooredFill(fill), fillMax);
 }

@@ -1,11 +1,12 @@
 /**
- * A quicklist stores a long list as a doubly linked list of nodes, most of them listpacks
- * (listpack.ts). A large element gets a plain node of its own. Node boundaries are exactly those of
- * Redis 7.2, because RDB files contain the nodes as they are (docs/formats/quicklist.md).
+ * A quicklist stores a long list as a doubly linked list of nodes. Most nodes are packed, which
+ * means that they hold a listpack (listpack.ts). A large element gets a plain node, which holds
+ * only that element. Node boundaries are exactly those of Redis 7.2, because RDB files contain the
+ * nodes as they are (docs/formats/quicklist.md).
  *
  *   root     head | tail | elements | nodes | fill                                 words of 4 bytes
  *   node     previous | next | data | elements, container, encoding
- *   data     of a packed node: a listpack, which may float (floating-listpack.ts);
+ *   data     of a packed node: a listpack, possibly at an offset (floating-listpack.ts);
  *            of a plain node: length (4 bytes) | bytes
  *
  * This file reads quicklists; `quicklist-editor.ts` modifies them and `quicklist-cursor.ts`
@@ -77,7 +78,7 @@ export function nodeCount(view: View, ref: number): number {
   return view.i32(ref, nodesWord);
 }
 
-/** Returns the node size limit that the list was created with; see quicklist-limits.ts. */
+/** Returns the value of list-max-listpack-size that the list was created with, after clamping. */
 export function fillOf(view: View, ref: number): number {
   return view.i32(ref, fillWord);
 }
@@ -107,23 +108,24 @@ export function nodeData(view: View, nodeRef: number): number {
   return view.i32(nodeRef, dataWord);
 }
 
-/** Bytes of the node's listpack, or of its one element. */
+/** Returns the size in bytes of the node's listpack, or of a plain node's single element. */
 export function nodeDataBytes(view: View, nodeRef: number): number {
   const data = view.i32(nodeRef, dataWord);
   const told = view.i32(data, 0);
-  // Plain data and ordinary listpacks start with their length. A floating listpack starts with 0.
+  // The first word of the block is the length for plain data and for an ordinary listpack. It is 0
+  // for a floating listpack, which starts at an offset within the block.
   if (told !== 0 || isPlain(view, nodeRef)) return told;
   return byteLength(view, data, startOf(view, data));
 }
 
-/** Positions the element on the first one of a list that is not empty. */
+/** Makes `element` refer to the first element of the list. The list must not be empty. */
 export function readFirst(view: View, ref: number, element: Element): void {
   const node = view.i32(ref, headWord);
   if (isPlain(view, node)) readPlain(view, node, element);
   else readPacked(view, node, firstOf(view, node), element);
 }
 
-/** Positions the element on the last one of a list that is not empty. */
+/** Makes `element` refer to the last element of the list. The list must not be empty. */
 export function readLast(view: View, ref: number, element: Element): void {
   const node = view.i32(ref, tailWord);
   if (isPlain(view, node)) readPlain(view, node, element);

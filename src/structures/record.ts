@@ -1,5 +1,6 @@
 /**
- * A record is a block that starts with a key, so that a hash table can find it.
+ * A record is a block of memory that starts with a key, so that a hash table can find it. The
+ * record's owner is the structure that created it, such as the keyspace or a large hash.
  *
  *   OFFSET      SIZE        CONTENT
  *   0           4           bits 0-2: header words (W), 3-7: the owner's flags, 8-15: key length,
@@ -8,8 +9,8 @@
  *   4 + 4 * W   key length  the key
  *   ...                     the owner's data
  *
- * A key of 255 bytes or more has `longKey` in the length bits and its length in the last header
- * word.
+ * A key of 255 bytes or more has the marker `longKey` in the length bits. Its real length is stored
+ * in the last header word.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
@@ -17,7 +18,7 @@ import type { Element } from './element.ts';
 
 /** Marks a record whose key length is stored in its last header word. */
 export const longKey = 255;
-/** The tail occupies the bits of the first word from this one up. */
+/** The position of the lowest bit of `tail` in the record's first word. */
 export const tailShift = 16;
 
 /** Returns the number of extra header words that a key of this length needs: 0 or 1. */
@@ -35,7 +36,10 @@ export function keyLength(view: View, ref: number): number {
   return length === longKey ? view.i32(ref, head & 7) : length;
 }
 
-/** Returns the tail (0 to 65,535), which the owner passed in the flags as `tail << tailShift`. */
+/**
+ * Returns the record's `tail` (0 to 65,535). The owner sets it with `setTail`, or by including
+ * `tail << tailShift` in the `flags` of `writeRecordKey`.
+ */
 export function tailOf(view: View, ref: number): number {
   return view.i32(ref, 0) >>> tailShift;
 }
@@ -44,7 +48,7 @@ export function setTail(arena: Arena, ref: number, tail: number): void {
   arena.setI32(ref, 0, (arena.i32(ref, 0) & 0xffff) | (tail << tailShift));
 }
 
-/** Positions the element on the key. */
+/** Makes `element` refer to the record's key. */
 export function readKey(view: View, ref: number, element: Element): void {
   const head = view.i32(ref, 0);
   const words = head & 7;

@@ -1,7 +1,10 @@
 /**
- * Defragmentation of tables, trees and quicklists: walks that move their blocks and repair every
- * reference to them. `memory/relocator.ts` has the rules. A structure's root is moved by its
- * `Locator`, not by the walk.
+ * Defragmentation of hash tables, trees and quicklists. Each structure has a walk: a generator that
+ * moves the structure's blocks, updates every reference to them, and yields when its work budget is
+ * used up. `memory/relocator.ts` has the rules for walks.
+ *
+ * A walk finds its structure through a `Locator`, a function that returns the current root block.
+ * The root block is moved by the locator, not by the walk.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../memory/relocator.ts';
@@ -22,13 +25,13 @@ import {
   slotsOfSegment,
 } from './table-layout.ts';
 
-// Words of a table's root and of a segment (table-layout.ts).
+// Word indexes in a hash table's root (r) and in one of its segments (s); see table-layout.ts.
 const rDepth = 1;
 const rDirectory = 2;
 const sFirst = 1;
 const sWidth = 3;
 
-/** Moves a record of a table and everything it owns. Returns its new reference. */
+/** Moves a record of a table and all blocks that the record owns. Returns its new reference. */
 export type RecordMover = (record: number, hash: number) => number;
 
 /** Omit `moveRecord` for a table that only indexes records owned by another structure. */
@@ -54,7 +57,9 @@ export function* relocateTable(mover: Relocator, table: Locator, moveRecord?: Re
   }
 }
 
-/** Moves the directory and the segment that has this prefix; returns the segment. */
+/**
+ * Moves the table's directory, and the segment that covers this hash prefix. Returns the segment.
+ */
 function moveSegment(mover: Relocator, root: number, prefix: number): number {
   const { arena } = mover;
   const directory = mover.moveAt(root, rDirectory);
@@ -68,7 +73,10 @@ function moveSegment(mover: Relocator, root: number, prefix: number): number {
   return moved;
 }
 
-/** Moves the nodes. Records are moved through their table, with `OrderedTrees.replace`. */
+/**
+ * Moves the tree's nodes. The tree's records are moved by the walk of the hash table that also
+ * holds them, and that walk updates the tree with `OrderedTrees.replace`.
+ */
 export function* relocateOrderedTree(mover: Relocator, tree: Locator): Walk {
   const { arena } = mover;
   const { count, countIn, entriesOf, nodeHeadWords, nodeWords, rootWords } = orderedTree;
@@ -93,8 +101,9 @@ export function* relocateOrderedTree(mover: Relocator, tree: Locator): Walk {
 }
 
 /**
- * Moves the blocks owned by an id tree entry, whose payload starts at `word` of `leaf`. Returns
- * false to be called again for the same entry after a yield.
+ * Moves the blocks owned by an entry of an id tree (a B+tree of stream ids). The entry's payload
+ * starts at `word` of `leaf`. If the function returns false, it is called again for the same entry
+ * after a yield.
  */
 export type EntryMover = (leaf: number, word: number) => boolean;
 
@@ -118,7 +127,7 @@ export function* relocateIdTree(mover: Relocator, tree: Locator, moveEntry?: Ent
   }
 }
 
-/** Moves the nodes on the path to the id; returns its leaf. */
+/** Moves the nodes on the path to `id`. Returns the leaf at the end of that path. */
 function moveIdLeaf(mover: Relocator, root: number, id: Id): number {
   const { arena } = mover;
   const { childIndex, idWords, innerStride, nodeHeadWords, nodeWords, rootWords } = idTree;
@@ -132,7 +141,10 @@ function moveIdLeaf(mover: Relocator, root: number, id: Id): number {
   return node;
 }
 
-/** A list has no index with which to resume after a yield, so the editor maintains a bookmark. */
+/**
+ * A list has no index by which the walk could find its position again after a yield. The next node
+ * is therefore stored in `editor.bookmark`, which the editor updates if it frees that node.
+ */
 export function* relocateQuicklist(mover: Relocator, list: Locator, editor: Quicklists): Walk {
   const { arena } = mover;
   const words = { previous: quicklist.previousWord, next: quicklist.nextWord };

@@ -1,5 +1,11 @@
 /**
- * The memory layout of a hash table, and read-only access to it on any View.
+ * The memory layout of a hash table, and read-only access to it through a `View` (live memory or a
+ * snapshot).
+ *
+ * The table is divided into segments. Each segment is an array of slots for one range of hash
+ * prefixes. A directory of 2^depth entries maps the highest bits of a hash to a segment, and the
+ * lowest bits (the field) select the slot at which probing starts. A slot refers to a record, a
+ * block that starts with a key. The layout, in 32-bit words:
  *
  *   root     0 records | 1 depth | 2 directory, or the only segment when depth is 0
  *            3 number of segments that start at an odd directory entry

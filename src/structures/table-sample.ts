@@ -1,4 +1,7 @@
-/** Samples adjacent records of a table, which is faster but less uniform than single draws. */
+/**
+ * Samples records from adjacent slots of a hash table. This is faster than picking each record at
+ * random, but less uniform.
+ */
 import type { Prng } from '../base/prng.ts';
 import type { View } from '../memory/view.ts';
 import {
@@ -11,7 +14,10 @@ import {
   slotsOfSegment,
 } from './table-layout.ts';
 
-/** Collects up to `count` records and their hashes from a random slot on. Returns their number. */
+/**
+ * Collects up to `count` records and their hashes, starting at a random slot. Returns the number
+ * collected.
+ */
 export function sampleTable(
   view: View,
   root: number,
@@ -37,7 +43,10 @@ export function sampleTable(
   return found;
 }
 
-/** Returns true if the segment holds `ref`, whose key has this hash. No record is read. */
+/**
+ * Returns true if this segment of the table holds the record `ref`, whose key has this hash. Only
+ * the slots are read, not the records.
+ */
 export function segmentHolds(view: View, segment: number, hash: number, ref: number): boolean {
   const slots = slotsOfSegment(view, segment);
   let slot = homeSlot(hash, slots);

@@ -1,15 +1,20 @@
 /**
- * Creates, grows, splits and merges the segments of a hash table (table.ts).
+ * Creates, grows, splits and merges the segments of a hash table (table.ts). A segment is an array
+ * of slots for one range of prefixes, where a prefix is the highest 20 bits of a hash. The
+ * segment's width is the number of prefixes in its range. The table's directory has 2^depth entries
+ * and maps prefixes to segments.
  *
- * A full segment and two neighbours redistribute their records evenly over four segments. Segments
- * are thus two thirds full on average at any table size, whereas plain splitting would at times
- * leave all of them half full. Using more neighbours, or redistributing without a new segment,
- * would save 6% of the table's memory but make an insertion up to 100 ns slower.
+ * When a segment is full, its records and those of two neighbours are redistributed evenly over
+ * four segments. Segments are thus two thirds full on average at any table size, whereas plain
+ * splitting would at times leave all of them half full. Using more neighbours, or redistributing
+ * without a new segment, would save 6% of the table's memory but make an insertion up to 100 ns
+ * slower.
  *
  * (1) A change touches at most `sharersMax` segments plus a new one. If the depth changes it also
  *     rewrites the directory, which has about 30 bytes per 800 records. The table is never rehashed
  *     as a whole.
- * (2) A table's only segment grows by a quarter instead, until it has the full size.
+ * (2) While a table has only one segment, that segment grows by a quarter instead of being split,
+ *     until it reaches the standard size of 8 KiB.
  * (3) A segment with a single prefix cannot be split, so it doubles in size.
  */
 import type { Arena } from '../memory/arena.ts';
@@ -38,18 +43,25 @@ const sFirst = 1;
 const sSlots = 2;
 const sWidth = 3;
 
-/** The number of adjacent segments (sharers) that are redistributed when one of them is full. */
+/**
+ * When a segment is full, the records of at most this many adjacent segments, including the full
+ * one, are redistributed. These segments are called the sharers.
+ */
 const sharersMax = 3;
 /**
- * New segment boundaries are multiples of a step, which is about the narrowest sharer's width (its
- * number of prefixes) divided by this number. The range of one step is called a part.
+ * For redistribution, the sharers' range of prefixes is divided into equal parts, and each new
+ * segment gets whole parts. The width of a part is about the width of the narrowest sharer divided
+ * by this number.
  */
 const cutsPerSegment = 4;
 const partsUsual = 256;
 const segmentWords = segmentBytesMax / 4;
-/** Neighbours take part only if their prefix counts differ by at most this factor. */
+/** A neighbour is a sharer only if its width is within this factor of the full segment's. */
 const widthRatioMax = 4;
-/** Two segments are merged only if the result has plenty of free slots. */
+/**
+ * Two segments are merged only if they have at most this many records together, which leaves plenty
+ * of free slots.
+ */
 const joinedMax = (5 * fullSlots) >>> 3;
 
 export class TableSegments {
@@ -76,7 +88,10 @@ export class TableSegments {
     return segment;
   }
 
-  /** Returns the next size of a table's only segment: a quarter more, rounded up to a step. */
+  /**
+   * Returns the next size in bytes for a table's only segment: a quarter more, rounded up to one of
+   * the standard block sizes (block.ts).
+   */
   larger(bytes: number): number {
     return Math.min(stepFor(this.#arena, bytes + (bytes >>> 2)), segmentBytesMax);
   }
@@ -101,7 +116,10 @@ export class TableSegments {
     arena.free(segment);
   }
 
-  /** Copies the records that fall in the target's hash range. The target must have room. */
+  /**
+   * Copies the records of `segment` whose hashes fall in the range of `target`. The target must
+   * have room for them.
+   */
   #move(segment: number, target: number): void {
     const arena = this.#arena;
     const slots = arena.i32(target, sSlots);
@@ -129,7 +147,8 @@ export class TableSegments {
 
   /**
    * Redistributes the records of a full segment and its neighbours, adding one segment. Each
-   * segment that replaces the full one either has room or covers a smaller range.
+   * segment that replaces the full one either has room or covers a smaller range of prefixes, so
+   * repeated calls always make progress.
    */
   #share(root: number, segment: number): void {
     const arena = this.#arena;
@@ -147,7 +166,7 @@ export class TableSegments {
     let shift = 31 - Math.clz32(Math.max(1, Math.floor(narrowest / cutsPerSegment)));
     this.#cutEvenly(first, end, shift, wanted);
     if (!this.#fillMade(first, shift)) {
-      // The hashes are skewed, so cut by record count instead.
+      // The hashes are skewed, so divide the range by record count instead of evenly.
       while (this.#count(first, end, shift) > recordsMax(fullSlots)) shift--;
       this.#cut(first, end, shift, records, wanted);
       this.#fillMade(first, shift);
@@ -181,7 +200,10 @@ export class TableSegments {
     return first;
   }
 
-  /** Returns the segment with this prefix, or 0 if its width or size rules it out as a sharer. */
+  /**
+   * Returns the segment that covers this prefix, or 0 if that segment's width or size rules it out
+   * as a sharer.
+   */
   #sharer(root: number, prefix: number, width: number): number {
     const arena = this.#arena;
     const segment = segmentFor(arena, root, prefix << fieldBits);
@@ -246,9 +268,9 @@ export class TableSegments {
     let segments = wanted;
     for (let part = 0; (firstPart + part) << shift < end; part++) {
       const more = parts[part];
-      // A new segment may be full only if it consists of a single part. A full segment with several
-      // parts might cover as large a range as the one it replaces, so the split would make no
-      // progress.
+      // A new segment is allowed to be full only if it consists of a single part. A full segment
+      // with several parts might cover as large a range as the segment that it replaces, so the
+      // split would make no progress.
       const isFull = taken + more >= recordsMax(fullSlots);
       const isEnough = segments > 1 && taken + more / 2 > left / segments;
       if (part > 0 && (isFull || isEnough)) {
@@ -264,8 +286,8 @@ export class TableSegments {
   }
 
   /**
-   * Builds the new segments in `#made` from the sharers' records. Returns false if one of them
-   * would be full although its range could be smaller.
+   * Builds the new segments in `#made` from the sharers' records. Returns false if a new segment
+   * would run out of slots, or would be full while covering more than one part.
    */
   #fillMade(first: number, shift: number): boolean {
     const arena = this.#arena;
@@ -309,7 +331,7 @@ export class TableSegments {
     const sharers = this.#sharers;
     let bits = 0;
     for (const start of starts) bits |= start;
-    // The lowest set bit determines the directory depth that is needed.
+    // The lowest bit that is set in any start prefix determines the directory depth needed.
     const depth = depthMax - (31 - Math.clz32(bits & -bits));
     if (depth > arena.i32(root, rDepth)) this.#deepen(root, depth);
     for (const sharer of sharers) this.#countOdd(root, sharer, -1);
@@ -334,7 +356,7 @@ export class TableSegments {
     if ((entry & 1) === 1) arena.setI32(root, rOdd, arena.i32(root, rOdd) + by);
   }
 
-  /** Points all directory entries in the segment's range to it. */
+  /** Makes every directory entry in the segment's range refer to the segment. */
   #setEntries(root: number, segment: number): void {
     const arena = this.#arena;
     const depth = arena.i32(root, rDepth);

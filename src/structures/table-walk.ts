@@ -1,7 +1,9 @@
 /**
- * A reusable iterator over all records of a table, in table order, on any View.
+ * A reusable iterator over all records of a hash table, in the order of their slots. It reads
+ * through a `View`, so it works on live memory and on snapshots.
  *
- * (1) No record may be added to or removed from the table during a walk. Records may be read.
+ * (1) No record may be added to or removed from the table during the iteration. Reading records is
+ *     allowed.
  */
 import type { Lead, View } from '../memory/view.ts';
 import type { Tables } from './table.ts';
@@ -13,10 +15,16 @@ import {
   slotsOfSegment,
 } from './table-layout.ts';
 
-/** Enough for the loads to overlap, but little waste if the walk ends early. */
+/**
+ * The number of slots whose records are prefetched together. It is large enough for the memory
+ * loads to overlap, and small enough to waste little if the iteration ends early.
+ */
 const slotsAtOnce = 32;
 
-/** A SCAN call stops after `stepsPerCount` × COUNT steps, even if it found few records. */
+/**
+ * A SCAN call stops after `stepsPerCount` × COUNT calls of `Tables.scan`, even if it has found few
+ * records.
+ */
 const stepsPerCount = 10;
 
 export class TableWalk {
@@ -26,7 +34,7 @@ export class TableWalk {
   #segment = 0;
   #slot = 0;
   #slots = 0;
-  /** The directory entry of the next segment. */
+  /** The index of the next segment (array of slots) in the table's directory. */
   #entry = 0;
   #entries = 0;
   /** Prefetched records. Those from `#next` to `#count` have not been returned yet. */
@@ -34,7 +42,7 @@ export class TableWalk {
   #next = 0;
   #count = 0;
 
-  /** `leadsTo` selects a block to prefetch along with each record. */
+  /** `leadsTo` returns a block that a record refers to, to be prefetched with the record. */
   constructor(view: View, leadsTo: Lead | undefined) {
     this.#view = view;
     this.#leadsTo = leadsTo;
@@ -63,7 +71,8 @@ export class TableWalk {
     if (this.#entry === this.#entries) return false;
     const view = this.#view;
     this.#segment = segmentAt(view, this.#root, this.#entry);
-    // Slots are read one by one, so make a snapshot view copy the whole segment first.
+    // Slots are read one by one. If the view is a snapshot, this call makes it copy the whole
+    // segment first.
     view.bytes(this.#segment);
     this.#entry += entriesOfSegment(view, this.#root, this.#segment);
     this.#slot = 0;

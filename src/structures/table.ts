@@ -1,6 +1,7 @@
 /**
  * A hash table of records that grows and shrinks in small steps. It is used for the keyspace, large
- * hashes, large sets and the members of large sorted sets.
+ * hashes, large sets and the members of large sorted sets. A record is a block of memory that
+ * starts with a key (record.ts).
  *
  * It uses extendible hashing, except that a segment may cover any range of hashes. A directory of
  * 2^depth entries, indexed by the highest bits of a hash, refers to segments; a segment appears at
@@ -15,12 +16,12 @@
  *     gap that it leaves.
  * (2) The table is resized incrementally; see table-segments.ts.
  * (3) The table owns its root, directory and segments. The caller owns the records.
- * (4) Sizes passed to the arena are computed with shifts. V8 represents `2 ** n` as a double, and
- *     would recompile the arena's functions for that type.
+ * (4) Sizes passed to the arena (the memory allocator) are computed with shifts. V8 represents
+ *     `2 ** n` as a double, and would recompile the arena's functions for that type.
  *
- * A scan visits records in (field, prefix) order. Both are bits of the hash and are unaffected by
- * resizing, so a record that is present throughout the scan is always visited. A sweep uses
- * (prefix, field) order.
+ * `scan` visits records in (field, prefix) order. The field and the prefix are bits of the hash
+ * (see above), which resizing does not affect, so a record that is present throughout the scan is
+ * always visited. `sweep`, a variant for callers that remove records, uses (prefix, field) order.
  */
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
@@ -57,9 +58,12 @@ const sWidth = 3;
 const fullSlots = 1022;
 
 const rootBytes = 16;
-/** Fields per scan step in a table with several segments; about two slots of a full segment. */
+/**
+ * The number of values of the hash's field that one `scan` call covers in a table with several
+ * segments. They correspond to about two slots of a standard-size segment.
+ */
 const scanFields = 8;
-/** Slots per sweep step. */
+/** The number of slots that one `sweep` call covers. */
 const sweptSlots = 16;
 /** Records per segment when presizing, chosen so that a segment is unlikely to fill up. */
 const recordsUsual = 750;
@@ -124,12 +128,12 @@ export class Tables {
     return root;
   }
 
-  /** Records in the table. */
+  /** Returns the number of records in the table. */
   count(root: number): number {
     return this.#arena.i32(root, rCount);
   }
 
-  /** The record with this key, or 0. */
+  /** Returns the record with this key, or 0 if there is none. */
   find(root: number, hash: number, bytes: Uint8Array, start: number, end: number): number {
     const arena = this.#arena;
     const depth = arena.i32(root, rDepth);
@@ -150,8 +154,8 @@ export class Tables {
 
   /**
    * Returns the first record with this hash, or 0, without reading any record. That record is very
-   * likely the one that `find` will return. The loads of consecutive calls overlap, unlike those of
-   * `find`.
+   * likely the one that `find` will return. The CPU can overlap the memory loads of consecutive
+   * `candidate` calls, which it cannot do for `find`.
    */
   candidate(root: number, hash: number): number {
     const arena = this.#arena;
@@ -170,7 +174,10 @@ export class Tables {
     }
   }
 
-  /** Returns a pseudo-reference to the home slot of this hash, for `Arena.loadAll`. */
+  /**
+   * Returns the address of this hash's home slot, in the form that `Arena.loadAll` needs to
+   * prefetch it. The result is not a valid block reference.
+   */
   home(root: number, hash: number): number {
     const arena = this.#arena;
     const segment = this.segmentFor(root, hash);
@@ -236,8 +243,9 @@ export class Tables {
   }
 
   /**
-   * Runs one scan step from `cursor` (0 to start), pushing the records found. Returns the next
-   * cursor, or 0 at the end. Cursors are below 2^32, but any number is accepted.
+   * Runs one step of a scan from `cursor` (0 to start), and appends the records that it finds to
+   * `found`. Returns the next cursor, or 0 at the end. Returned cursors are below 2^32, but any
+   * number is accepted.
    */
   scan(root: number, cursor: number, found: number[]): number {
     const arena = this.#arena;
@@ -260,8 +268,8 @@ export class Tables {
 
   /**
    * Like `scan`, for callers that remove the records they find. It goes segment by segment, from
-   * the last slot to the first, so that few gaps have to be closed. If the table changes between
-   * steps, records may be repeated or missed.
+   * the last slot to the first, so that a removal rarely has to shift later records back. If the
+   * table changes between steps, records may be repeated or missed.
    */
   sweep(root: number, cursor: number, found: number[]): number {
     const arena = this.#arena;
@@ -286,8 +294,9 @@ export class Tables {
   }
 
   /**
-   * Pushes all records of the segment at directory entry `entry`, and returns the next segment's
-   * entry. For full traversals that do not modify the table.
+   * Appends all records of the segment at directory entry `entry` to `found`, and returns the
+   * directory entry of the next segment. It is meant for full traversals that do not modify the
+   * table.
    */
   recordsOfSegment(root: number, entry: number, found: number[]): number {
     const arena = this.#arena;
@@ -314,9 +323,9 @@ export class Tables {
   }
 
   /**
-   * Frees the table incrementally: pushes the records of the segment at directory entry `entry` (0
-   * to start) and frees the segment. Returns the next entry, or -1 when the table is gone. The
-   * table is unusable in between.
+   * Frees the table incrementally, one segment per call. Appends the records of the segment at
+   * directory entry `entry` (0 to start) to `found`, and frees the segment. Returns the next entry,
+   * or -1 when the whole table has been freed. The table must not be used between the calls.
    */
   takeSegment(root: number, entry: number, found: number[]): number {
     const arena = this.#arena;
@@ -329,7 +338,7 @@ export class Tables {
     return -1;
   }
 
-  /** Bytes that root, directory and segments take in the arena. */
+  /** Returns the number of bytes allocated for the root, the directory and the segments. */
   bytesUsed(root: number): number {
     const arena = this.#arena;
     const depth = arena.i32(root, rDepth);

@@ -1,11 +1,12 @@
 /**
- * Faults that are attached to the next calls of a command. Either the call returns an error without
- * running, or it runs and the connection closes before the reply is sent.
+ * Lets a test inject faults into the next calls of a command. There are two kinds of fault. Either
+ * the call returns an error without running, or it runs and the connection closes before the reply
+ * is sent.
  *
  * (1) The faults of one command apply in the order in which they were added.
  * (2) The command's handler is replaced only while a fault is pending. Each server has its own
- *     registry and looks the handler up for every request, so other servers and commands are not
- *     affected.
+ *     command registry and looks the handler up for every request, so other servers and commands
+ *     are not affected.
  */
 import { latin1Bytes } from '../base/bytes.ts';
 import type { Command, Handler } from '../engine/command.ts';
@@ -14,7 +15,7 @@ import type { Session } from '../engine/session.ts';
 import type { Server } from '../server/server.ts';
 
 interface PendingFault {
-  /** Undefined: the command runs, and its reply is lost. */
+  /** The error to reply with. If it is undefined, the command runs and its reply is lost. */
   readonly error: string | undefined;
   left: number;
 }
@@ -34,7 +35,7 @@ export class CommandFaults {
     this.#isClient = isClient;
   }
 
-  /** `name` is written as a client sends it: `GET`, `config set`. */
+  /** `name` is the command name as a client sends it, such as `GET` or `config set`. */
   failNext(name: string, error: string, times: number): void {
     const text = /^[A-Z]+ /.test(error) ? error : `ERR ${error}`;
     this.#add('failNext', name, { error: text, left: times });
@@ -78,7 +79,8 @@ export class CommandFaults {
       try {
         original.run?.(context);
       } finally {
-        // A command that blocks has no reply yet. It runs again when it is served.
+        // A command that blocks has no reply to lose yet. Its handler runs again when the client is
+        // served.
         if (session.blocked === undefined && this.#isClient(session)) {
           consume();
           session.carrier.close('now');

@@ -1,10 +1,11 @@
 /**
- * Returns a group of nodes to its state at start, on real sockets and in the simulator.
+ * Resets a group of nodes to its initial state between tests. This works both for nodes on real
+ * sockets and for nodes in the simulator.
  *
  * (1) Faults are removed and killed replicas are restarted. If every node then has its original
  *     role, client connections stay open.
- * (2) Otherwise all nodes are started again from their original files. Failing back instead would
- *     leave epochs, votes and backoff timers behind for the next test.
+ * (2) Otherwise all nodes are started again from their original files. A failover back to the
+ *     original primary would leave epochs, votes and backoff timers behind for the next test.
  * (3) Cached scripts survive in both cases, because clients remember which scripts they loaded.
  */
 import { slotCount } from '../base/crc16.ts';
@@ -15,18 +16,18 @@ import { areShardsInSync, areSlotsServed, type Member } from './members.ts';
 
 export interface ResettableNode extends Member {
   readonly isClosed: boolean;
-  /** Ends pauses, delays, command faults and a full disk. */
+  /** Ends pauses, delays, injected command failures and a simulated full disk. */
   clearFaults(): Promise<void>;
   restart(): Promise<void>;
   /** Stops the node without saving. */
   powerOff(): Promise<void>;
-  /** Starts the node with the files of its first start. */
+  /** Starts the node with the files that it had when it was first started. */
   reinstall(): Promise<void>;
 }
 
 export interface ResettableGroup {
   readonly nodes: readonly ResettableNode[];
-  /** `layoutOf` at start. */
+  /** The result of `layoutOf` when the group was started. */
   readonly layout: string;
   /** Lets time pass until the condition holds. Resolves to false after a timeout. */
   readonly until: (isTrue: () => boolean) => Promise<boolean>;
@@ -41,7 +42,8 @@ export interface ResettableGroup {
 export async function restoreNodes(group: ResettableGroup): Promise<void> {
   const { layout, nodes } = group;
   const open = nodes.filter(({ isClosed }) => !isClosed);
-  // A node that was closed cannot start again, so the others keep their current roles.
+  // A closed node cannot be started again. If there is such a node, the other nodes keep their
+  // current roles.
   const isAcceptable = (): boolean => open.length < nodes.length || layoutOf(nodes) === layout;
   const before = open.map(({ server }) => server);
   await Promise.all(open.map((node) => node.clearFaults()));
@@ -58,7 +60,7 @@ export async function restoreNodes(group: ResettableGroup): Promise<void> {
   for (const [i, { server }] of open.entries()) keepScripts(before[i], server);
 }
 
-/** See (3). */
+/** Carries the script cache over to a restarted server; see (3) at the top of this file. */
 export function keepScripts(from: Runtime, to: Runtime): void {
   if (from instanceof Server && to instanceof Server) {
     to.scripting.scripts.cache.become(from.scripting.scripts.cache);
@@ -93,7 +95,10 @@ function slotsOf({ cluster: mode }: Server): string {
   return `${members.all.length} ${myself.slots.size} ${hash}`;
 }
 
-/** Whether the replicas are in sync, no node is suspected and no failover is in progress. */
+/**
+ * Returns true if the replicas are in sync, no node is suspected to be down, and no failover is in
+ * progress.
+ */
 function isStable(nodes: readonly Member[]): boolean {
   const servers = nodes.filter((node): node is Member<Server> => node.server instanceof Server);
   const isCluster = servers[0].server.cluster !== undefined;

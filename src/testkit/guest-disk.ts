@@ -1,9 +1,11 @@
 /**
- * The disk of an in-process server: the real disk, with the option to simulate that it is full.
+ * The disk of an in-process server: a wrapper around the real disk that can simulate a full disk.
  *
- * (1) Scratch files are never synced, because nothing reads them after a machine crash.
+ * (1) If the server uses a temporary (scratch) directory, its files are never fsynced, because
+ *     nothing reads them after a machine crash.
  * (2) While the disk is full, writes fail and all other operations succeed.
- * (3) Open files are closed when the server stops, because its process keeps running.
+ * (3) Open files are closed when the server stops, because the host process keeps running and would
+ *     otherwise leave them open.
  */
 import type { Disk, File, OpenHow } from '../platform/disk.ts';
 import { type Done, Failure, failure } from '../platform/failure.ts';
@@ -17,7 +19,7 @@ export class GuestDisk {
   readonly #soon: (run: () => void) => void;
   readonly #open = new Set<GuestFile>();
 
-  /** `scratch` is undefined if the server's files persist. */
+  /** `scratch` is the server's temporary directory, or undefined if the server's files persist. */
   constructor(
     real: Disk,
     scratch: Pick<ScratchDirectory, 'has'> | undefined,
@@ -95,7 +97,10 @@ interface Owner {
 class GuestFile implements File {
   readonly #real: File;
   readonly #owner: Owner;
-  /** System calls in progress. The descriptor must not be reused until they complete. */
+  /**
+   * The number of system calls in progress. The file descriptor must not be reused until they
+   * complete.
+   */
   #pending = 0;
   #ends = false;
 

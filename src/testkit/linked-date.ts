@@ -1,13 +1,13 @@
 /**
- * Makes the application's `Date` show the time of a server's clock. Timers are not affected, so a
- * jump of seven days does not run seven days of intervals.
+ * Makes the application's `Date` show the time of a server's clock. Timers are not affected, so
+ * advancing the clock by seven days does not fire seven days' worth of `setInterval` callbacks.
  *
  * (1) Only the global binding is replaced. The `Date` constructor itself is not modified, and the
  *     servers keep reading the system's clock.
  * (2) `Date` follows one clock at a time: the one that was linked last.
  */
 
-/** An object with a global `Date`. Jest gives each test file its own. */
+/** A global object that has a `Date` property. Jest gives each test file its own global object. */
 export interface DateScope {
   Date: DateConstructor;
 }
@@ -24,7 +24,8 @@ export class LinkedDate {
     links.set(scope, this);
     const original = scope.Date;
     let isLinked = true;
-    // A fake-timer library may have kept the proxy, and may put it back after `unlink`.
+    // A fake-timer library may have saved the proxy below, and may reinstall it as `Date` after
+    // `unlink`. In that case the proxy must report the real time.
     const now = (): number => (isLinked ? nowMs() : original.now());
     const linked: DateConstructor = new Proxy(original, {
       construct: (target, args, newTarget) =>

@@ -1,6 +1,7 @@
 /**
- * The conditions that the `waitFor` functions check. They are shared by in-process and simulated
- * groups, so a test gets the same answer in both.
+ * The conditions that the `waitFor` functions check on the members (nodes) of a test's group of
+ * servers. In-process groups and simulated groups share this code, so a test gets the same answer
+ * in both.
  */
 import { keySlot, slotCount } from '../base/crc16.ts';
 import type { Runtime } from '../server/runtime.ts';
@@ -21,13 +22,13 @@ export interface Member<Node extends Runtime = Runtime> {
   readonly isRunning: boolean;
   /** True if the node is running and not paused. */
   readonly isAwake: boolean;
-  /** Descriptions of its active faults, such as `paused`. */
+  /** Descriptions of the node's active faults, such as `paused`. */
   readonly activeFaults: readonly string[];
   readonly faults: readonly Fault[];
-  /** The current time in the event log of its group. */
+  /** The current time on the clock that timestamps the group's event log. */
   readonly nowMs: number;
   isCutFrom(other: Member | 'clients'): boolean;
-  /** Returns true if other nodes reach this node at that address. */
+  /** Returns true if `host` and `port` are the address at which other nodes reach this node. */
   isAt(host: string, port: number): boolean;
 }
 
@@ -64,7 +65,7 @@ export function isWritablePrimary(node: DataMember): boolean {
   return node.isAwake && !node.isCutFrom('clients') && !node.server.replication.isReplica;
 }
 
-/** Returns true if every replica that is awake has reached the primary's offset. */
+/** Returns true if every running, unpaused replica has reached the primary's offset. */
 export function isInSync(primary: DataMember, replicas: readonly DataMember[]): boolean {
   const { offset } = primary.server.replication;
   return replicas.every(({ isAwake, server: { replication } }) => {
@@ -73,7 +74,7 @@ export function isInSync(primary: DataMember, replicas: readonly DataMember[]): 
   });
 }
 
-/** Whether a replica is not connected although its primary is running and reachable. */
+/** Returns true if some replica is not connected although its primary is running and reachable. */
 export function isSyncPending(nodes: readonly DataMember[]): boolean {
   return nodes.some((node) => {
     const { link } = node.server.replication;
@@ -98,8 +99,8 @@ export function namedPrimary<Node extends DataMember>(
 }
 
 /**
- * Returns true if every Sentinel in the majority reports `primary` and can reach it. Clients may
- * ask any of them.
+ * Returns true if every Sentinel in the majority partition reports `primary` as the primary and can
+ * reach it. All of them must agree, because a client can ask any of them.
  */
 export function isNamed(
   primary: DataMember,
@@ -116,7 +117,10 @@ function names({ server }: SentinelMember, node: DataMember, name: string): bool
   return address !== undefined && node.isAt(address.ip, address.port);
 }
 
-/** Returns true if the Sentinel has INFO from all servers and connections to all its peers. */
+/**
+ * Returns true if the Sentinel has received INFO from the primary and its replicas, and has
+ * connected to all the other Sentinels that it knows.
+ */
 export function knowsAll({ server }: SentinelMember, name: string): boolean {
   const primary = server.sentinel.state.primaries.get(name);
   if (primary === undefined) return false;
@@ -129,7 +133,10 @@ export function knowsAll({ server }: SentinelMember, name: string): boolean {
 
 // A cluster.
 
-/** Returns true if the nodes in the majority serve all slots and all of them agree on that. */
+/**
+ * Returns true if the nodes in the majority partition serve all slots, and each of those nodes sees
+ * it that way.
+ */
 export function areSlotsServed(nodes: readonly DataMember[]): boolean {
   const reached = connectedMajority(nodes);
   const ids = new Set(reached.map(idOf));
@@ -140,7 +147,7 @@ export function areSlotsServed(nodes: readonly DataMember[]): boolean {
   });
 }
 
-/** Returns true if every replica that is awake has reached the offset of its own primary. */
+/** Returns true if every running, unpaused replica has reached the offset of its own primary. */
 export function areShardsInSync(nodes: readonly DataMember[]): boolean {
   return nodes.every(({ isAwake, server }) => {
     const { history, link } = server.replication;

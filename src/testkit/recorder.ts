@@ -3,7 +3,8 @@
  *
  * (1) Handshake and discovery commands of client libraries are left out, as are commands from other
  *     nodes and from scripts.
- * (2) At most the last `commandsMax` commands and `lengthMax` characters are kept.
+ * (2) Only the latest commands are kept: at most `commandsMax` commands, with at most `lengthMax`
+ *     characters in total.
  */
 import { unicodeText } from '../base/byte-text.ts';
 import { aclCategories, type Command } from '../engine/command.ts';
@@ -14,7 +15,7 @@ const commandsMax = 10_000;
 const lengthMax = 16 * 1024 * 1024;
 /** Longer arguments are truncated. */
 const argumentBytesMax = 64 * 1024;
-/** The event log shows this many commands, and as many notes. */
+/** `log` shows at most this many commands, and at most this many notes (see `note`). */
 const loggedMax = 50;
 const lineLengthMax = 160;
 const ownCommands: ReadonlySet<string> = new Set(['info', 'command', 'cluster', 'sentinel']);
@@ -22,7 +23,7 @@ const ownCommands: ReadonlySet<string> = new Set(['info', 'command', 'cluster', 
 export class Recorder {
   #commands: (readonly string[])[] = [];
   #length = 0;
-  /** Commands since the last `clear`, including those that are no longer kept. */
+  /** The number of commands recorded since the last `clear`, including those already discarded. */
   #count = 0;
   #notes: { readonly afterCommands: number; readonly text: string }[] = [];
   /** Called for each recorded command, before its reply is sent. */
@@ -53,7 +54,7 @@ export class Recorder {
     this.listener?.(words[0], session);
   };
 
-  /** Records a fault or a change of the clock, for `log`. */
+  /** Records a note about a fault or a change of the clock. `log` shows it among the commands. */
   note(text: string): void {
     this.#notes.push({ afterCommands: this.#count, text });
     if (this.#notes.length > loggedMax) this.#notes.shift();

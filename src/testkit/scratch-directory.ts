@@ -1,9 +1,9 @@
 /**
- * The working directory of a server without a configured one. It is in the system's temporary
- * directory, so BGSAVE in a test leaves no files in the project.
+ * The working directory for a server that has no `dir` configured. It is located in the system's
+ * temporary directory, so BGSAVE in a test leaves no files in the project.
  *
- * (1) It is created on first use; most servers never use it.
- * (2) It is removed when the server is closed, or else when the process exits.
+ * (1) The directory is created on first use; most servers never use it.
+ * (2) The directory is removed when the server is closed, or else when the process exits.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
@@ -36,7 +36,10 @@ export class ScratchDirectory implements WorkingDirectory {
     return failed;
   }
 
-  /** An arrow function, because the disk calls it unbound. */
+  /**
+   * Resolves a path against the working directory. This is an arrow function because the `Disk`
+   * implementation calls it without `this`.
+   */
   readonly at = (path: string): Buffer =>
     Buffer.from(this.#used(isAbsolute(path) ? path : join(this.path, path)), 'latin1');
 
@@ -68,8 +71,8 @@ export class ScratchDirectory implements WorkingDirectory {
   }
 
   /**
-   * Removes a file, and also the directory if it is then empty. The directory is removed early
-   * because a test runner may kill its worker before the cleanup at exit.
+   * Removes a file, and also the directory if it is then empty. The directory is removed right away
+   * because a test runner may kill its worker process before the exit handler runs.
    */
   removeFile(name: string): void {
     if (this.#state !== 'made') return;
@@ -92,7 +95,8 @@ export class ScratchDirectory implements WorkingDirectory {
   }
 
   #used(path: string): string {
-    // The name is unique, so the separator (either kind on Windows) need not be checked.
+    // The directory's name is unique, so a prefix test is enough. There is no need to check the
+    // path separator that follows, which on Windows can be a slash or a backslash.
     if (path.startsWith(this.#own)) this.make();
     return path;
   }

@@ -1,4 +1,7 @@
-/** A reusable binary heap of nodes by distance, with the nearest or the farthest on top. */
+/**
+ * A reusable binary heap of the nodes of a vector graph, ordered by their distance from a query.
+ * Either the nearest or the farthest node is on top.
+ */
 export class DistanceHeap {
   count = 0;
   readonly #sign: number;
@@ -39,8 +42,8 @@ export class DistanceHeap {
   }
 
   /**
-   * Moves the gap at the top down to a leaf, which avoids unpredictable branches. Then inserts the
-   * node there and sifts it up.
+   * Replaces the top node with `ref`. The gap at the top is first moved all the way down to a leaf,
+   * which avoids unpredictable branches. `ref` is then inserted at that leaf and sifted up.
    */
   #sink(ref: number, key: number): void {
     const refs = this.#refs;
@@ -88,7 +91,7 @@ export class Nearest {
   refs = new Int32Array(0);
   distances = new Float64Array(0);
 
-  /** Drains a farthest-first heap into the list. */
+  /** Moves all nodes of the heap into this list. The heap must have its farthest node on top. */
   take(heap: DistanceHeap): void {
     this.count = heap.count;
     if (this.refs.length < this.count) {

@@ -1,10 +1,13 @@
 /**
- * Computes the distances between one query and many nodes.
+ * Computes the distances between one query vector and many nodes of a vector graph. The query is
+ * either a node or an image, which is a vector laid out like a node but not stored in a graph.
  *
  *   from(image) or fromNode(node) ──▶ measure(nodes) ──▶ results
  *
- * A WebAssembly kernel (kernels.ts) can address only one chunk of the arena, so the nodes are
- * grouped by chunk, and the query is copied to each chunk when it is first needed there.
+ * The arithmetic is done by WebAssembly routines called kernels (kernels.ts). Nodes are stored in
+ * the arena, which consists of large buffers called chunks, and a kernel can address only one
+ * chunk. The nodes are therefore grouped by chunk, and the query is copied to each chunk when it is
+ * first needed there.
  *
  * (1) The query must not change or be freed while it is in use.
  */
@@ -19,7 +22,10 @@ const chunkShift = 22;
 /** Marks a chunk that kernels cannot read in place. */
 const unbound = {};
 
-/** Numbers the queries of all arenas, because kernels can be shared between them. */
+/**
+ * Gives each query a unique number. The counter is global because several arenas can use the same
+ * kernels.
+ */
 let queries = 0;
 
 export class Distances {
@@ -27,13 +33,13 @@ export class Distances {
   results = new Float64Array(batchMax);
   readonly #arena: Arena;
   readonly #one = new Int32Array(1);
-  /** The chunks that have nodes of the current batch. */
+  /** The chunks that contain nodes of the current batch. */
   readonly #chunks = new Int32Array(batchMax);
   #format = 0;
   #dimension = 0;
   #bytes = 0;
   #query = 0;
-  /** The query is this node, or `#image` if it is 0. */
+  /** The node that is the query, or 0 if the query is `#image`. */
   #node = 0;
   #image = new NodeImage(0);
 
@@ -60,7 +66,7 @@ export class Distances {
     this.#query = ++queries;
   }
 
-  /** Returns the distance of one node. It overwrites the first result. */
+  /** Returns the distance from the query to one node. Overwrites `results[0]`. */
   to(node: number): number {
     this.#one[0] = node;
     this.measure(this.#one, 0, 1);

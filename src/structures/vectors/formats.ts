@@ -1,5 +1,7 @@
 /**
- * The formats of stored vectors: an element type and a measure of distance.
+ * The formats of stored vectors: an element type and a measure of distance. Each vector is stored
+ * with a scale, a factor that accounts for its quantization or normalization. For bit vectors the
+ * scale is the dimension. The measures are:
  *
  *   dot       1 - (a · b) × the scales of both vectors; float64 vectors have no scale
  *   l2        the squared Euclidean distance
@@ -18,7 +20,7 @@ export interface VectorFormat {
 
 const numericKinds = ['float32', 'float64', 'float16', 'bfloat16', 'int8', 'uint8'] as const;
 
-/** A graph stores the position of its format in this list. */
+/** All formats. A vector graph stores its format as an index into this list. */
 export const formats: readonly VectorFormat[] = [
   ...numericKinds.flatMap((element): VectorFormat[] => [
     { element, measure: 'dot' },

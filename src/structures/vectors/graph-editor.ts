@@ -3,31 +3,38 @@
  * bidirectional, a node is removed at once and its neighbours are reconnected. No deleted nodes
  * remain to be skipped or collected.
  *
- * A link from A to B is covered if another neighbour of A is nearer to B than A is, so that a
- * search can do without it. Uncovered links are preferred, which spreads a node's links over
- * different directions and keeps the long links that connect clusters (HNSW's selection heuristic).
+ * A link from A to B is called *covered* if another neighbour of A is nearer to B than A is. A
+ * search can then do without that link. Uncovered links are preferred, which spreads a node's links
+ * over different directions and keeps the long links that connect clusters (HNSW's selection
+ * heuristic).
  *
- * (1) A full node may drop a link for a new one, but never a neighbour's last link.
+ * (1) A node is full if it has no room for another link. A full node may drop a link to make room
+ *     for a new one, but it never drops a link that is the neighbour's only link.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { GraphSearch } from './graph-search.ts';
 import { graphWords, nodeAt, nodeWords } from './layout.ts';
 import { Links } from './links.ts';
 
-/** `ef` of the search that finds new links for a node after a deletion. */
+/**
+ * The candidate list size (`ef`) of the search that finds new links for a node after a deletion.
+ */
 const repairBreadth = 100;
 /**
  * After a deletion, a node with more links than this does not search for new neighbours, however
  * large `M` is.
  */
 const repairedLinksMax = 24;
-/** Limits the links considered at once, so that the work stays bounded if `M` is large. */
+/** Limits how many links are considered at once, so that the work stays bounded if `M` is large. */
 const comparedMax = 64;
 /** The maximum number of new links that replace a link to a removed node. */
 const replacementsMax = 2;
 /** How many of a full node's longest links are tested for being covered. */
 const coverTestsMax = 2;
-/** Candidates are examined in groups of this size, because the later ones are rarely needed. */
+/**
+ * Candidates for links are examined in groups of this size, nearest first, because the more distant
+ * candidates are rarely needed.
+ */
 const groupMax = 32;
 
 export class GraphEditor {
@@ -37,7 +44,7 @@ export class GraphEditor {
   /** The candidates of the current group that no chosen neighbour covers, and their distances. */
   readonly #group = new Int32Array(comparedMax);
   readonly #groupDistances = new Float64Array(comparedMax);
-  /** The lengths of a full node's links. */
+  /** The distances from a full node to each of its neighbours. */
   #lengths = new Float64Array(0);
   #root = 0;
   #degree = 0;
@@ -74,7 +81,7 @@ export class GraphEditor {
     this.offerEntry(node);
   }
 
-  /** Makes the node the entry point if it is higher than the current one. */
+  /** Makes the node the entry point if its top layer is above that of the current entry point. */
   offerEntry(node: number): void {
     const arena = this.#arena;
     const isHigher = arena.i32(node, nodeWords.top) > arena.i32(this.#root, graphWords.top);
@@ -87,7 +94,7 @@ export class GraphEditor {
     arena.setI32(this.#root, graphWords.top, node === 0 ? 0 : arena.i32(node, nodeWords.top));
   }
 
-  /** Links the node to at most `M` uncovered results of the last search. */
+  /** Links the node to at most `M` results of the last search, skipping links that are covered. */
   #connect(node: number, layer: number): void {
     const wanted = this.#degree;
     const { count, distances, refs } = this.#search.found;
@@ -133,8 +140,8 @@ export class GraphEditor {
   }
 
   /**
-   * If the node has few links, adds more from the results of the last search. It gets at least one
-   * link, even if a full node has to drop a link for it.
+   * If the node has few links, adds more from the results of the last search. The node gets at
+   * least one link, even if the new neighbour is full and has to drop another link.
    */
   #fill(node: number, layer: number): void {
     const { count, distances, refs } = this.#search.found;
@@ -164,9 +171,10 @@ export class GraphEditor {
   }
 
   /**
-   * Returns the neighbour that a full node should drop for a new link of length `distance`, or 0.
-   * It prefers a distant neighbour whose link is covered. Otherwise it picks the farthest
-   * neighbour, provided that it is farther away than `distance`.
+   * Returns the neighbour that a full node should drop to make room for a new link of length
+   * `distance`, or 0 if it should drop none. A distant neighbour whose link is covered is
+   * preferred. Otherwise the result is the farthest neighbour, provided that it is farther away
+   * than `distance`.
    */
   #spareLink(node: number, layer: number, distance: number): number {
     const { links } = this;
@@ -219,7 +227,10 @@ export class GraphEditor {
     });
   }
 
-  /** Picks a new entry point: the highest neighbour, or the highest node if there are none. */
+  /**
+   * Replaces `node` as the entry point. The new entry point is the neighbour with the highest top
+   * layer. If `node` has no neighbours, all other nodes are considered.
+   */
   #leaveEntry(node: number, neighbours: readonly number[]): void {
     const arena = this.#arena;
     this.#enterAt(0);
@@ -232,8 +243,8 @@ export class GraphEditor {
   }
 
   /**
-   * Reconnects a node whose neighbour was removed. `candidates` are the removed node's neighbours,
-   * and the node is linked to the nearest ones that are not covered.
+   * Reconnects a node whose neighbour was removed. `candidates` are the removed node's neighbours.
+   * The node is linked to the nearest candidates whose links would not be covered.
    */
   #reconnect(node: number, layer: number, candidates: readonly number[]): void {
     const { links } = this;

@@ -6,8 +6,9 @@
  *
  *   entry ──layer 2──▶ nearest there ──layer 1──▶ nearest there ──layer 0──▶ the nearest of all
  *
- * (1) The query is the one that was last given to `distances`.
- * (2) Searches do not write to the arena.
+ * (1) A search uses the query vector that was last set with `distances.from` or
+ *     `distances.fromNode`.
+ * (2) Searches do not write to the arena, the memory in which the graph is stored.
  */
 import type { Arena } from '../../memory/arena.ts';
 import { DistanceHeap, Nearest } from './distance-heap.ts';
@@ -15,27 +16,30 @@ import { Distances } from './distances.ts';
 import { graphWords, linksAt, pageNodes } from './layout.ts';
 import { Visited } from './visited.ts';
 
-/** Returns true if a node may appear in the results. It must not start another search. */
+/** A filter that returns true if a node is allowed in the results. It must not start a search. */
 export type Accepts = (node: number) => boolean;
 
 export interface Search {
   /** Size of the candidate list (`ef`). A larger value improves recall. */
   readonly breadth: number;
   readonly accepts?: Accepts | undefined;
-  /** Maximum number of nodes to expand. */
+  /** The maximum number of nodes whose links the search follows. */
   readonly effort?: number | undefined;
-  /** Nodes up to this distance are kept in addition to the nearest `breadth`. */
+  /** Nodes within this distance are included in the results, besides the `breadth` nearest. */
   readonly reach?: number | undefined;
 }
 
-/** Nodes per kernel call in a scan. They must stay in the CPU's cache after the prefetch. */
+/**
+ * The number of nodes whose distances a linear scan computes at once. The nodes are prefetched
+ * together, so they must all fit in the CPU's cache.
+ */
 const scanBatch = 32;
 
 export class GraphSearch {
   readonly distances: Distances;
   /** The result of the latest search. */
   readonly found = new Nearest();
-  /** True if the latest search stopped because its `effort` was spent. */
+  /** True if the latest search stopped because it reached its `effort` limit. */
   isCutShort = false;
   readonly #arena: Arena;
   readonly #near = new DistanceHeap('nearest');
@@ -121,7 +125,7 @@ export class GraphSearch {
     return node;
   }
 
-  /** Searches one layer, starting at a node that belongs to it. */
+  /** Searches one layer, starting at `entry`, which must be a node of that layer. */
   inLayer(entry: number, layer: number, search: Search): Nearest {
     const arena = this.#arena;
     const root = this.#root;

@@ -1,6 +1,10 @@
 /**
- * The WebAssembly distance kernels (kernels.wat), bound to one memory. A kernel chunk has its own
- * instance, which reads nodes in place. Nodes in other memory are copied to a shared instance.
+ * Instances of the kernels: the WebAssembly routines that compute vector distances (kernels.wat).
+ * Each instance is bound to one WebAssembly memory.
+ *
+ * The nodes of a vector graph are stored in the arena, which consists of large buffers called
+ * chunks. A chunk that is backed by a WebAssembly memory has its own instance, which reads the
+ * nodes in place. Nodes in any other chunk are copied to the memory of a shared instance.
  */
 import { type KernelMemory, kernelMemoryOf, newKernelMemory } from '../../memory/kernel-memory.ts';
 import { type ElementKind, formats } from './formats.ts';
@@ -8,7 +12,7 @@ import { moduleBytes } from './kernels-module.ts';
 
 type Export = (first: number, bytes: number) => void;
 
-/** The part of the WebAssembly global that is used. It is missing if Node runs without a JIT. */
+/** The part of the WebAssembly API used here. The global is missing if Node runs without a JIT. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (
@@ -17,12 +21,12 @@ declare const WebAssembly: {
   ) => { readonly exports: Readonly<Record<string, Export>> };
 };
 
-/** The scratch space has room for vectors of this size. */
+/** The kernels' scratch space has room for vectors of up to this many dimensions. */
 export const kernelDimensionMax = 65_536;
 /** Maximum number of nodes per call. */
 export const batchMax = 256;
 
-// The scratch space, as defined in kernels.wat.
+// Byte offsets of the scratch areas that follow the chunk, as defined in kernels.wat.
 const refsAt = 0x400_0000;
 const distancesAt = 0x400_0400;
 const queryAt = 0x400_1000;
@@ -39,17 +43,21 @@ const loaders: Readonly<Record<ElementKind, string>> = {
 
 export class Kernels {
   readonly bytes: Uint8Array;
-  /** The input and the output of a call. */
+  /** A kernel call reads node references from `refs` and writes its results to `distances`. */
   readonly refs: Int32Array;
   readonly distances: Float64Array;
   /**
-   * Set by the caller: the number of nodes in `refs`, and each node's index in the caller's list.
+   * The caller sets `count` to the number of nodes in `refs`, and `places` to the index of each of
+   * those nodes in the caller's own list.
    */
   count = 0;
   readonly places = new Int32Array(batchMax);
-  /** For the caller: identifies the loaded query. */
+  /** The number of the query that is currently loaded. The caller maintains it. */
   query = 0;
-  /** Indexed by format. A loader takes the query's position, and a kernel takes the node count. */
+  /**
+   * Both arrays are indexed by vector format. A loader prepares the query for the kernels and takes
+   * the query's byte offset. A kernel takes the number of nodes in `refs`.
+   */
   readonly loaders: readonly Export[];
   readonly kernels: readonly Export[];
 
@@ -62,27 +70,30 @@ export class Kernels {
     this.kernels = formats.map(({ element, measure }) => exports[`${element} ${measure}`]);
   }
 
-  /** Copies a query from other memory, and returns its position for a loader. */
+  /** Copies a query into the scratch space, and returns the byte offset to pass to a loader. */
   receive(node: Uint8Array): number {
     this.bytes.set(node, queryAt);
     return queryAt;
   }
 }
 
-/** These are `null` until first use, and undefined if they are unavailable. */
+/** These two variables are `null` until first use, and undefined if kernels are unavailable. */
 let module: object | undefined | null = null;
 let copying: Kernels | undefined | null = null;
-/** The kernels of each memory, which can outlive its arena (memory/spare-chunks.ts). */
+/**
+ * The kernels of each memory. They are cached by memory because a memory can outlive its arena and
+ * be reused (memory/spare-chunks.ts).
+ */
 const bound = new WeakMap<KernelMemory, Kernels>();
 
-/** Returns the kernels that read a chunk in place, if there can be any. */
+/** Returns the kernels that read this chunk in place, or undefined if that is not possible. */
 export function kernelsIn(chunk: SharedArrayBuffer): Kernels | undefined {
   return bind(kernelMemoryOf(chunk));
 }
 
 /**
- * Returns the shared instance to which nodes are copied. Its memory holds no arena chunk, so that
- * space is free for the copies.
+ * Returns the shared instance to which nodes are copied. Its memory is not used by any arena, so
+ * the space that a chunk would occupy is free for the copies.
  */
 export function copyingKernels(): Kernels | undefined {
   if (copying === null) copying = bind(newKernelMemory());

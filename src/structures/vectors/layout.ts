@@ -1,6 +1,7 @@
 /**
- * Memory layout of a graph of vectors. The graph's owner is a vector set or a search index. The
- * owner embeds the root's words in one of its own blocks, and may store extra words in each node.
+ * Memory layout of an HNSW graph of vectors. The graph's owner is a vector set or a search index.
+ * The owner embeds the root's words in one of its own blocks, and may store extra words in each
+ * node. Words have 32 bits.
  *
  *   root    see `graphWords`
  *   pages   a reference to each page; a page has references to 1024 nodes
@@ -10,8 +11,10 @@
  *           for each layer from 0: link count (bits 0-15) and capacity (16-31) | references
  *
  * (1) Links are bidirectional within a layer.
- * (2) Node indexes are contiguous from 0. The last node takes the index of a removed one.
- * (3) Nodes are in kernel chunks (memory/kernel-memory.ts).
+ * (2) Node indexes are contiguous from 0. When a node is removed, the last node takes over its
+ *     index.
+ * (3) Nodes are allocated in kernel chunks: memory that the WebAssembly distance routines can read
+ *     in place (memory/kernel-memory.ts).
  */
 import type { View } from '../../memory/view.ts';
 
@@ -20,17 +23,20 @@ export const graphWords = {
   /** Number of nodes. */
   count: 1,
   dimension: 2,
-  /** The position in `formats`. */
+  /** The index of the vector format in `formats` (formats.ts). */
   format: 3,
   /**
    * HNSW's `M`: the maximum number of links that a new node gets per layer. In layer 0, a node has
    * room for twice as many.
    */
   degree: 4,
-  /** The entry point of searches, and its layer. */
+  /** The node at which searches start. `top` is that node's highest layer. */
   entry: 5,
   top: 6,
-  /** The word of a node at which its links start. The owner's words precede it. */
+  /**
+   * The index of the word at which the links start in each node. The owner's words come before the
+   * links.
+   */
   links: 7,
 } as const;
 export const graphRootBytes = 32;
@@ -45,7 +51,7 @@ export function paddedBytes(bytes: number): number {
   return (bytes + 15) & ~15;
 }
 
-/** Returns the node at `index`, which must be less than the count. */
+/** Returns the node at `index`, which must be less than the number of nodes. */
 export function nodeAt(view: View, root: number, index: number): number {
   const page = view.i32(view.i32(root, graphWords.pages), Math.floor(index / pageNodes));
   return view.i32(page, index % pageNodes);

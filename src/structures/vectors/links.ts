@@ -1,4 +1,7 @@
-/** Reads and changes the links of a graph's nodes. Every change keeps them bidirectional. */
+/**
+ * Reads and changes the links between the nodes of an HNSW graph. Every change keeps the links
+ * bidirectional.
+ */
 import type { Arena } from '../../memory/arena.ts';
 import { linksAt } from './layout.ts';
 
@@ -37,7 +40,10 @@ export class Links {
     return this.#find(node, other, linksAt(this.#arena, this.root, node, layer)) > 0;
   }
 
-  /** Returns the word of the link to `other` in the list at `word`, or 0. */
+  /**
+   * Searches the list of links that starts at index `word` of the node. Returns the index of the
+   * word that refers to `other`, or 0 if there is none.
+   */
   #find(node: number, other: number, word: number): number {
     const words = this.#arena.words(node);
     const head = (this.#arena.base(node) >>> 2) + word;
@@ -45,7 +51,7 @@ export class Links {
     return 0;
   }
 
-  /** Both nodes must have room. */
+  /** Links two nodes. Both must have room for another link. */
   link(node: number, other: number, layer: number): void {
     this.#add(node, other, layer);
     this.#add(other, node, layer);
@@ -56,12 +62,13 @@ export class Links {
     this.#drop(other, node, layer);
   }
 
-  /** Redirects the links to `old` in one layer to its copy `node`. */
+  /** Makes the links that point to `old` in one layer point to `node`, which is a copy of `old`. */
   redirect(old: number, node: number, layer: number): void {
     const arena = this.#arena;
     for (const other of this.list(node, layer)) {
       const word = linksAt(arena, this.root, other, layer);
-      // A loaded graph can list a link twice. Each iteration then redirects one occurrence.
+      // A graph loaded from an RDB file can list a link twice. Each iteration redirects one of the
+      // two occurrences.
       const at = this.#find(other, old, word);
       if (at > 0) arena.setI32(other, at, node);
     }

@@ -1,8 +1,11 @@
-/** A vector outside the arena, laid out like the start of a node. It is a query or a new node. */
+/**
+ * A vector in an ordinary buffer, laid out like the start of a graph node (layout.ts). It holds
+ * either a query or the vector of a node that is about to be created.
+ */
 import { nodeHeadBytes, nodeWords, paddedBytes } from './layout.ts';
 
 export class NodeImage {
-  /** The head and the padded vector. */
+  /** The node's header, followed by the padded vector. */
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
   /** The vector without padding. */

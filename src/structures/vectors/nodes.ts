@@ -1,4 +1,7 @@
-/** Creates, lists, moves and frees the nodes of a graph. graph-editor.ts links them. */
+/**
+ * Creates, lists, moves and frees the nodes of a vector graph. graph-editor.ts links them. The
+ * graph's owner is the vector set or search index that contains it.
+ */
 import type { Arena } from '../../memory/arena.ts';
 import { formatNumber, type VectorFormat, vectorBytes } from './formats.ts';
 import {
@@ -16,7 +19,7 @@ import type { NodeImage } from './node-image.ts';
 export interface GraphShape {
   readonly format: VectorFormat;
   readonly dimension: number;
-  /** 0 for nodes without links, which can only be scanned. */
+  /** HNSW's `M`. If it is 0, nodes have no links and can be searched only by a linear scan. */
   readonly degree: number;
   /** The number of words that the owner keeps in each node. */
   readonly ownerWords: number;
@@ -73,7 +76,7 @@ export class Nodes {
     return node;
   }
 
-  /** Gives a node the next index. */
+  /** Adds a node to the end of the graph's list of nodes, and stores its index in the node. */
   append(root: number, node: number): void {
     const arena = this.#arena;
     const index = arena.i32(root, graphWords.count);
@@ -101,7 +104,7 @@ export class Nodes {
     arena.free(arena.i32(arena.i32(root, graphWords.pages), last / pageNodes));
   }
 
-  /** Puts `node`, a copy of `old`, in its place in the graph. The caller frees `old`. */
+  /** Replaces `old` in the graph with `node`, which is a copy of `old`. The caller frees `old`. */
   replace(root: number, old: number, node: number): void {
     const arena = this.#arena;
     this.#place(root, node, arena.i32(node, nodeWords.index));

@@ -1,6 +1,7 @@
 /**
- * Distances in plain JavaScript. This is the reference for the kernels, and their replacement if
- * the runtime has no WebAssembly or a vector is too large for them.
+ * Computes vector distances in plain JavaScript. This is the reference implementation for the
+ * WebAssembly kernels (kernels.ts). It is also used instead of them if the runtime has no
+ * WebAssembly or a vector is too large for the kernels.
  */
 import { type ElementKind, type VectorFormat, vectorBytes } from './formats.ts';
 import { nodeHeadBytes, nodeWords } from './layout.ts';
@@ -9,7 +10,7 @@ const { fround } = Math;
 const float = new Float32Array(1);
 const floatBits = new Int32Array(float.buffer);
 
-/** The bytes from the start of a node, or of its image. */
+/** The location of a graph node, or of a `NodeImage` (a vector that is laid out like a node). */
 export interface NodeBytes {
   readonly view: DataView;
   readonly at: number;

@@ -1,7 +1,7 @@
 /**
- * The set of nodes that a search has visited. It is a bitmap over node addresses, so a membership
- * test reads neither the node nor a table with an entry for each node. The bitmap mostly stays in
- * the CPU's cache.
+ * The set of nodes that a search of a vector graph has visited. The set is a bitmap indexed by node
+ * address, so a membership test reads neither the node nor a table with an entry for each node. The
+ * bitmap mostly stays in the CPU's cache.
  */
 import type { Arena } from '../../memory/arena.ts';
 
@@ -27,14 +27,16 @@ export class Visited {
     if (words > bits.length) this.#bits = new Int32Array(2 * words);
   }
 
-  /** Adds source[start, end), and appends the new ones to `nodes`. */
+  /**
+   * Adds the nodes in source[start, end) to the set. Those that are new are appended to `nodes`.
+   */
   addAll(source: Int32Array, start: number, end: number): void {
     if (this.count + end - start > this.nodes.length) this.#grow(end - start);
     const { nodes } = this;
     const bits = this.#bits;
     const shift = this.#shift;
     let { count } = this;
-    // Without branches, because the CPU cannot predict which nodes are new.
+    // The loop body has no branches, because the CPU cannot predict which nodes are new.
     for (let i = start; i < end; i++) {
       const node = source[i];
       const bit = node >>> shift;
