@@ -1,11 +1,17 @@
 /**
- * Arrays: values at indexes from 0 to 2^64 - 2, with storage only for the indexes in use. The
- * layout is in layout.ts and the readers are in cursor.ts.
+ * Creates, changes and frees arrays. An array has values at indexes from 0 to 2^64 - 2, with
+ * storage only for the indexes in use. The layout is in layout.ts and the readers are in cursor.ts.
+ *
+ * An array is identified by its root block. Its indexes are divided into slices of 4096, and an
+ * offset is an index within a slice. Each value is stored in an 8-byte cell, or in a separate
+ * string block if it does not fit. A dense slice has a cell for every offset in a range. A sparse
+ * slice has cells only for the offsets in use.
  *
  * (1) The caller that removes the last element must delete the key.
  * (2) The root never moves.
- * (3) A dense slice is at least 40% full when it is created. It becomes sparse if growth or
- *     deletions leave it emptier. A sparse slice becomes dense when that takes no more memory.
+ * (3) A dense slice is at least 40% full when it is created. It becomes sparse if it would be less
+ *     than 40% full when it is repacked after growth or deletions. A sparse slice becomes dense
+ *     when the dense layout needs no more memory than the sparse layout.
  */
 import { addIntegers, type Integer, uint64Max } from '../../base/integer.ts';
 import { hiOfBigint, loOfBigint } from '../../base/number.ts';
@@ -30,11 +36,11 @@ import {
   textHeadBytes,
 } from './layout.ts';
 
-/** Words that describe a slice. */
+/** The number of 32-bit words in a slice's descriptor. */
 const sliceWords = 3;
 /** One past the highest possible slice number. */
 const slicesEnd = 2 ** 52;
-/** A slice whose capacity exceeds this is repacked when less than a fifth of it is used. */
+/** A slice with a larger capacity is repacked when less than a fifth of its cells are used. */
 const capacityKept = 16;
 const sparseCellBytes = cellBytes + offsetBytes;
 
@@ -79,7 +85,7 @@ export class Arrays {
     return arena.i32(root, arrayWords.slice) === 0 ? 0 : 1;
   }
 
-  /** Sets the index of the last insertion; undefined for none. */
+  /** Sets the index of the last insertion. Pass undefined if there has been no insertion. */
   setInserted(root: number, index: Integer | undefined): void {
     const arena = this.#arena;
     const value = index === undefined ? uint64Max : BigInt(index);
@@ -118,7 +124,7 @@ export class Arrays {
     return true;
   }
 
-  /** Removes the elements from `low` to `high` inclusive and returns their number. */
+  /** Removes the elements from `low` to `high` inclusive and returns how many were removed. */
   remove(root: number, low: Integer, high: Integer): number {
     const finder = this.#finder;
     const slice = this.#slice;
@@ -146,7 +152,10 @@ export class Arrays {
     this.freeSlices(root, Number.POSITIVE_INFINITY);
   }
 
-  /** Frees slices totalling about `elements` elements. Returns true once the root is freed too. */
+  /**
+   * Frees whole slices until about `elements` elements are freed. Returns true once all slices and
+   * the root are freed.
+   */
   freeSlices(root: number, elements: number): boolean {
     const finder = this.#finder;
     const slice = this.#slice;
@@ -218,7 +227,7 @@ export class Arrays {
 
   // Slices. The methods below operate on the current slice, `#slice`.
 
-  /** Adds a slice without cells and makes it current. The number must be unused. */
+  /** Adds a slice without cells and makes it current. No slice may have this number yet. */
   #addSlice(root: number, number: number): void {
     const arena = this.#arena;
     const slice = this.#slice;
@@ -235,7 +244,10 @@ export class Arrays {
     slice.count = 0;
   }
 
-  /** Returns the tree of slices, creating it when the second slice is added. */
+  /**
+   * Returns the tree that indexes the slices. An array with one slice has no tree, so this method
+   * creates the tree when the second slice is added.
+   */
   #treeOf(root: number): number {
     const arena = this.#arena;
     const tree = arena.i32(root, arrayWords.tree);
@@ -312,7 +324,10 @@ export class Arrays {
     return place;
   }
 
-  /** Moves the cells to a new block with `room` cells. A dense block starts at offset `first`. */
+  /**
+   * Moves the cells to a new block with space for `room` cells. If the new block is dense, its
+   * first cell is for offset `first`.
+   */
   #pack(isSparse: boolean, first: number, room: number): void {
     const arena = this.#arena;
     const slice = this.#slice;

@@ -11,7 +11,10 @@ import { encodings, rootOf } from '../../values/value.ts';
 import { ArrayCursor } from './cursor.ts';
 import { arraysOf, arrayTag } from './tag.ts';
 
-/** Maximum positions in a range reply, including holes. Redis has the same limit. */
+/**
+ * The maximum number of positions in a range reply, including holes (unused indexes). Redis has the
+ * same limit.
+ */
 export const positionsMax = 1_000_000;
 const int64Max = 2n ** 63n - 1n;
 const badIndex = 'ERR invalid array index';
@@ -23,13 +26,13 @@ export function indexAt(args: Args, at: number): Integer {
   return index === undefined || index === uint64Max ? fail(badIndex) : index;
 }
 
-/** Returns the root of the first key's array for reading, or 0 if the key does not exist. */
+/** Returns the root block of the array in argument 1 for reading, or 0 if the key is missing. */
 export function readArray(ctx: Context): number {
   const ref = ctx.readType(1, arrayTag);
   return ref === 0 ? 0 : rootOf(ctx.keyspace.arena, ref);
 }
 
-/** Returns the root of the first key's array for writing, creating it if necessary. */
+/** Returns the root block of the array in argument 1 for writing. Creates a missing key. */
 export function writeArray(ctx: Context): number {
   const { args, db, keyspace } = ctx;
   const ref = ctx.writeType(1, arrayTag);
@@ -39,7 +42,7 @@ export function writeArray(ctx: Context): number {
   return root;
 }
 
-/** Reports that `places` elements of the first key were changed. */
+/** Reports that `places` elements of the array in argument 1 were changed. */
 export function arrayChanged(ctx: Context, event: string, places: number): void {
   ctx.changed(1, eventClasses.array, event);
   ctx.dirty(places - 1);

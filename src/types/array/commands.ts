@@ -169,7 +169,8 @@ function arinfo(ctx: Context): void {
     ['len', arraysOf(values).length(root)],
     ['next-insert-index', next >= uint64Max ? 0 : next],
     ['slices', slices],
-    // Slices are indexed by a tree, which has exactly one entry per slice.
+    // The directory is the tree that indexes the slices (ranges of 4096 indexes). It has exactly
+    // one entry per slice.
     ['directory-size', slices],
     ['super-dir-entries', 0],
     ['slice-size', sliceSize],

@@ -1,5 +1,7 @@
 /**
- * Reads arrays on any View: slices by number and elements in order. See layout.ts for the layout.
+ * Reads arrays from the live arena or from a snapshot. `SliceFinder` looks up slices by number, and
+ * `ArrayCursor` iterates over elements in index order. A slice is a range of 4096 indexes, whose
+ * elements are stored in 8-byte cells (layout.ts).
  *
  *   begin(root, from, to) ──▶ next() ──▶ index, read(element) ──▶ next() …
  *
@@ -14,7 +16,7 @@ import { Id } from '../../structures/id.ts';
 import { IdCursor } from '../../structures/id-tree.ts';
 import { arrayWords, CellReader, isUsed, Slice, sliceSize, soleNumberIndex } from './layout.ts';
 
-/** The greatest slice whose indexes are all safe integers. */
+/** The highest number of a slice whose indexes are all safe integers. */
 const safeNumberMax = 2 ** 41 - 1;
 
 export function sliceOf(index: Integer): number {
@@ -30,12 +32,12 @@ export function indexOf(number: number, offset: number): Integer {
   return (BigInt(number) << 12n) | BigInt(offset);
 }
 
-/** Returns the number of elements, excluding holes. */
+/** Returns the number of elements, not counting unused indexes. */
 export function countOf(view: View, root: number): number {
   return view.f64(root, 0);
 }
 
-/** The index of the last insertion, undefined for none. */
+/** Returns the index of the last insertion, or undefined if there has been none. */
 export function insertedAt(view: View, root: number): Integer | undefined {
   const lo = view.i32(root, arrayWords.inserted);
   const hi = view.i32(root, arrayWords.inserted + 1);
@@ -63,8 +65,8 @@ export class SliceFinder {
   }
 
   /**
-   * Loads the first slice between `from` and `to`, searching from `from`. Returns false if there is
-   * none.
+   * Loads the existing slice whose number is between `from` and `to` and is closest to `from`.
+   * Returns false if there is none.
    */
   seek(root: number, from: number, to: number): boolean {
     const view = this.#view;

@@ -1,10 +1,12 @@
 /**
- * Array commands that use the position of the last insertion. ARINSERT stores values after it.
- * ARRING does the same in a ring buffer, overwriting the oldest value when the ring is full.
+ * Array commands that use the position of the last insertion. ARINSERT stores values after that
+ * position. ARRING does the same in a ring buffer, overwriting the oldest value when the ring is
+ * full.
  *
- * (1) A ring is an array whose length equals the ring size, or less while it fills. When the size
- *     changes, the values are reordered from oldest to newest, starting at index 0. Values older
- *     than the most recent hole are dropped.
+ * (1) A ring is an ordinary array. Its length equals the ring size once the ring is full, and is
+ *     smaller until then. When the size changes, the values are reordered from oldest to newest,
+ *     starting at index 0. If the ring has holes (unused indexes), reordering keeps only the values
+ *     that are newer than every hole.
  */
 import { addIntegers, type Integer, readUint64, uint64Max } from '../../base/integer.ts';
 import type { Context } from '../../engine/context.ts';
@@ -96,13 +98,14 @@ function remainder(index: Integer, size: Integer): Integer {
   return addIntegers(BigInt(index) % BigInt(size), 0);
 }
 
-/** Returns the root of the first key's array, after resizing the ring if necessary. */
+/** Returns the root block of the array in argument 1, after resizing the ring if necessary. */
 function ringOf(ctx: Context, size: Integer): number {
   const { arena, values } = ctx.keyspace;
   const root = writeArray(ctx);
   const length = arraysOf(values).length(root);
   const inserted = insertedAt(arena, root);
-  // A wrapped ring must be reordered to grow, so that the new space follows the newest value.
+  // If a ring has wrapped around, it must be reordered before it grows, so that the new space
+  // follows the newest value.
   const hasWrapped = inserted !== undefined && addIntegers(inserted, 1) < length;
   if (length === 0 || (size >= length && (size === length || !hasWrapped))) return root;
   const reordered = newestFirst(ctx, root, length, size < length ? size : length);

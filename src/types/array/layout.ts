@@ -1,6 +1,7 @@
 /**
  * Memory layout of arrays. Indexes are divided into slices of 4096, and only slices that contain
- * elements are stored.
+ * elements are stored. An offset is an index within a slice, and a cell stores one element. In the
+ * root and slice entries below, fields are numbered in 32-bit words.
  *
  *   root    0-1 element count (a double) | 2-3 index of the last insertion, all ones for none
  *           4 tree of slices, 0 if there is only one | 5-7 that slice | 8-9 its number (a double)
@@ -26,7 +27,7 @@ import type { Element } from '../../structures/element.ts';
 
 export const arrayWords = { inserted: 2, tree: 4, slice: 5, number: 4 } as const;
 export const arrayRootBytes = 40;
-/** Index of the only slice's number in the root, counted in doubles. */
+/** Where the root stores the slice number if the array has only one slice, counted in doubles. */
 export const soleNumberIndex = 4;
 
 export const sliceSize = 4096;
@@ -38,7 +39,7 @@ export const cellKinds = { text: 1, decimal: 9, block: 10 } as const;
 export const shortTextMax = 7;
 const decimalBytesMax = 24;
 
-/** A slice's three-word descriptor, decoded. Reused. */
+/** The decoded three-word descriptor of a slice. One instance is reused for many slices. */
 export class Slice {
   /** The block and word at which the descriptor is stored. */
   holder = 0;
@@ -92,7 +93,7 @@ export class Slice {
     return low;
   }
 
-  /** The cell that holds the element at an offset, or -1. */
+  /** Returns the cell that holds the element at `offset`, or -1 if the offset is unused. */
   find(view: View, offset: number): number {
     if (this.isSparse) {
       const place = this.placeOf(view, offset);

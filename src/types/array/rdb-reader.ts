@@ -1,7 +1,8 @@
 /**
  * Reads arrays in the RDB format of Redis 8.8 (docs/formats/rdb.md).
  *
- * (1) A unit is the header, or one element with its index.
+ * (1) Each call of `step` reads either the header or one element with its index. If the input ends
+ *     partway through, the caller rewinds and repeats the call when more bytes have arrived.
  * (2) If an index occurs twice, the last value wins, as in Redis.
  */
 import { integerOf, uint64Max } from '../../base/integer.ts';
@@ -35,7 +36,10 @@ export class ArrayReader {
     this.#left = -1;
   }
 
-  /** Reads one unit: `more`, `whole`, `missing` or `broken`. */
+  /**
+   * Reads the header or one element. Returns `more` if the array continues, `whole` if it is
+   * complete, `missing` if more input is needed, or `broken` if the input is invalid.
+   */
   step(): number {
     if (this.#left < 0) return this.#head();
     const outcome = this.#element();
@@ -103,7 +107,7 @@ export class ArrayReader {
   }
 }
 
-/** Enough for any double, plus the `.0` appended to an integral one. */
+/** Enough bytes for the text of any double, plus the `.0` that is appended to a whole number. */
 const textBytesMax = 40;
 
 /** Formats a double that was originally written with a decimal point. Returns the length. */

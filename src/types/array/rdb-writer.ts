@@ -1,6 +1,7 @@
 /**
- * Writes an array from any View in the RDB format of Redis 8.8 (docs/formats/rdb.md). All values
- * are written as strings. Redis has other encodings too, but accepts this one for any value.
+ * Writes an array from the live arena or a snapshot in the RDB format of Redis 8.8
+ * (docs/formats/rdb.md). All elements are written as strings. Redis has other encodings too, but
+ * accepts the string encoding for any element.
  */
 import { type Integer, uint64Max } from '../../base/integer.ts';
 import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';
@@ -30,7 +31,7 @@ export class ArrayWriter {
     this.#cursor.begin(root, 0, uint64Max);
   }
 
-  /** Writes up to `elements` elements. Returns true when the value is complete. */
+  /** Writes up to `elements` elements. Returns true when the whole array has been written. */
   step(elements: number): boolean {
     const cursor = this.#cursor;
     for (let left = elements; left > 0; left--) {

@@ -1,4 +1,7 @@
-/** Defragmentation of arrays. `memory/relocator.ts` has the rules. */
+/**
+ * Moves the blocks of an array during defragmentation, one slice (a range of 4096 indexes) at a
+ * time. `memory/relocator.ts` describes the rules that this code must follow.
+ */
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import { relocateIdTree } from '../../structures/relocation.ts';
 import { arrayWords, cellKinds, Slice } from './layout.ts';

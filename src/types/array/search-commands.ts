@@ -1,8 +1,10 @@
 /**
- * ARSCAN and ARGREP, which return all elements of a range or those that match predicates.
+ * ARSCAN returns all elements in a range of indexes. ARGREP returns those that match predicates.
  *
- * (1) Matching an element costs at most its length times the length of the pattern.
- * (2) Regular expressions share one work budget. The command fails when it is exhausted.
+ * (1) The time to match an element is at most proportional to the element's length times the
+ *     pattern's length.
+ * (2) All regular expressions of a command share one work budget. The command fails if the budget
+ *     runs out.
  */
 import { globMatch } from '../../base/glob.ts';
 import { addIntegers, type Integer } from '../../base/integer.ts';
@@ -69,7 +71,10 @@ export function argrep(ctx: Context): void {
   replyFound(ctx, from, to, { limit, withValues, fits });
 }
 
-/** `-` and `+` are the first and the last index of the array. */
+/**
+ * Parses one end of a range. `-` means index 0. `+` means the array's last index, and is returned
+ * as undefined.
+ */
 function boundAt(args: Args, at: number): Integer | undefined {
   if (args.is(at, '-')) return 0;
   return args.is(at, '+') ? undefined : indexAt(args, at);

@@ -1,4 +1,4 @@
-/** The array implementation of the keyspace's generic value operations. */
+/** Implements the keyspace's generic value operations, such as copying and freeing, for arrays. */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Digest } from '../../base/digest.ts';
 import { addIntegers, type Integer, uint64Max } from '../../base/integer.ts';
@@ -15,7 +15,7 @@ import { relocateArray } from './relocation.ts';
 const hole = latin1Bytes('(null)');
 /**
  * For DEBUG DIGEST, Redis hashes each hole (unused index) separately, however long that takes. If
- * an array has more holes than this, Starling hashes the length of each gap instead.
+ * an array has more than `holesMax` holes, Starling hashes the length of each gap instead.
  */
 const holesMax = 100_000;
 

@@ -1,4 +1,4 @@
-/** The BF commands. */
+/** The Bloom filter commands (BF.*). */
 import { family } from '../../engine/command.ts';
 import { probabilisticDirectives } from '../../engine/config/directives/probabilistic.ts';
 import type { Context } from '../../engine/context.ts';
@@ -41,7 +41,7 @@ export const bloomCommands = family(bloomRows, {
 
 const capacityMax = probabilisticDirectives['bf-initial-size'].max;
 const expansionMax = probabilisticDirectives['bf-expansion-factor'].max;
-/** Higher error rates are lowered to this one. */
+/** A requested error rate above this limit is lowered to the limit. */
 const errorRateMax = 0.25;
 const badData = 'ERR received bad data';
 
@@ -102,7 +102,8 @@ function create(ctx: Context, settings: Settings): number {
   const { capacity, expansion } = settings;
   const isNonScaling = settings.isNonScaling || expansion === 0;
   const errorRate = Math.min(settings.errorRate, errorRateMax);
-  // The sub-filters get 1/2, 1/4, … of the requested error rate, so their sum stays within it.
+  // Successive sub-filters get 1/2, 1/4, … of the requested error rate, so that the sum of their
+  // rates stays within the requested rate.
   const first = planSubFilter(capacity, isNonScaling ? errorRate : errorRate / 2);
   const options =
     bloomOptions.exactSize | bloomOptions.hash64 | (isNonScaling ? bloomOptions.nonScaling : 0);
@@ -161,7 +162,10 @@ function insert(ctx: Context): void {
   addItems(ctx, value(), creates ? settings : undefined);
 }
 
-/** Adds the arguments from `first` on. The reply ends with the first item that is refused. */
+/**
+ * Adds the items in the arguments from index `first` on. If an item is refused, its error is the
+ * last element of the reply and the remaining items are skipped.
+ */
 function addItems(ctx: Context, first: number, settings: Settings | undefined): void {
   const { args, reply } = ctx;
   const found = ctx.writeType(1, bloomTag);
@@ -182,7 +186,10 @@ function addItems(ctx: Context, first: number, settings: Settings | undefined): 
   changed(ctx);
 }
 
-/** Returns whether the argument at `index` was new, or an error. */
+/**
+ * Adds the item in argument `index`. Returns true if the item was new, false if it seems to be
+ * present already, or an error message.
+ */
 function addItem(ctx: Context, ref: number, index: number): boolean | string {
   const { args } = ctx;
   const store = storeOf(ctx);

@@ -20,8 +20,8 @@ import {
 
 const rdbVersion = 4;
 /**
- * The limit for the number of sub-filters and of hash functions. Each additional one halves the
- * error rate, which cannot go below the smallest positive double, 2^-1074.
+ * The maximum number of sub-filters, and also of hash functions. Each additional sub-filter or hash
+ * function halves the error rate, which cannot go below the smallest positive double, 2^-1074.
  */
 const halvingsMax = 1100;
 const headBytes = 20;
@@ -169,8 +169,8 @@ export function decodeHeader(bytes: Uint8Array): Header | undefined {
 }
 
 /**
- * Returns true if a Bloom filter with `count` sub-filters could still be loaded after the
- * sub-filter `filter` is appended.
+ * Returns true if `filter` can be appended to a Bloom filter that has `count` sub-filters, and the
+ * result would still pass validation when it is saved and loaded again.
  */
 export function canAppend(count: number, filter: SubFilter): boolean {
   return count < halvingsMax && isValidSubFilter(filter);

@@ -1,20 +1,21 @@
 /**
- * A scalable Bloom filter (Almeida et al., 2007). Each part (see probabilistic/layout.ts) is the
- * bitmap of one sub-filter. When the last sub-filter is at its capacity, a larger one with half the
- * error rate is appended.
+ * A scalable Bloom filter (Almeida et al., 2007). A filter is stored as a root block and a list of
+ * byte arrays, called parts (probabilistic/layout.ts). Each part is the bitmap of one sub-filter.
+ * When the last sub-filter is at its capacity, a larger one with half the error rate is appended.
  *
- * Bit i of an item is (a + i * b mod 2^64) mod bits, where a and b are two MurmurHash64A values.
- * The hashes and the sizing match Redis's, so filters can be exchanged with it.
+ * The position of an item's i-th bit is (a + i * b mod 2^64) mod bits, where a and b are two
+ * MurmurHash64A values. The hashes and the sizing match Redis's, so filters can be exchanged with
+ * Redis.
  */
 import { murmurHalves, murmurHash } from '../../base/murmur-hash.ts';
 import { partAt, partCount } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
-/** The fields of the root, as indexes of doubles. */
+/** The positions of the fields in the root block, counted in doubles. */
 export const bloomFields = { items: 1, options: 2, expansion: 3 } as const;
 /**
- * The fields of a part, as indexes of doubles. `log2Bits` is set only by old Redis versions and is
- * merely preserved.
+ * The positions of a part's fields, counted in doubles. Only old Redis versions set `log2Bits`, and
+ * Starling merely preserves it.
  */
 export const subFilterFields = {
   capacity: 2,
@@ -29,7 +30,7 @@ export const bloomOptions = { exactSize: 1, hash64: 4, nonScaling: 8 } as const;
 
 export type SubFilter = Readonly<Record<keyof typeof subFilterFields, number>>;
 
-/** ln(2) squared, with the digits that give the same sizes as Redis. */
+/** ln(2) squared, rounded so that the computed filter sizes match those of Redis. */
 const ln2Squared = 0.480453013918201;
 const seedLo = 0x5bd1e995;
 const seedHi = 0xc6a4a793 | 0;
@@ -38,7 +39,7 @@ const { bits: bitsField, hashes: hashesField } = subFilterFields;
 /** The low and high 32 bits of the current item's hashes a and b. */
 const itemHash = new Int32Array(4);
 
-/** Selects the item for the following calls of `has` and `add`. */
+/** Hashes an item and makes it the current item, on which `has` and `add` operate. */
 export function hashItem(bytes: Uint8Array, start: number, end: number): void {
   murmurHash(bytes, start, end, seedLo, seedHi);
   itemHash[0] = murmurHalves[0];
@@ -56,7 +57,7 @@ export function planSubFilter(capacity: number, errorRate: number): SubFilter {
   return { capacity, errorRate, hashes, bitsPerItem, bits, log2Bits: 0, items: 0 };
 }
 
-/** In the order of `subFilterFields`. */
+/** Returns the sub-filter's fields in the order of `subFilterFields`. */
 export function fieldsOf(filter: SubFilter): number[] {
   const { bits, bitsPerItem, capacity, errorRate, hashes, items, log2Bits } = filter;
   return [capacity, errorRate, hashes, bitsPerItem, bits, log2Bits, items];
@@ -68,7 +69,7 @@ export class BloomStore extends PartStore {
     return this.createRoot([items, options, expansion], Object.keys(subFilterFields).length);
   }
 
-  /** Returns the new root. */
+  /** Appends a sub-filter and returns the root block, which may have moved. */
   addSubFilter(root: number, filter: SubFilter): number {
     return this.addPart(root, filter.bits / 8, fieldsOf(filter));
   }
@@ -116,9 +117,9 @@ export class BloomStore extends PartStore {
   }
 
   /**
-   * Returns true if all bits of the current item were already set. If `sets` is true, it also sets
-   * the missing bits. The remainder of the 64-bit hash is computed in two steps, each of which is
-   * exact in a double.
+   * Returns true if all bits of the current item were already set. If `sets` is true, also sets the
+   * missing bits. The 64-bit hash modulo `bits` is computed in two steps, each of which is exact in
+   * a double.
    */
   #probe(root: number, part: number, sets: boolean): boolean {
     const bitmap = this.cursor.open(root, part);

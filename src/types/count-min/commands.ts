@@ -1,4 +1,4 @@
-/** The CMS commands. */
+/** The count-min sketch commands (CMS.*). */
 import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';
 import { family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';

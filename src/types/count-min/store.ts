@@ -1,6 +1,7 @@
 /**
- * A count-min sketch (Cormode and Muthukrishnan, 2005). Its one part (see probabilistic/layout.ts)
- * holds `depth` rows of `width` 32-bit counters, which saturate. Row i hashes an item with seed i.
+ * A count-min sketch (Cormode and Muthukrishnan, 2005). It is stored as a root block and one byte
+ * array, called a part (probabilistic/layout.ts). The part holds `depth` rows of `width` saturating
+ * 32-bit counters. Row i hashes an item with seed i.
  */
 import { bigintOf, hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';
@@ -9,8 +10,8 @@ import { murmur32 } from '../probabilistic/murmur32.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
 /**
- * The fields of the root, as indexes of doubles. The total of all increments has 64 bits and is
- * kept as two int32 halves.
+ * The positions of the fields in the root block, counted in doubles. The total of all increments
+ * has 64 bits and is stored as two int32 halves.
  */
 export const countMinFields = { width: 1, depth: 2, totalLo: 3, totalHi: 4 } as const;
 export const counterBytes = 4;
@@ -25,7 +26,7 @@ export class CountMinStore extends PartStore {
     );
   }
 
-  /** Adds an int64, given as halves, to the total. */
+  /** Adds an int64, given as its low and high 32 bits, to the total. */
   addToTotal(root: number, lo: number, hi: number): void {
     const { arena } = this;
     const sum = (arena.f64(root, countMinFields.totalLo) >>> 0) + (lo >>> 0);
@@ -58,9 +59,9 @@ export class CountMinStore extends PartStore {
   }
 
   /**
-   * Sets the sketch to the weighted sum of sketches of the same shape. `weights` maps the root of
-   * each source to its weight, and may include `root` itself. Returns false, with nothing changed,
-   * if a counter or the total is out of range.
+   * Sets the sketch to the weighted sum of sketches with the same width and depth. `weights` maps
+   * the root of each source to its weight, and may include `root` itself. Returns false, with
+   * nothing changed, if a counter or the total would be out of range.
    */
   merge(root: number, weights: ReadonlyMap<number, bigint>): boolean {
     const { arena } = this;

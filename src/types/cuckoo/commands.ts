@@ -1,4 +1,4 @@
-/** The CF commands. */
+/** The cuckoo filter commands (CF.*). */
 import { asciiLower } from '../../base/ascii.ts';
 import { family } from '../../engine/command.ts';
 import { probabilisticDirectives } from '../../engine/config/directives/probabilistic.ts';
@@ -59,14 +59,14 @@ const settingNames = [
 ] as const;
 /**
  * As in Redis, `cf-max-expansions` is checked only before a command, so one command can exceed it.
- * Such a command stops growing the filter at this many sub-filters, because every further item
- * would have to search all of them.
+ * Such a command stops growing the filter at this many sub-filters, because adding each further
+ * item would require a search of all of them.
  */
 const subFiltersPerCommandMax = 1024;
 const noMoreExpansions = 'Maximum expansions reached';
 const invalidPosition = 'Invalid position';
 
-/** What became of an item, as CF.INSERTNX reports it. */
+/** The possible results of adding an item, with the values that CF.INSERTNX replies with. */
 const added = 1;
 const present = 0;
 const full = -1;
@@ -151,7 +151,10 @@ function createFrom(ctx: Context, header: Header): number {
   return addKey(ctx, cuckooTag, root);
 }
 
-/** Returns the record to add items to. `found` is the existing one, or 0 to create it. */
+/**
+ * Returns the record of the key to add items to. `found` is the key's existing record, or 0 if the
+ * key must be created. Fails if the filter has reached `cf-max-expansions`.
+ */
 function prepare(ctx: Context, found: number, settings: Settings | undefined): number {
   const { engine, keyspace, session } = ctx;
   const ref = found === 0 ? create(ctx, settings ?? settingsOf(ctx)) : found;
@@ -183,7 +186,8 @@ function insert(ctx: Context, isUnique: boolean): void {
     if (args.is(at, 'nocreate')) creates = false;
     else if (args.is(at, 'capacity')) {
       settings.capacity = args.integer(value(), 'Bad capacity');
-      // A replayed command has already passed this check, possibly with another bucket size.
+      // A command from the primary or the AOF passed this check when it first ran, possibly with a
+      // different bucket size.
       const capacityMin = ctx.session.repeats ? 1 : 2 * settings.bucketSize;
       if (settings.capacity < capacityMin || settings.capacity > capacityMax) {
         fail(`Capacity must be in the range [cf-bucket-size * 2, ${capacityMax}]`);
@@ -228,7 +232,7 @@ function addItem(ctx: Context, ref: number, index: number, isUnique: boolean): n
   return added;
 }
 
-/** Returns the store, with the argument at `index` as its current item. */
+/** Hashes the item in argument `index` and returns the store, ready to operate on that item. */
 function storeFor(ctx: Context, index: number): CuckooStore {
   const { args } = ctx;
   const store = storeOf(ctx);
@@ -253,7 +257,10 @@ function count(ctx: Context): void {
   ctx.reply.integer(root === 0 ? 0 : storeFor(ctx, 2).count(root));
 }
 
-/** Some commands return the same error for a missing key and for a key of another type. */
+/**
+ * Returns the filter's root block for writing. Fails with `error` both for a missing key and for a
+ * key of another type.
+ */
 function rootToChange(ctx: Context, error: string): number {
   const { arena } = ctx.keyspace;
   const ref = ctx.write(1);

@@ -1,20 +1,21 @@
 /**
- * A cuckoo filter (Fan et al., 2014) with 8-bit fingerprints. Each part (see
- * probabilistic/layout.ts) is one sub-filter: an array of buckets, in which 0 marks a free slot. An
- * item has two candidate buckets in each sub-filter, and each can be computed from the other bucket
- * and the fingerprint.
+ * A cuckoo filter (Fan et al., 2014) with 8-bit fingerprints. A filter is stored as a root block
+ * and a list of byte arrays, called parts (probabilistic/layout.ts). Each part is one sub-filter:
+ * an array of buckets, in which 0 marks a free slot. An item has two candidate buckets in each
+ * sub-filter. Either bucket can be computed from the other bucket and the fingerprint.
  *
- * (1) Bucket counts are powers of two that never decrease from one sub-filter to the next. A bucket
- *     number therefore also identifies the item's buckets in all older sub-filters.
- * (2) Nothing is random: the slots of a bucket are evicted in turn.
+ * (1) Bucket counts are powers of two that never decrease from one sub-filter to the next. An
+ *     item's bucket number in one sub-filter therefore determines its buckets in all older
+ *     sub-filters.
+ * (2) Eviction is deterministic: it picks the slot within a bucket in round-robin order.
  */
 import { murmurHalves, murmurHash } from '../../base/murmur-hash.ts';
 import { PartCursor, partAt, partCount, partLength } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 
 /**
- * The fields of the root, as indexes of doubles. `buckets` is the number of buckets in the first
- * sub-filter.
+ * The positions of the fields in the root block, counted in doubles. `buckets` is the number of
+ * buckets in the first sub-filter.
  */
 export const cuckooFields = {
   buckets: 1,
@@ -31,7 +32,7 @@ const fingerprintFactor = 0x5bd1e995;
 /** A deletion starts a compaction once deletions exceed this share of the items. */
 const deletedShareMax = 0.1;
 
-/** The length of the sub-filter with this index. */
+/** Returns the size in bytes of the sub-filter with this index. */
 export function subFilterBytes(
   { bucketSize, buckets, expansion }: CuckooHead,
   index: number,
@@ -40,7 +41,10 @@ export function subFilterBytes(
 }
 
 export class CuckooStore extends PartStore {
-  /** The current item. Only the low half of its hash selects buckets. */
+  /**
+   * The hash and fingerprint of the current item. Only the low 32 bits of the hash are stored,
+   * because only they select buckets.
+   */
   #hash = 0;
   #fingerprint = 0;
   /** The geometry of the sub-filter that `cursor` is on. */
@@ -53,7 +57,7 @@ export class CuckooStore extends PartStore {
     return this.createRoot([buckets, items, deletes, bucketSize, iterationsMax, expansion]);
   }
 
-  /** Selects the item for the following calls. */
+  /** Hashes an item and makes it the current item, on which the other methods operate. */
   hashItem(bytes: Uint8Array, start: number, end: number): void {
     murmurHash(bytes, start, end, 0);
     this.#hash = murmurHalves[0];
@@ -170,8 +174,9 @@ export class CuckooStore extends PartStore {
   }
 
   /**
-   * Finds `value` in the current item's buckets, starting with the newest sub-filter. Returns its
-   * offset in the sub-filter that `cursor` is then on, or -1.
+   * Finds `value` in the current item's buckets, starting with the newest sub-filter. Leaves
+   * `cursor` on the sub-filter that contains the value, and returns the value's offset there.
+   * Returns -1 if the value is not found.
    */
   #search(root: number, value: number): number {
     let at = -1;

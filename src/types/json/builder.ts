@@ -1,4 +1,8 @@
-/** Stores canonical text in the arena, as text blocks and trees (layout.ts). */
+/**
+ * Stores canonical text (minified, normalized JSON) in the arena. A small value is stored as text.
+ * A large array or object becomes a tree, which divides its entries (elements or members) among
+ * several blocks. Inside a tree, a large value is replaced by a link to its own block (layout.ts).
+ */
 import { isFloatMark } from './floats.ts';
 import { inlineBytesMax, linkTo, treeBytes, treeKinds, treeWords } from './layout.ts';
 import { createText, insertLeaves } from './leaves.ts';
@@ -11,8 +15,8 @@ export class JsonBuilder {
   /** A stack with the entries of the trees that are being built. */
   readonly #entries = new TextBuffer(reusedBytes);
   /**
-   * The number of float array marks (floats.ts) read so far. They do not count towards the size of
-   * a value.
+   * The number of float array marks read so far. A mark is a byte after `[` that gives the array's
+   * floating-point format (floats.ts). Marks do not count towards the size of a value.
    */
   #marks = 0;
   /** The tree that `#tree` built last. */
@@ -33,7 +37,7 @@ export class JsonBuilder {
     return this.#built;
   }
 
-  /** Returns the stored form of one value: the text itself, or a link to its new block. */
+  /** Returns what a tree stores for one value: the text itself, or a link to a new block. */
   slot(text: JsonText): JsonText {
     return isInline(text) ? text : this.link(text);
   }
@@ -43,7 +47,10 @@ export class JsonBuilder {
     return { bytes, start: 0, end: bytes.length, marks: 0 };
   }
 
-  /** Returns the stored form of a list of elements. It is valid until the next call. */
+  /**
+   * Returns a list of elements in which large values are replaced by links. The result is valid
+   * until the next call.
+   */
   elements(list: JsonText): JsonText {
     if (isInline(list)) return list;
     for (let at = list.start; at < list.end; ) at = this.#entryValue(list.bytes, at, list.end) + 1;
@@ -78,7 +85,10 @@ export class JsonBuilder {
     return at + 1;
   }
 
-  /** Pushes the stored form of a value and a comma. Returns the position after the value. */
+  /**
+   * Pushes a value, or a link if the value is large, followed by a comma. Returns the position
+   * after the value.
+   */
   #entryValue(bytes: Uint8Array, start: number, limit: number): number {
     const entries = this.#entries;
     let end = isContainerStart(bytes[start])

@@ -1,4 +1,4 @@
-/** Joins the JSON command rows with their handlers. */
+/** Pairs the command table entries of the JSON commands with their handlers. */
 import { family } from '../../engine/command.ts';
 import { arrappend, arrinsert, arrpop, arrtrim } from './commands/array.ts';
 import { clear, del } from './commands/delete.ts';

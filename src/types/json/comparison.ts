@@ -1,4 +1,4 @@
-/** Equality and order of JSON values, for filters and JSON.ARRINDEX. */
+/** Equality and ordering of JSON values, for JSONPath filters and JSON.ARRINDEX. */
 import { bytesEqual, compareBytes, latin1 } from '../../base/bytes.ts';
 import type { JsonKind, JsonNode } from './node.ts';
 
@@ -7,8 +7,9 @@ export function isNumeric(kind: JsonKind): boolean {
 }
 
 /**
- * Deep equality. The order of members does not matter, and an integer never equals a float. Members
- * are looked up in `stored`, so if only one of the two values is in the arena, pass it as `stored`.
+ * Tests deep equality. The order of members does not matter, and an integer never equals a float.
+ * Members are looked up by name in `stored`, and only objects in the arena can have a hash index.
+ * If only one of the two values is in the arena, pass that value as `stored`.
  */
 export function areEqual(stored: JsonNode, other: JsonNode): boolean {
   const { kind } = stored;

@@ -1,9 +1,11 @@
 /**
- * Changes one stored document. A change rewrites at most the small value or the leaf around it,
- * and updates the sizes of the trees above it.
+ * Changes one stored document. Small values are stored as JSON text. A large array or object is a
+ * tree, whose entries are divided among blocks of text called leaves (layout.ts). A change rewrites
+ * at most the small value or the leaf that contains the changed text, and updates the sizes
+ * recorded in the enclosing trees.
  *
- * (1) Every change invalidates all nodes of the document. A command with several matches records
- *     their locations first (locations.ts).
+ * (1) Every change invalidates all `JsonNode` cursors on the document. A command whose path has
+ *     several matches therefore records their locations first (locations.ts).
  * (2) No method fails. The caller checks the limits on depth and size.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -48,12 +50,15 @@ const nothing = textOf('');
 const composed = new TextBuffer(reusedBytes);
 const pieces = new TextBuffer(reusedBytes);
 
-/** Canonical text from a string of one byte per character. */
+/**
+ * Converts a string with one byte per character, which must already be canonical (minified,
+ * normalized) JSON, to a `JsonText`.
+ */
 export function textOf(text: string): JsonText {
   return { bytes: latin1Bytes(text), start: 0, end: text.length, marks: 0 };
 }
 
-/** The size of the text as JSON. */
+/** Returns the size of the text as JSON, without the bytes that mark float arrays (floats.ts). */
 export function sizeOf(text: JsonText): number {
   return text.end - text.start - text.marks;
 }
@@ -89,12 +94,18 @@ export class JsonEditor {
     }
   }
 
-  /** Replaces an element of a float array with a number that the array's format represents. */
+  /**
+   * Replaces an element of a float array, which is an array in a 16-bit or 32-bit floating-point
+   * format. `value` must be exactly representable in that format.
+   */
   replaceFloat(node: JsonNode, value: number): void {
     this.#replaceEntry(node, textOf(narrowText(value, node.parent!.floatFormat)));
   }
 
-  /** Adds a member with a new name, which is a canonical string. */
+  /**
+   * Adds a member. `name` is a canonical JSON string with its quotes, and must not exist in the
+   * object yet.
+   */
   addMember(object: JsonNode, name: Uint8Array, value: JsonText): void {
     const { arena } = this.#host;
     const entry = pieces.reset();
@@ -175,7 +186,8 @@ export class JsonEditor {
       return;
     }
     const tree = array.ref;
-    // The counts of the leaves from `settled` on do not reflect the removals yet.
+    // The directory's cumulative element counts do not include the removals yet for the leaves from
+    // position `settled` on.
     let settled = 0;
     let position = leafOfIndex(arena, tree, ranges[0]);
     for (; removal.next < ranges.length; position++) {
@@ -250,8 +262,8 @@ export class JsonEditor {
     const growth = sizeOf(text) - (node.ref === 0 ? slotBytes : node.textBytes);
     if (node.ref !== 0) freeValue(arena, node.ref);
     if (node.isMember) {
-      // The member index needs members to stay in their leaf, so a full leaf is not split. The
-      // value gets its own block instead.
+      // The object's hash index records the leaf of each member, so a full leaf cannot be split.
+      // The value gets its own block instead.
       const isFull = end - start - slotBytes + sizeOf(text) > leafBytesMax;
       const isLinked = isFull && sizeOf(text) >= linkedBytesMin;
       const slot = isLinked ? this.#builder.link(text) : this.#builder.slot(text);
@@ -262,14 +274,14 @@ export class JsonEditor {
     this.#resized(owner, growth);
   }
 
-  /** Changes an array's leaf, and splits it if it becomes too large. */
+  /** Replaces a range in an array's leaf, and splits the leaf if it becomes too large. */
   #spliceElements(tree: number, range: LeafRange, stored: JsonText): void {
     const { arena } = this.#host;
     if (spliceLeaf(arena, tree, range, stored) <= leafBytesMax) return;
     insertLeaves(arena, tree, range.position, takeLeaves(arena, tree, range.position, 1));
   }
 
-  /** Appends one member, or `elements` elements. */
+  /** Appends `stored`, which is either one object member or `elements` array elements. */
   #append(tree: number, stored: JsonText, elements: number): void {
     const { arena } = this.#host;
     const leaves = arena.i32(tree, treeWords.leaves);

@@ -1,10 +1,12 @@
 /**
- * The canonical text of floating-point numbers, and the narrow formats of float arrays.
+ * The canonical (normalized) text of floating-point numbers, and the 16-bit and 32-bit formats of
+ * float arrays.
  *
- * A float array (JSON.SET … FPHA) holds numbers that were rounded to a 16-bit or 32-bit format.
- * Each is stored as the shortest text that identifies it in that format, which is how Redis prints
- * the array. An element that is read on its own has its exact value. In text outside the arena, a
- * float array has a mark: a byte with the format's number, directly after the opening bracket.
+ * A float array (JSON.SET … FPHA) holds numbers that were rounded to one of these formats. Each
+ * number is stored as the shortest text that identifies it in that format, which is how Redis
+ * prints the array. When a single element is read, its exact value is returned instead of that
+ * short text. In text outside the arena, a float array has a mark: a byte with the format's number,
+ * directly after the opening bracket.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { parseDouble } from '../../base/number.ts';
@@ -51,7 +53,10 @@ export function roundFloat(value: number, format: number): number {
   return Math.sign(value) * (isOverflow ? Number.POSITIVE_INFINITY : rounded);
 }
 
-/** The stored text of a finite number that the format represents exactly. */
+/**
+ * Returns the text that a float array stores for `value`, which must be finite and exactly
+ * representable in `format`.
+ */
 export function narrowText(value: number, format: number): string {
   const isWhole = format !== floatFormats.fp32 && Number.isInteger(value);
   if (format === floatFormats.fp64 || isWhole || value === 0) return floatText(value);
@@ -65,8 +70,9 @@ export function narrowText(value: number, format: number): string {
 }
 
 /**
- * Turns every array of numbers into a float array. In a mixed array, the leading numbers are
- * rounded but the array stays an ordinary one, as in Redis.
+ * Turns every array of numbers into a float array. If an array also contains other values, the
+ * numbers before the first such value are rounded, but the array stays an ordinary array, as in
+ * Redis.
  */
 export function withFloatArrays({ bytes, end, start }: JsonText, format: number): JsonText {
   const out = new TextBuffer(end - start);

@@ -5,11 +5,13 @@
  *   tree         kind | count | content bytes | leaves | directory | stored bytes | index or format
  *   directory    for each leaf: its text block | the number of elements up to its end
  *
- * A small value is plain text. A large array or object is a tree: its entries, each followed by a
- * comma, are divided among leaves. An entry's value is either text or a link to a tree or to a text
- * block. The root of a document is a tree or a text block.
+ * A small value is stored as canonical text, which is minified, normalized JSON. A large array or
+ * object is a tree. The tree's entries (elements or members), each followed by a comma, are divided
+ * among text blocks called leaves. An entry's value is either text or a link to another tree or
+ * text block. The root of a document is a tree or a text block.
  *
- * (1) Links occur only directly in leaves, so every ancestor of a tree is a tree.
+ * (1) A link is always the whole value of an entry in a leaf, and is never nested in a value that
+ *     is stored as text. Every ancestor of a tree is therefore a tree.
  * (2) A tree owns its directory, leaves and index, and the blocks that its leaves link to.
  * (3) A tree's header does not move, except by defragmentation.
  */
@@ -30,13 +32,15 @@ export const treeWords = {
   storedBytes: 5,
   /** Objects: the member index (member-index.ts), or 0. */
   index: 6,
-  /** Arrays: one of `floatFormats`. */
+  /** Arrays: the floating-point format of the elements (`floatFormats`), or 0 if ordinary. */
   format: 7,
 } as const;
 export const treeBytes = 32;
 export const treeKinds = { array: -1, object: -2 } as const;
 
-/** Larger arrays and objects become trees, and longer strings get their own block. */
+/**
+ * Arrays and objects larger than this become trees. Strings longer than this get their own block.
+ */
 export const inlineBytesMax = 2048;
 /** A leaf is filled until it has this many bytes. */
 export const leafBytes = 1024;
@@ -73,7 +77,7 @@ export function nextLink(view: View, leaf: number, from: number): number {
   return -1;
 }
 
-/** The block that the link at an offset of the leaf's text refers to. */
+/** Returns the target block of the link at offset `at` of the leaf's text. */
 export function linkedBlock(view: View, leaf: number, at: number): number {
   return readLink(view.bytes(leaf), view.base(leaf) + textAt + at);
 }

@@ -1,6 +1,8 @@
 /**
- * Creates, changes and frees the blocks of a document (layout.ts). The text that these functions
- * take is in stored form: large values have already been replaced by links.
+ * Creates, changes and frees the blocks of a document (layout.ts). A large array or object is
+ * stored as a tree: its entries are divided among blocks of text, called leaves, and a directory
+ * lists the leaves. In the text passed to these functions, large values must already have been
+ * replaced by links to their own blocks.
  */
 import { indexOfByte } from '../../base/bytes.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -103,7 +105,10 @@ function spliceDirectory(arena: Arena, tree: number, position: number, change: n
   return directory;
 }
 
-/** Replaces a range of a leaf, without freeing what it links to. Returns the leaf's new length. */
+/**
+ * Replaces a range of a leaf's text, without freeing the blocks that the old text links to. Returns
+ * the leaf's new length.
+ */
 export function spliceLeaf(arena: Arena, tree: number, range: LeafRange, text: JsonText): number {
   const { from, position, to } = range;
   const old = leafAt(arena, tree, position);
@@ -130,7 +135,7 @@ export function trimLeaf(arena: Arena, tree: number, position: number): void {
   arena.setI32(arena.i32(tree, treeWords.directory), 2 * position, trimmed);
 }
 
-/** Adds to the element counts of an array's leaves in [from, to). */
+/** Adds `change` to the cumulative element counts of an array's leaves in [from, to). */
 export function shiftCounts(
   arena: Arena,
   tree: number,

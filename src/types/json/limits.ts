@@ -5,29 +5,44 @@
 
 /** The maximum nesting depth of arrays and objects that a command can create, as in Redis. */
 export const depthMax = 127;
-/** Older versions of RedisJSON let changes exceed `depthMax`, so files may be nested deeper. */
+/**
+ * The maximum nesting depth of a loaded document. It is higher than `depthMax` because older
+ * versions of RedisJSON let updates exceed that limit.
+ */
 export const loadedDepthMax = 500;
-/** The minified text of one document. */
+/** The maximum size of one document as minified JSON. */
 export const documentBytesMax = 500 * 1024 * 1024;
-/** The JSON text of one reply. */
+/** The maximum size of the JSON text in one reply. */
 export const replyBytesMax = 1024 * 1024 * 1024;
-/** Nested filters and parentheses in a path. */
+/** The maximum nesting depth of filters and parentheses in a path. */
 export const pathNestingMax = 64;
 /**
- * The matches that a command keeps in memory, including their ancestors. JSON.GET and JSON.MGET
- * keep none.
+ * The maximum number of path matches that a command keeps in memory, counting their ancestors too.
+ * JSON.GET and JSON.MGET keep no matches when they reply with JSON text.
  */
 export const matchesMax = 2_000_000;
-/** The total text size of those matches. It exceeds the document's size only if matches overlap. */
+/**
+ * The maximum total size of the matches in memory, as JSON text. The total can exceed the
+ * document's size only if matches overlap.
+ */
 export const matchedBytesMax = 1024 * 1024 * 1024;
-/** How often a command may change the same value. Each change can cost more than the last. */
+/**
+ * The maximum number of times that one command may change the same value. The limit exists because
+ * each change can cost more than the previous one.
+ */
 export const repeatsMax = 128;
-/** A path may take this many steps, plus `stepsPerByte` for each byte of the document. */
+/**
+ * Evaluating a path is limited to this many steps, plus `stepsPerByte` for each byte of the
+ * document.
+ */
 export const stepsBase = 4_000_000;
 export const stepsPerByte = 4;
-/** Compiled regular expressions that are kept. Each may cache up to 8 MiB of states. */
+/**
+ * The maximum number of compiled regular expressions in a cache. Each expression can itself cache
+ * up to 8 MiB of automaton states.
+ */
 export const patternsKeptMax = 8;
-/** The source of a regular expression in a filter. */
+/** The maximum length of a regular expression in a filter. */
 export const patternBytesMax = 4096;
 
 export const limitErrors = {

@@ -1,6 +1,6 @@
 /**
- * Records where matches are, so that a command can find each of them again after it has changed
- * the document. Locations form a tree, in which a value that matched twice appears once.
+ * Records where the matches of a path are, so that a command can find each match again after
+ * changing the document. Locations form a tree, in which a value that matched twice appears once.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -10,7 +10,7 @@ import type { JsonNode } from './node.ts';
 
 export class Location {
   readonly parent: Location | undefined;
-  /** An index, or a member's canonical name with one byte per character. */
+  /** An array index, or a member's name as a quoted JSON string with one byte per character. */
   readonly key: number | string;
   readonly depth: number;
   /** How often `editEach` found this location among the matches. */
@@ -38,7 +38,10 @@ export function keyOf(node: JsonNode): number | string {
   return node.isMember ? latin1(node.run!.bytes, node.entryAt, node.slotAt - 1) : node.index;
 }
 
-/** Returns the locations of nodes of one document, below `root`. */
+/**
+ * Returns the location of each node, adding the locations to the tree under `root`. All nodes must
+ * belong to the same document.
+ */
 export function locate(nodes: readonly JsonNode[], root = new Location()): Location[] {
   const known = new Map<JsonNode, Location>();
   const locationOf = (node: JsonNode): Location => {
@@ -55,9 +58,9 @@ export function locate(nodes: readonly JsonNode[], root = new Location()): Locat
 }
 
 /**
- * Calls `edit` with a valid node for each match that `isWanted` accepts, and returns the results in
- * the order of the matches. Deeper matches come first, so no edit moves a match that is yet to be
- * edited.
+ * Calls `edit` with an up-to-date node for each match that `isWanted` accepts, and returns the
+ * results in the order of the matches. Deeper matches are edited first, so no edit changes the
+ * location of a match that is yet to be edited.
  */
 export function editEach<T>(
   editor: JsonEditor,

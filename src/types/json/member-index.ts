@@ -1,11 +1,13 @@
 /**
- * The hash index of a large object, which maps a member's name to the position of its leaf.
+ * The hash index of a large JSON object. The object's members are divided among blocks of text,
+ * called leaves, and the index maps a member's name to the position of its leaf.
  *
  *   block:  slot count | slots in use, including tombstones | slots
  *   slot:   10 bits of the name's hash | leaf position + 2; or 0 if empty, or 1 for a tombstone
  *
- * Collisions are resolved by linear probing. A slot only suggests a leaf, which the caller then
- * searches. Members never change leaves, except when the whole object is repacked.
+ * Collisions are resolved by linear probing. A slot holds only part of the hash, so the caller must
+ * still search the leaf for the name. A member never moves to another leaf, except when the whole
+ * object is repacked.
  */
 import type { ValueHost } from '../../values/value-host.ts';
 import { leafAt, textAt, textWords, treeWords } from './layout.ts';
@@ -20,11 +22,14 @@ const positionMask = 0x3fffff;
 /** Objects with up to this many leaves have no index. */
 const unindexedLeavesMax = 2;
 const loadMax = 0.8;
-/** Slots per member: tight for a new object, and roomy for one that has outgrown its index. */
+/**
+ * Index slots per member. A new object gets `tightSlots`, and an object that has outgrown its index
+ * gets `roomySlots`.
+ */
 const tightSlots = 1.5;
 const roomySlots = 2.5;
 
-/** Calls `search` with each leaf that may hold the name, until it returns a result. */
+/** Calls `search` for each leaf that may hold the name, until `search` returns a result. */
 export function searchLeaves<T>(
   { arena, hasher }: JsonHost,
   tree: number,
@@ -75,7 +80,10 @@ export function rebuildIndex(host: JsonHost, tree: number, slotsPerMember = tigh
   }
 }
 
-/** Records a member that has been added to the last leaf and counted. */
+/**
+ * Adds a member to the index. The member must already be in the last leaf and be included in the
+ * object's member count.
+ */
 export function indexLastMember(host: JsonHost, tree: number, name: Uint8Array): void {
   const { arena, hasher } = host;
   const index = arena.i32(tree, treeWords.index);
@@ -87,9 +95,9 @@ export function indexLastMember(host: JsonHost, tree: number, name: Uint8Array):
 }
 
 /**
- * Removes one slot that matches the hash and the leaf. That slot may have been created for
- * another name. This is harmless, because an identical slot remains, and lookups of the other name
- * probe on to it.
+ * Removes one slot that matches the hash and the leaf. That slot may have been created for another
+ * name. This is harmless, because an identical slot remains, and a lookup of the other name reaches
+ * it by probing further.
  */
 export function unindexMember(
   { arena }: JsonHost,

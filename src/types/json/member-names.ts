@@ -2,7 +2,8 @@
  * Finds repeated member names while the parser reads an object. As in Redis, a repeated name keeps
  * its first position and gets its last value.
  *
- * The names of all open objects form a stack of ranges in the canonical text.
+ * The member names of all objects that are still being parsed are kept on a stack. Each name is
+ * stored as a byte range in the parser's output text.
  */
 import { bytesEqual } from '../../base/bytes.ts';
 import type { Hasher } from '../../structures/hasher.ts';
@@ -62,8 +63,8 @@ export class MemberNames {
   }
 
   /**
-   * Rewrites an object's members in `text` so that no name is repeated. They start at the name with
-   * index `first` and extend to the end of `text`.
+   * Rewrites an object's members in `text` so that no name is repeated. The members start at the
+   * name with index `first` and extend to the end of `text`.
    */
   removeRepeats(text: TextBuffer, first: number): void {
     const bounds = this.#bounds;

@@ -25,7 +25,10 @@ export function mergePatch(editor: JsonEditor, location: Location, patch: JsonNo
   }
 }
 
-/** The result of applying a patch where no object exists: the patch without its null members. */
+/**
+ * Returns the patch without its null members. This is the result of a merge whose target is missing
+ * or is not an object.
+ */
 function withoutNulls(patch: JsonNode): JsonText {
   const out = new TextBuffer();
   writeWithoutNulls(patch, out);

@@ -1,8 +1,11 @@
 /**
- * A cursor on one value of a document. It hides whether the value is text or a tree (layout.ts).
+ * A node is a cursor on one value of a document. It hides how the value is stored (layout.ts). A
+ * small value is stored as canonical text, which is minified, normalized JSON. A large array or
+ * object is a tree, whose entries (elements or members) are divided among blocks of text called
+ * leaves.
  *
- * A node points into the arena, so it is valid only until its document changes or the command
- * ends. A node for a tree stays usable while the editor changes that tree's contents.
+ * A node points into the arena, so it is valid only until its document changes or the command ends.
+ * As an exception, the node of a tree stays usable while the editor changes that tree's contents.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { floatText, numberAt, roundFloat } from './floats.ts';
@@ -32,7 +35,10 @@ import {
 /** The names that JSON.TYPE replies with. `number` is a floating-point number. */
 export type JsonKind = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string';
 
-/** A run of entries: one leaf of a tree, or the inside of an array or object in text. */
+/**
+ * A sequence of adjacent entries: either one leaf of a tree, or the text between the brackets of an
+ * array or object that is stored as text.
+ */
 export interface Run {
   readonly owner: JsonNode;
   readonly bytes: Uint8Array;
@@ -55,7 +61,10 @@ export class JsonNode {
   isTree = false;
   /** The run that holds the value's entry. Undefined for a root. */
   run: Run | undefined = undefined;
-  /** In `run.bytes`: the start of the entry, and the range of its value or link. */
+  /**
+   * Positions in `run.bytes`. The entry starts at `entryAt`. Its value, or the link to the value's
+   * own block, is in [slotAt, slotEnd).
+   */
   entryAt = 0;
   slotAt = 0;
   slotEnd = 0;
@@ -73,7 +82,10 @@ export class JsonNode {
     return new JsonNode(host).#follow(ref);
   }
 
-  /** A value outside the arena. The text must have no float array marks (floats.ts). */
+  /**
+   * Returns a node for a value outside the arena. The text must not contain the bytes that mark
+   * float arrays (floats.ts).
+   */
   static ofText(host: JsonHost, text: JsonText): JsonNode {
     return new JsonNode(host).#at(text.bytes, text.start, text.end);
   }
@@ -113,14 +125,14 @@ export class JsonNode {
     return this.isTree ? textBytesOf(this.host.arena, this.ref) : this.end - this.start;
   }
 
-  /** One of `floatFormats`; 0 unless the value is a float array. */
+  /** The floating-point format (`floatFormats`) of an array stored with FPHA, or else 0. */
   get floatFormat(): number {
     return this.isTree ? this.host.arena.i32(this.ref, treeWords.format) : 0;
   }
 
   /**
-   * Returns the number of nodes that stay in memory if this one is kept: the node itself, and its
-   * ancestors that were not counted before.
+   * Returns the number of nodes that stay in memory if the caller keeps a reference to this node.
+   * The count includes the node itself and those ancestors that no earlier call counted.
    */
   hold(): number {
     let count = 1;

@@ -1,11 +1,11 @@
 /**
- * Validates JSON text and converts it to canonical text (text.ts). Syntax errors use the same
- * messages as Redis.
+ * Validates JSON text and converts it to canonical text, which has no whitespace and only one
+ * spelling for each number and string (text.ts). Syntax errors use the same messages as Redis.
  *
  * The input is copied once and followed by a NUL byte, which no token can contain, so the scanning
- * loops need no bounds checks. Most clients send text that is already canonical, which is then
- * validated without a second copy. Otherwise the canonical parts are copied to an output buffer,
- * and the parts between them are rewritten.
+ * loops need no bounds checks. Most clients send text that is already canonical, and such text is
+ * validated without a second copy. For other text, the parts that are canonical are copied to an
+ * output buffer, and the remaining parts are rewritten.
  */
 import { hexDigit } from '../../base/binary-float.ts';
 import { utf8Of } from '../../base/byte-text.ts';
@@ -69,8 +69,8 @@ export class JsonParser {
   }
 
   /**
-   * Like `parse`, for text from a file. Float array marks (floats.ts) are accepted, without
-   * validation, if `text.marks` is not 0.
+   * Like `parse`, but for text from a file. If `text.marks` is not 0, the parser accepts the bytes
+   * that mark float arrays (floats.ts), without validating those arrays.
    */
   parseLoaded(text: JsonText): JsonText {
     this.#depthMax = loadedDepthMax;
@@ -115,7 +115,10 @@ export class JsonParser {
     return this.#input;
   }
 
-  /** Drops the input in [from, to). The caller appends its replacement to the result. */
+  /**
+   * Leaves the input in [from, to) out of the output. Returns the output buffer, to which the
+   * caller appends any replacement.
+   */
   #replace(from: number, to: number): TextBuffer {
     this.#output.append(this.#bytes, this.#flushed, from);
     this.#flushed = to;
@@ -300,7 +303,10 @@ export class JsonParser {
     return at > start ? at : this.#fail('invalid number', at, 'a value');
   }
 
-  /** `unfinished` names what is incomplete if the input ends at `at`. */
+  /**
+   * Throws a syntax error. If the input ends at `at`, the message is "EOF while parsing" followed
+   * by `unfinished`. Otherwise the message is `problem`.
+   */
   #fail(problem: string, at: number, unfinished = ''): never {
     const end = Math.min(at + 1, this.#end);
     let line = 1;
@@ -319,13 +325,13 @@ function isDigit(byte: number): boolean {
   return byte >= zero && byte <= 0x39;
 }
 
-/** Numbers below 0.00001 are written with an exponent. */
+/** Detects a fraction below 0.00001. Canonical text writes such numbers with an exponent. */
 function hasFiveZeros(bytes: Uint8Array, start: number): boolean {
   for (let at = start; at < start + 5; at++) if (bytes[at] !== zero) return false;
   return true;
 }
 
-/** Whether the integer is a signed or an unsigned 64-bit number. */
+/** Returns true if the integer fits in an int64 or a uint64. */
 function fits64Bits(bytes: Uint8Array, start: number, end: number): boolean {
   if (end - start > 20) return false;
   const value = BigInt(latin1(bytes, start, end));

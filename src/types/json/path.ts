@@ -1,6 +1,6 @@
 /**
- * Parses JSONPath, in the dialect of Redis 8.8, and legacy paths. A legacy path is one that does
- * not start with `$`. It is JSONPath without the root, and commands reply to it with one value.
+ * Parses JSONPath, in the dialect of Redis 8.8, and legacy paths. A legacy path is JSONPath without
+ * the leading `$`. For a legacy path, commands reply with one value instead of an array of matches.
  *
  *   path     = "$" step*
  *   step     = ("." | "..") (name | "*" | bracket) | bracket
@@ -19,12 +19,12 @@ import { TextBuffer } from './text-buffer.ts';
 export interface JsonPath {
   readonly isLegacy: boolean;
   readonly steps: readonly Step[];
-  /** The filter operands that start at `$`. An operand nested in another comes before it. */
+  /** The filter operands that start at `$`. If they are nested, the inner operand comes first. */
   readonly rootQueries: readonly (readonly Step[])[];
 }
 
 export type Step =
-  /** Names are canonical strings, with their quotes. */
+  /** Names are JSON strings with their quotes, escaped the same way as in stored documents. */
   | { readonly is: 'names'; readonly names: readonly Uint8Array[] }
   | { readonly is: 'indexes'; readonly indexes: readonly number[] }
   | { readonly is: 'slice'; readonly start: number; readonly end: number; readonly step: number }
@@ -184,8 +184,9 @@ class PathParser {
   }
 
   /**
-   * Reads a string, in which a backslash escapes a quote or a backslash. Other escapes are errors
-   * in a name and stay as they are in a value. A pattern keeps all of its backslashes.
+   * Reads a quoted string, in which a backslash escapes a quote or a backslash. In a name, any
+   * other escape is an error. In a value, other escapes are left unchanged. A pattern keeps all of
+   * its backslashes.
    */
   #string(role: 'name' | 'pattern' | 'value'): string {
     if (!this.#isAtString()) this.#fail('a quoted name');
@@ -240,7 +241,10 @@ class PathParser {
   }
 }
 
-/** The canonical string for UTF-8 content with one byte per character. */
+/**
+ * Quotes and escapes a string the same way as in stored documents. `content` is UTF-8, with one
+ * byte per character.
+ */
 export function quoted(content: string): Uint8Array {
   if (!/[^ !#-[\]-\xff]/.test(content)) return latin1Bytes(`"${content}"`);
   const out = new TextBuffer(content.length + 2);

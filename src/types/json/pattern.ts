@@ -1,6 +1,6 @@
 /**
- * The regular expressions of filters. They run in linear time, because a backtracking engine would
- * let one command stall the server.
+ * Regular expressions in JSONPath filters. They use a linear-time engine, because a backtracking
+ * engine would let one command stall the server.
  */
 import { RE2JS, RE2JSException } from 're2js';
 import { patternsKeptMax } from './limits.ts';
@@ -16,7 +16,10 @@ export interface Pattern {
 const cachedInstructionsMax = 1000;
 const cache = new Map<string, Pattern>();
 
-/** Compiles UTF-8 source with one byte per character. An invalid pattern gives undefined. */
+/**
+ * Compiles a pattern. Each character of `source` is one byte of the pattern's UTF-8 encoding.
+ * Returns undefined if the pattern is invalid.
+ */
 export function compilePattern(source: string): Pattern | undefined {
   const cached = cache.get(source);
   if (cached !== undefined) return cached;

@@ -6,8 +6,8 @@
  *     if (value.kind === 'string') use(value.string());
  *   }
  *
- * Values point into the arena. They, and the bytes that they return, are valid only until the
- * document changes or the current command or tick ends.
+ * A `JsonValue` points into the arena. The value and the bytes that its methods return are valid
+ * only until the document changes or the current command or tick ends.
  */
 import type { Values } from '../../values/values.ts';
 import type { JsonKind, JsonNode } from './node.ts';
@@ -18,7 +18,7 @@ import { jsonTag } from './tag.ts';
 import { TextBuffer } from './text-buffer.ts';
 
 export interface JsonValue {
-  /** `integer` and `number` are both numbers; the second is a float. */
+  /** The kind `integer` is an integer, and the kind `number` is a floating-point number. */
   readonly kind: JsonKind;
   /** The UTF-8 content of a string, without quotes and escapes. */
   string(): Uint8Array;
@@ -34,15 +34,15 @@ export interface JsonValue {
 
 /**
  * Compiles a JSONPath or a legacy path, given with one byte per character. Throws a `ReplyError` if
- * it is invalid. `isStaticPath` (path.ts) tells whether it can match only one value.
+ * the path is invalid. Use `isStaticPath` (path.ts) to check that a path matches at most one value.
  */
 export function compileJsonPath(text: string): JsonPath {
   return compilePath(text);
 }
 
 /**
- * Returns the matches in the document of a record whose type is `jsonTag`. Throws a `ReplyError` if
- * the path exceeds a limit (limits.ts).
+ * Returns the values that `path` matches in a document. `ref` is the record of a key of type
+ * `jsonTag`. Throws a `ReplyError` if the path exceeds a limit (limits.ts).
  */
 export function selectJson(values: Values, ref: number, path: JsonPath): JsonValue[] {
   return selectAll(values.store(jsonTag).root(ref), path);

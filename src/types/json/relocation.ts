@@ -1,8 +1,15 @@
-/** Defragmentation of JSON documents. `memory/relocator.ts` has the rules. */
+/**
+ * Moves the blocks of a JSON document during defragmentation. `memory/relocator.ts` describes the
+ * rules that this code must follow.
+ */
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import { isTree, linkBytes, linkedBlock, linkTo, nextLink, textAt, treeWords } from './layout.ts';
 
-/** Where the walk continues in one tree: a leaf, an offset in it, and the tree linked there. */
+/**
+ * Where to resume in a tree (a large array or object, divided into leaf blocks). It holds the
+ * position of a leaf, an offset in that leaf, and the progress in the nested tree that is being
+ * visited.
+ */
 interface Progress {
   position: number;
   offset: number;

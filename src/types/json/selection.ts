@@ -2,8 +2,9 @@
  * Evaluates a path on a document, depth first, in the order in which Redis reports matches.
  *
  * Recursive descents, unions and nested filters multiply the work, so every evaluation has a budget
- * of steps that is proportional to the size of the document (limits.ts). The recursion is no deeper
- * than the document, because the operands that start at the root are evaluated in advance.
+ * of steps that is proportional to the size of the document (limits.ts). Filter operands that start
+ * at `$` are evaluated in advance. The evaluation therefore never returns to the root, and its
+ * recursion is no deeper than the document.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -29,7 +30,7 @@ type Visitor = (match: JsonNode) => boolean;
 
 /** Scanning or comparing this many bytes counts as one step. */
 const bytesPerStep = 32;
-/** This many instructions of a regular expression, each applied to one byte, count as one step. */
+/** One step covers this many regular expression instructions, each applied to one byte. */
 const instructionsPerStep = 8;
 
 export function visitMatches(root: JsonNode, path: JsonPath, visit: Visitor): void {
@@ -79,7 +80,7 @@ class Evaluation {
     for (const steps of path.rootQueries) this.#rootMatches.push(this.#collect(root, steps));
   }
 
-  /** Applies the steps from `at` on. Returns true if the visitor ended the evaluation. */
+  /** Applies the path's steps from index `at` on. Returns true if `visit` ended the evaluation. */
   walk(node: JsonNode, steps: readonly Step[], at: number, visit: Visitor): boolean {
     this.#spend(1);
     if (at === steps.length) return visit(node);
@@ -143,10 +144,10 @@ class Evaluation {
       case 'exists':
         return this.#some(test.operand, node, () => true);
       case 'compare': {
-        // As in Redis, only values of the document are matched against a pattern.
+        // As in Redis, a literal on the left of `=~` never matches.
         if (test.by === '=~' && test.left.is === 'literal') return false;
-        // An operand can have several values. A comparison holds if it does for any pair, except
-        // that `!=` is the negation of `==`.
+        // An operand can have several values. A comparison is true if any pair of left and right
+        // values satisfies it. The exception is `!=`, which is the negation of `==`.
         const held = this.#held;
         const rights = this.#values(test.right, node);
         const by = test.by === '!=' ? '==' : test.by;

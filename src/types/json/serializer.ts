@@ -33,7 +33,10 @@ export function writeNode(node: JsonNode, out: TextBuffer): void {
   writeBlock(node.host.arena, node.ref, out, false);
 }
 
-/** Returns a whole document with the marks of its float arrays. `view` may be a snapshot. */
+/**
+ * Returns the text of a whole document, including the bytes that mark float arrays (floats.ts).
+ * `view` can be a snapshot.
+ */
 export function documentText(view: View, root: number, out: TextBuffer): JsonText {
   const size = textBytesOf(view, root);
   out.reset().reserve(size + 2 * linkBytes);

@@ -1,4 +1,4 @@
-/** The JSON implementation of the keyspace's generic value operations. */
+/** Implements the keyspace's generic value operations, such as copying and freeing, for JSON. */
 import type { Digest } from '../../base/digest.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import type { TypeStore } from '../../values/type-registry.ts';

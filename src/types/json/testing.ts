@@ -1,7 +1,10 @@
-/** A naive model of JSON documents, and random documents, for the tests of this type. */
+/** Test helpers: a naive model of JSON documents, and generators of random documents. */
 import type { Prng } from '../../base/prng.ts';
 
-/** A scalar is its canonical text. Member names are canonical strings, with their quotes. */
+/**
+ * A scalar is represented by its JSON text as the server stores it. Member names are stored the
+ * same way, with their quotes.
+ */
 export type Model = string | Model[] | Map<string, Model>;
 
 const scalars = [
@@ -17,7 +20,7 @@ export function randomName(prng: Prng, names: number): string {
   return `"${pick(prng, ['m', 'a b', '\\\\', '\xc3\xa9'])}${prng.below(names)}"`;
 }
 
-/** Returns a value of about `size` scalars. */
+/** Returns a random value that contains about `size` scalars. */
 export function randomModel(prng: Prng, size: number): Model {
   if (size <= 1) {
     if (prng.chance(0.005)) return `"${'x'.repeat(prng.below(5000))}"`;

@@ -27,7 +27,7 @@ export class TextBuffer {
     this.bytes = this.#initial;
   }
 
-  /** Empties the buffer and releases the memory that it grew by. */
+  /** Empties the buffer and shrinks it to its initial capacity. */
   reset(): this {
     this.bytes = this.#initial;
     this.length = 0;

@@ -4,7 +4,8 @@
  *
  * Canonical text has no whitespace and no repeated member names, and every number and string has
  * one spelling. Equal strings therefore have equal bytes. Control characters are always escaped,
- * which leaves those bytes free for links (layout.ts) and float array marks (floats.ts).
+ * which leaves those byte values free for two internal uses. A link refers to a value in another
+ * block (layout.ts). A float array mark gives the floating-point format of an array (floats.ts).
  */
 import { hexDigit } from '../../base/binary-float.ts';
 import type { TextBuffer } from './text-buffer.ts';
@@ -29,7 +30,7 @@ export interface JsonText {
   readonly marks: number;
 }
 
-// Repeated here because V8 loads an exported constant on every use.
+// These constants duplicate `chars`, because V8 loads an exported constant on every use.
 const quote = 0x22;
 const comma = 0x2c;
 const backslash = 0x5c;
@@ -52,7 +53,7 @@ export function skipString(bytes: Uint8Array, start: number): number {
   }
 }
 
-/** Returns the position after the value or link at `start`, which ends at `limit` at the latest. */
+/** Returns the position after the value or link at `start`. The value must end by `limit`. */
 export function skipValue(bytes: Uint8Array, start: number, limit: number): number {
   const first = bytes[start];
   if (first === quote) return skipString(bytes, start);
@@ -82,7 +83,7 @@ export function isNumberStart(byte: number): boolean {
   return byte === 0x2d || (byte >= 0x30 && byte <= 0x39);
 }
 
-/** Whether the number in [start, end) is written without a fraction and an exponent. */
+/** Returns true if the number in [start, end) has neither a fraction nor an exponent. */
 export function isIntegerText(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start + 1; at < end; at++) if (bytes[at] < 0x30 || bytes[at] > 0x39) return false;
   return true;
@@ -129,7 +130,7 @@ export function encodeByte(byte: number, out: TextBuffer): void {
   out.ascii(index < 0 ? `\\u${byte.toString(16).padStart(4, '0')}` : `\\${escapeLetters[index]}`);
 }
 
-/** The length of the valid UTF-8 sequence that starts with a byte above 127 at `at`, or 0. */
+/** Returns the length of the multi-byte UTF-8 sequence at `at`, or 0 if it is invalid. */
 export function sequenceBytes(bytes: Uint8Array, at: number): number {
   const first = bytes[at];
   const second = bytes[at + 1];

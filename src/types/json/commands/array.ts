@@ -40,7 +40,7 @@ export function arrinsert(ctx: Context): void {
   insert(ctx, integerAt(ctx, 3), 'json.arrinsert');
 }
 
-/** Inserts the remaining arguments at `index`, or at the end if there is none. */
+/** Inserts the remaining arguments at `index`, or at the end if `index` is undefined. */
 function insert(ctx: Context, index: number | undefined, event: string): void {
   const first = index === undefined ? 3 : 4;
   const count = ctx.args.count - first;
@@ -108,7 +108,7 @@ export function arrtrim(ctx: Context): void {
   const lengths = editEach(editor, matches, isArray, (array) => {
     const length = array.count();
     const from = start < 0 ? Math.max(0, start + length) : Math.min(start, length);
-    // Unlike in LTRIM, a stop before the first element means the first element.
+    // Unlike in LTRIM, a negative `stop` that points before the array is clamped to index 0.
     const last = stop < 0 ? Math.max(0, stop + length) : stop;
     const to = Math.max(from, Math.min(last + 1, length));
     editor.removeElements(array, [

@@ -36,7 +36,10 @@ export function del(ctx: Context): void {
   ctx.reply.integer(removed);
 }
 
-/** Removes the outermost matches below a location, and returns their number. */
+/**
+ * Removes the matches below `location` and returns how many were removed. A match inside another
+ * match is not counted separately.
+ */
 function removeBelow(editor: JsonEditor, location: Location, matches: Set<Location>): number {
   let removed = 0;
   const indexes: number[] = [];

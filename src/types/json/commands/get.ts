@@ -46,7 +46,7 @@ export function get(ctx: Context): void {
   reply.bulk(bytes, 0, end);
 }
 
-/** Every option starts with a letter. */
+/** Returns true if the argument might be an option. Every option name starts with a letter. */
 function isOptionLike({ args }: Context, index: number): boolean {
   return (args.bytes[args.start(index)] | 0x20) >= 0x61;
 }
@@ -90,8 +90,8 @@ function writeMatches(root: JsonNode, path: JsonPath, isFirst: boolean, out: Tex
 }
 
 /**
- * Writes an object with a member for each path. If any path is a JSONPath, every member's value is
- * an array of matches.
+ * Writes an object with a member for each path. If any path is a JSONPath rather than a legacy
+ * path, every member's value is an array of matches.
  */
 function writePaths(root: JsonNode, paths: readonly string[], out: TextBuffer): void {
   const isLegacy = paths.every(isLegacyPath);
@@ -125,7 +125,8 @@ export function mget(ctx: Context): void {
     // Redis replies to an invalid path with nulls.
     if (!(error instanceof ReplyError)) throw error;
   }
-  // Build all texts before replying, because exceeding a limit turns the whole reply into an error.
+  // Serialize all results before replying, because exceeding a limit turns the whole reply into an
+  // error.
   const out = output.reset();
   const ends: number[] = [];
   for (let i = 1; i < last; i++) {

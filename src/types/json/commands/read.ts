@@ -1,4 +1,6 @@
-/** The commands that describe the matches of a path without changing them. */
+/**
+ * Read-only JSON commands that report on the values at a path, such as JSON.TYPE and JSON.ARRLEN.
+ */
 import type { Context } from '../../../engine/context.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
 import { areEqual } from '../comparison.ts';
@@ -9,11 +11,12 @@ import { replyBytes, replyResp } from './replies.ts';
 import { integerAt, jsonAt, jsonErrors, pathAt, readRoot, replyEach, storeOf } from './support.ts';
 
 /**
- * The error that a command replies with in each case in which it has no result. `undefined` means a
- * null reply instead.
+ * The errors that a command replies with if the key is missing, the path matches nothing, or the
+ * value is of the wrong kind. `undefined` means a null reply instead of an error. The `legacy`
+ * fields apply to legacy paths, which do not start with `$`.
  */
 interface Query {
-  /** The kind of value that the command applies to, if not all. */
+  /** The kind of value that the command applies to. Undefined if it applies to every kind. */
   readonly kind?: JsonKind;
   readonly noKey: string | undefined;
   readonly legacyNoKey?: string;
@@ -104,7 +107,7 @@ export function arrindex(ctx: Context): void {
   const wanted = JsonNode.ofText(storeOf(ctx).host, jsonAt(ctx, 3, 'ERR '));
   answer(ctx, queries.arrindex, (array) => {
     const length = array.count();
-    // A start past the end means the last element, and a stop of 0 means the end.
+    // A `start` past the end is clamped to the last element. A `stop` of 0 means the array's end.
     const first = Math.max(0, start < 0 ? start + length : Math.min(start, length - 1));
     const end = stop > 0 ? stop : stop + length;
     let element = array.element(first);

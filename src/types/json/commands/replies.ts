@@ -1,4 +1,4 @@
-/** Writes JSON values as replies: as text, or as the protocol's own types. */
+/** Writes JSON values as replies, either as JSON text or as native RESP types. */
 import { fail } from '../../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import { exactInteger } from '../comparison.ts';
@@ -41,7 +41,10 @@ export function replyFormatted(reply: ReplyWriter, node: JsonNode, format: Reply
   }
 }
 
-/** The form of JSON.RESP, in which an array or object starts with its opening bracket. */
+/**
+ * Replies in the format of JSON.RESP, in which an array or object becomes a RESP array whose first
+ * element is `[` or `{`.
+ */
 export function replyResp(reply: ReplyWriter, node: JsonNode): void {
   const { kind } = node;
   if (kind === 'boolean') {
@@ -62,7 +65,7 @@ function replyChildren(reply: ReplyWriter, node: JsonNode, write: (child: JsonNo
   }
 }
 
-/** A string, a number or null. */
+/** Replies with a string, a number or null. */
 function replyScalar(reply: ReplyWriter, node: JsonNode): void {
   const { kind } = node;
   if (kind === 'null') reply.nullBulk();
