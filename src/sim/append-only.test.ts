@@ -182,7 +182,7 @@ test('an incomplete file that is not the last prevents every start-up, and is no
   server.start(on, (platform) => {
     putFile(platform, basePath, base);
     putFile(platform, incrementPath, incomplete);
-    putFile(platform, `/appendonlydir/${next}`, log.slice(0, lengths[1]));
+    putFile(platform, `/appendonlydir/${next}`, log);
     return putFile(platform, manifestPath, latin1Bytes(entries));
   });
   assert.equal(server.isReady(), false);
