@@ -68,6 +68,18 @@ test('the prompt completes commands, hints at arguments and shows replies', { sk
   await page.getByRole('option', { name: 'CONFIG GET' }).waitFor();
   await line.press('Tab');
   assert.equal(await line.inputValue(), 'CONFIG GET ');
+  // The arrow keys cycle through the two completions and "none selected".
+  await line.fill('config re');
+  const completions = page.locator('#candidates').getByRole('option');
+  await completions.getByText('CONFIG REWRITE').waitFor();
+  const moves = { ArrowDown: [0, 1, -1], ArrowUp: [1, 0, -1] };
+  for (const [key, indexes] of Object.entries(moves)) {
+    for (const index of indexes) {
+      await line.press(key);
+      if (index >= 0) await page.locator(`#candidate-${index}[aria-selected=true]`).waitFor();
+      else await page.locator('#command:not([aria-activedescendant])').waitFor();
+    }
+  }
   await line.fill('SET "a b" "\\x00é"');
   await line.press('Enter');
   const replies = page.getByRole('log');

@@ -145,7 +145,8 @@ function CommandLine({ database, docs, send }: LineProps): VNode {
     } else if (event.key === 'Escape') setChosen(-1);
     else if (step !== 0 && found.length > 0) {
       event.preventDefault();
-      setChosen((chosen + step + found.length + 1) % (found.length + 1) || (step > 0 ? 0 : -1));
+      const next = chosen + step;
+      setChosen(next < -1 ? found.length - 1 : next === found.length ? -1 : next);
     } else if (step !== 0) {
       event.preventDefault();
       const at = Math.min(Math.max(pastAt - step, 0), past.length);
