@@ -60,8 +60,7 @@ function sortKeys(request: Request, into: KeyPositions): void {
   for (let i = 2; i < request.count; i++) {
     if (argumentIs(request, i, 'limit')) i += 2;
     else if (argumentIs(request, i, 'get') || argumentIs(request, i, 'by')) i += 1;
-    // STORE's argument is not skipped, so for `STORE store x` the reported target is x.
-    else if (argumentIs(request, i, 'store') && i + 1 < request.count) target = i + 1;
+    else if (argumentIs(request, i, 'store') && i + 1 < request.count) target = ++i;
   }
   if (target !== 0) into.add(target, overwrites);
 }

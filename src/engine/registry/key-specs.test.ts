@@ -118,6 +118,8 @@ test('SORT has its key and the last STORE target', () => {
   assert.deepEqual(keys(sort, 'sort a by store get store store b'), [1, 7]);
   assert.deepEqual(keys(sort, 'sort a STORE b LIMIT store 1 store c'), [1, 8]);
   assert.deepEqual(keys(sort, 'sort a store'), [1]);
+  assert.deepEqual(keys(sort, 'sort a STORE by STORE other'), [1, 5]);
+  assert.deepEqual(keys(sort, 'sort a STORE store ALPHA'), [1, 3]);
   assert.deepEqual(uses(sort, 'sort a store b'), ['RO access', 'OW update']);
 });
 
