@@ -54,7 +54,7 @@ export class Stats {
   reads = 0;
   writes = 0;
   /**
-   * The number of parsing passes over client input, the number of passes that found at least one
+   * The number of times that client input was parsed, how many of those times found at least one
    * request, and the total number of requests found.
    */
   inputPasses = 0;
