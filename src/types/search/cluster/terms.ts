@@ -1,4 +1,4 @@
-/** FT.TAGVALS and FT.SPELLCHECK over all shards. */
+/** Runs FT.TAGVALS and FT.SPELLCHECK on all shards of a cluster and merges the results. */
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { tagsOf } from '../catalog/index-commands.ts';
@@ -27,8 +27,9 @@ export function tagValues(ctx: Context): void {
 }
 
 export function spellcheck(ctx: Context): void {
-  // Each set is a placeholder that holds only the dictionary's name. A shard looks up the
-  // dictionary later, after it has computed the stamp (stamp.ts) of its definitions.
+  // The request gets a placeholder for each dictionary: a set that holds only the dictionary's
+  // name. Each shard looks up the dictionary later, after it has computed the stamp that identifies
+  // the version of its indexes and dictionaries (stamp.ts).
   const request = parseSpelling(ctx, new QueryOptions(searchSettings(ctx)), (n) => new Set([n]));
   queryShards<SpellingResult>(ctx, {
     collect(shard) {
@@ -42,8 +43,9 @@ export function spellcheck(ctx: Context): void {
 }
 
 /**
- * A word is misspelled only if no shard has it. Once the words that some shard has are removed,
- * every shard's list has the same words in the same order.
+ * Merges the shards' results. A word is misspelled only if it is unknown to every shard. After the
+ * other words are removed, all shards' lists have the same words in the same order, so the lists
+ * can be merged by position.
  */
 function mergeSpelling(parts: readonly SpellingResult[]): SpellingResult {
   const unknown = parts.map(({ corrections }) => new Set(corrections.map(({ word }) => word)));

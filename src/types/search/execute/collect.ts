@@ -1,6 +1,7 @@
 /**
- * The second step of FT.SEARCH: runs the request on one index and returns rows of plain data,
- * without references into the index. The rows of several shards can be merged by score or sort key.
+ * The second step of FT.SEARCH, between parsing and replying: runs the request on one index and
+ * returns a row for each selected document. Rows are plain data without references into the index,
+ * so the rows of several shards can be merged by score or sort key.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { numberText } from '../expression/value.ts';
@@ -27,12 +28,12 @@ export interface ResultRow {
 export interface SearchResult {
   /** The number of matches. */
   readonly total: number;
-  /** The matches that LIMIT selects, in their order. */
+  /** The matches that LIMIT selects, in reply order. */
   readonly rows: readonly ResultRow[];
   readonly warnings: readonly string[];
 }
 
-/** A selected match, with the details that are available only from the matchers. */
+/** A selected match, with the details that only the query's iterators (matcher.ts) can supply. */
 interface Match {
   readonly id: number;
   score: number;
@@ -43,7 +44,7 @@ interface Match {
 
 /** An estimate of the memory that a row or a field takes besides its strings. */
 const overheadBytes = 64;
-/** The cost of reading a key, in the deadline's units. */
+/** The cost of reading a key, in the units of work that `Deadline.spend` counts. */
 const loadUnits = 32;
 
 export function collectRows(
@@ -109,7 +110,7 @@ class Collector {
     }
   }
 
-  /** The matches up to the end of the requested page, in order. */
+  /** Returns the matches in reply order, from the first one to the end of the LIMIT range. */
   #select(): Match[] {
     const query = this.#query;
     const { count, offset, sortBy } = this.#request;
@@ -172,8 +173,9 @@ class Collector {
   }
 
   /**
-   * Adds the scores, explanations and terms that ranking did not need. Computing them now, for the
-   * selected matches only, is cheaper than computing them for all matches.
+   * Adds the scores, score explanations and matched terms that the reply needs but ranking did not
+   * compute. Computing them for the selected matches only is cheaper than computing them for all
+   * matches.
    */
   #describe(matches: Match[]): void {
     const query = this.#query;
@@ -219,7 +221,7 @@ class Collector {
       this.#count(name.length + (text?.length ?? 0));
       if (text !== undefined) fields.push([name, text]);
     };
-    // Distances come first, then the sort field if it is returned, as in Redis.
+    // As in Redis, vector distances come first, followed by the sort field if it is returned.
     for (const [number, source] of query.yields.entries()) {
       const distance = query.distance(number, match.id);
       if (distance === undefined) continue;

@@ -69,7 +69,10 @@ function explainAsLines(ctx: Context): void {
   for (const line of lines) ctx.reply.simple(line);
 }
 
-/** The query is planned too, so that it fails here if it would fail in FT.SEARCH. */
+/**
+ * Returns the lines that describe the query. The query is also planned, so that a query that
+ * FT.SEARCH would reject is rejected here too.
+ */
 function explanation(ctx: Context): string[] | undefined {
   const index = openIndex(ctx, ctx.args.text(1));
   if (index === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * The time limit of a query. Every loop whose length depends on the data reports its work here, and
- * the clock is read once per `unitsPerCheck` units. One unit is about the cost of one posting.
+ * The time limit of a query. Every loop whose length depends on the data reports its work to
+ * `spend`, and the clock is read once per `unitsPerCheck` units of work. One unit is about the cost
+ * of reading one entry of a posting list.
  */
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { timeoutMsMax } from '../query/limits.ts';
@@ -12,7 +13,7 @@ const timeout = new ReplyError(
 );
 
 export class Deadline {
-  /** Why the result is incomplete. Empty unless partial results are allowed. */
+  /** The reasons why the result is incomplete. Empty unless partial results are allowed. */
   readonly warnings: string[] = [];
   readonly allowsPartial: boolean;
   readonly #monotonicUs: () => number;

@@ -1,6 +1,7 @@
 /**
- * HIGHLIGHT and SUMMARIZE. A returned field is split into words again, and each word is compared
- * with the terms that matched the document, so the index needs no byte offsets.
+ * The HIGHLIGHT and SUMMARIZE options of FT.SEARCH. The text of a returned field is tokenized again
+ * at query time, and each word is compared with the terms that matched the document. The index
+ * therefore does not need to store byte offsets.
  */
 import { checkSize } from '../query/limits.ts';
 import { type Analyzer, phoneticMarker, stemMarker, synonymMarker } from '../text/analysis.ts';
@@ -11,7 +12,7 @@ import type { Highlighting, Summarizing } from './request.ts';
 export interface Hit {
   readonly start: number;
   readonly end: number;
-  /** The number of words before it, without stop words. */
+  /** The number of words before this word in the text, not counting stop words. */
   readonly position: number;
   readonly term: string;
   readonly idf: number;
@@ -24,11 +25,11 @@ interface Fragment {
 
 /** Hits that are more than this many words apart belong to different fragments. */
 const hitDistanceMax = 8;
-/** Converts the length of a summary from words to bytes. */
+/** The assumed size of a word, for converting the length of a summary from words to bytes. */
 const bytesPerWord = 6;
 const separator = /[\t !-/:-@[\]^`{-~]/;
 
-/** `terms` has the IDF of each term that matched. */
+/** `terms` maps each term that matched to its inverse document frequency (IDF). */
 export function findHits(
   text: string,
   terms: ReadonlyMap<string, number>,
@@ -92,7 +93,7 @@ function marked(text: string, { hits, start, end }: Span, tags: Highlighting | u
   return result + text.slice(at, end);
 }
 
-/** Groups hits into fragments. A fragment's score is the sum of its distinct terms' rarities. */
+/** Groups hits into fragments. A fragment's score is the sum of the IDFs of its distinct terms. */
 function fragmentsOf(hits: readonly Hit[]): Fragment[] {
   const fragments: Fragment[] = [];
   const seen = new Set<string>();
@@ -109,7 +110,10 @@ function fragmentsOf(hits: readonly Hit[]): Fragment[] {
   return fragments;
 }
 
-/** Extends the hits by whole words on both sides, but not beyond `low` and `high`. */
+/**
+ * Returns the range of text that covers the hits and some whole words of context on each side. The
+ * context does not extend beyond the byte offsets `low` and `high`.
+ */
 function withContext(
   text: string,
   hits: readonly Hit[],
@@ -130,7 +134,7 @@ function withContext(
   return { hits, start, end: Math.max(last.end, end + 1) };
 }
 
-/** The summary of a field without matches: its first words. */
+/** Returns the first words of a field. They serve as the summary if the field has no hits. */
 function beginning(text: string, { fragments, words }: Summarizing): string {
   const head = text.slice(0, (words * fragments + 1) * bytesPerWord);
   const end = head.lastIndexOf(' ');

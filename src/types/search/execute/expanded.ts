@@ -29,7 +29,9 @@ export function replyExpanded(reply: ReplyWriter, text: string): void {
   }
 }
 
-/** Like `replyScalar`, returns the position after the value. */
+/**
+ * Writes the JSON string at `start`. Like `replyScalar`, it returns the position after the value.
+ */
 function replyString(reply: ReplyWriter, text: string, start: number): number {
   let end = start + 1;
   while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1;

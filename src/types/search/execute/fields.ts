@@ -11,7 +11,7 @@ export type FieldValue = string | null;
 export class FieldReader {
   readonly #index: IndexReader;
   readonly #isJson: boolean;
-  /** From dialect 3, a JSON path gives an array of all its matches. */
+  /** In dialect 3 and later, the value of a JSON path is an array of all its matches. */
   readonly #listsMatches: boolean;
   readonly #isExpanded: boolean;
 

@@ -1,11 +1,14 @@
-/** The matchers of intersections, phrases and unions. */
+/**
+ * The matchers for intersections, phrases and unions. A matcher iterates over the IDs of the
+ * documents that match a part of a query.
+ */
 import { endId } from '../index/reader.ts';
 import type { Deadline } from './deadline.ts';
 import { Matcher, type TermMatcher } from './matcher.ts';
 import { closestDistance, type Proximity } from './proximity.ts';
 import { type Explanation, formulas, type Scoring } from './scoring.ts';
 
-/** Above this number of children, a union keeps them in a heap. */
+/** A union with more children than this keeps them in a heap instead of scanning them all. */
 const scannedChildrenMax = 12;
 
 abstract class Group extends Matcher {
@@ -20,7 +23,7 @@ abstract class Group extends Matcher {
     this.deadline = deadline;
   }
 
-  /** Fills `hits` and returns their number. */
+  /** Stores the children that match the current document in `hits`, and returns their count. */
   protected abstract gather(): number;
 
   override explain(scoring: Scoring): Explanation {
@@ -61,7 +64,10 @@ abstract class Group extends Matcher {
     return total + count;
   }
 
-  /** The Euclidean norm of the word distances between the matches of neighboring children. */
+  /**
+   * For each pair of neighboring children, takes the distance in words between their closest
+   * matches. Returns the Euclidean norm of those distances.
+   */
   override spread(): number {
     const { hits } = this;
     const hitCount = this.gather();
@@ -89,7 +95,10 @@ abstract class Group extends Matcher {
 
 export class Intersection extends Group {
   readonly #proximity: Proximity | undefined;
-  /** The rarest child proposes candidates, and the others skip to them. */
+  /**
+   * The children, ordered by their estimated number of matches. The child with the fewest matches
+   * proposes candidate IDs, and the other children skip to each candidate.
+   */
   readonly #byFrequency: readonly Matcher[];
 
   constructor(children: readonly Matcher[], deadline: Deadline, proximity?: Proximity) {
@@ -144,8 +153,8 @@ export class Intersection extends Group {
 }
 
 /**
- * With `scoresFirst`, only the first matching child contributes to the score. This makes the
- * expansions of a pattern count as one term.
+ * If `scoresFirst` is true, only the first matching child contributes to the score. When a pattern
+ * expands to several terms, they therefore count as one term.
  */
 export function unionOf(
   children: readonly Matcher[],
@@ -210,7 +219,10 @@ class Union extends Group {
 }
 
 class HeapUnion extends Union {
-  /** A binary min-heap of the children's numbers, ordered by their IDs and then by number. */
+  /**
+   * A binary min-heap of indexes into `children`, ordered by each child's current document ID. Ties
+   * are ordered by index.
+   */
   readonly #heap = Int32Array.from(this.children.keys());
   readonly #ids = new Int32Array(this.children.length);
 

@@ -1,8 +1,9 @@
 /**
  * Matchers iterate over the IDs of the documents that match a part of a query, in increasing order.
- * This file has their base class and the matchers with at most one child.
+ * They form a tree. This file has their base class and the matchers with at most one child.
  *
- * (1) A matcher may yield IDs of deleted documents. Only the root's IDs are checked.
+ * (1) A matcher may yield IDs of deleted documents. The query filters these out only at the root of
+ *     the tree.
  * (2) Advancing and scoring allocate nothing.
  * (3) Scores, positions and terms refer to the document at `id`.
  */
@@ -16,7 +17,7 @@ export abstract class Matcher implements IdCursor {
   id = 0;
   estimate = 0;
   weight = 1;
-  /** Filled by `readPositions`. */
+  /** The word positions of the matching terms in the document. Filled by `readPositions`. */
   positions = noPositions;
 
   next(): number {
@@ -34,17 +35,20 @@ export abstract class Matcher implements IdCursor {
     return 'Irrelevant token -> score is 0';
   }
 
-  /** Returns the number of positions, which is 0 for anything but text. */
+  /** Fills `positions` and returns their count, which is 0 unless text terms matched. */
   readPositions(): number {
     return 0;
   }
 
-  /** How far apart the matching terms are, at least 1. The BM25 and TFIDF scorers divide by it. */
+  /**
+   * Returns a measure of how far apart the matching terms are, which is at least 1. The BM25 and
+   * TFIDF scorers divide the score by this value.
+   */
   spread(): number {
     return 1;
   }
 
-  /** Adds the matching text terms. */
+  /** Appends the matchers of the text terms that match the current document to the array. */
   addTerms(_terms: TermMatcher[]): void {}
 }
 
@@ -55,7 +59,7 @@ export class NoMatcher extends Matcher {
   }
 }
 
-/** A term of a TEXT field or a value of a TAG field. */
+/** Matches the documents that contain one term of a TEXT field, or one value of a TAG field. */
 export class TermMatcher extends Matcher {
   readonly text: string;
   readonly idf: number;
@@ -108,7 +112,10 @@ export class TermMatcher extends Matcher {
  */
 export type Contribution = 'term' | 'range' | 'none';
 
-/** The IDs of a cursor: all documents, a range, or a list that was computed in advance. */
+/**
+ * Yields the IDs of a cursor, which may cover all documents, a range, or a list that was computed
+ * in advance.
+ */
 export class CursorMatcher extends Matcher {
   readonly #cursor: IdCursor;
   readonly #contribution: Contribution;
@@ -171,7 +178,10 @@ export class NotMatcher extends Matcher {
   }
 }
 
-/** Yields the IDs of a cursor. If the child also matches an ID, it adds to that ID's score. */
+/**
+ * Yields every ID of a cursor. The child affects only the score: a document that the child matches
+ * gets the child's score, and any other document gets 0.
+ */
 export class OptionalMatcher extends Matcher {
   readonly #ids: IdCursor;
   readonly #child: Matcher;

@@ -30,7 +30,7 @@ export class QueryOptions {
   readonly settings: QuerySettings;
   dialect: number;
   timeoutMs: number;
-  /** A timeout or an expansion limit gives a warning instead of an error. */
+  /** If true, reaching the timeout or a limit on term expansion gives a warning, not an error. */
   allowsPartial: boolean;
   parameters: ReadonlyMap<string, string> = new Map();
   isVerbatim = false;
@@ -38,7 +38,7 @@ export class QueryOptions {
   /** -1 if the terms may be any distance apart. */
   slop = -1;
   inOrder = false;
-  /** Undefined for the language of the index. */
+  /** If undefined, the query uses the language of the index. */
   language: Language | undefined;
   scorer: Scorer = 'BM25STD';
   payload: string | undefined;
@@ -47,7 +47,7 @@ export class QueryOptions {
   format: 'STRING' | 'EXPAND' = 'STRING';
   /** The FILTER and GEOFILTER options of FT.SEARCH. */
   readonly filters: QueryNode[] = [];
-  /** Collects the counters of FT.PROFILE. */
+  /** If true, the query collects the counters that FT.PROFILE reports. */
   isProfiled = false;
 
   constructor(settings: QuerySettings) {
@@ -58,8 +58,8 @@ export class QueryOptions {
   }
 
   /**
-   * Parses the option at `at` and returns the position after it. Returns `at` if it is not one of
-   * the shared options.
+   * Parses the option at `at` and returns the position after it. Returns `at` if the argument there
+   * is not one of the shared options.
    */
   parse(args: Args, at: number): number {
     const option = keywordAt(args, at);

@@ -16,7 +16,10 @@ export interface Profile {
 
 type Entry = readonly [name: string, write: () => void];
 
-/** The reply for FT.SEARCH and FT.AGGREGATE. Without a profile, it is the result alone. */
+/**
+ * Writes the reply of FT.SEARCH or FT.AGGREGATE: the result, followed by the profile if there is
+ * one.
+ */
 export function replyProfiled(
   reply: ReplyWriter,
   profile: Profile | undefined,
@@ -31,7 +34,7 @@ export function replyProfiled(
   if (profile !== undefined) replyProfile(reply, profile);
 }
 
-/** Writes one element in RESP2, and one entry of a map in RESP3. */
+/** Writes the profile as one array element in RESP2, or as one map entry in RESP3. */
 export function replyProfile(reply: ReplyWriter, profile: Profile): void {
   const { coordinator, isLimited, shards } = profile;
   const replyShard = (shard: QueryProfile | HybridProfile): void => {

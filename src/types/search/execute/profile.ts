@@ -1,6 +1,6 @@
 /**
- * The arguments of FT.PROFILE, and the profile of a query as plain data that a shard can send to
- * its coordinator.
+ * Parses the arguments of FT.PROFILE, and builds the profile of a query. The profile is plain data,
+ * so that a shard can send it to its coordinator.
  */
 import { asciiUpper } from '../../../base/ascii.ts';
 import { assert } from '../../../base/assert.ts';
@@ -27,8 +27,8 @@ export interface QueryProfile {
   readonly planningUs: number;
   readonly warning: string | undefined;
   /**
-   * The tree as a flat list in pre-order, because it could exceed the nesting limit of a shard's
-   * result.
+   * The tree of iterators, flattened in pre-order. As nested objects, the tree could exceed the
+   * nesting limit of a shard's result.
    */
   readonly iterators: readonly IteratorProfile[];
   readonly stages: readonly StageProfile[];
@@ -45,7 +45,7 @@ export interface IteratorProfile {
   readonly childCount: number;
 }
 
-/** A step that processes the matches, and the number of rows that leave it. */
+/** A step that processes the matches, such as sorting, and the number of rows that it outputs. */
 export interface StageProfile {
   readonly type: string;
   readonly count: number;
@@ -88,14 +88,17 @@ export function parseProfile({ args }: Context): ProfileRequest {
   return { kind, isLimited, queryAt };
 }
 
-/** Describes a query that has finished. `later` are the stages after the index. */
+/**
+ * Builds the profile of a query that has finished. `later` lists the stages that follow the first
+ * stage, 'Index'.
+ */
 export function profileOf(
   ctx: QueryContext,
   { count, profiler, warnings }: Query,
   later: readonly StageProfile[],
 ): QueryProfile {
   assert(profiler !== undefined, 'search: the query was profiled');
-  // The counters of the matchers include documents that the user may not read.
+  // The iterators' counters include documents that the user is not allowed to read.
   if (!readsAllKeys(ctx)) fail('NOPERM FT.PROFILE requires read access to all keys');
   const { parsingUs, planningUs, startUs } = profiler;
   const totalUs = ctx.engine.monotonicUs() - startUs;

@@ -1,4 +1,7 @@
-/** Measures the phases of a query and each of its matchers, for FT.PROFILE. */
+/**
+ * Measures a query for FT.PROFILE: its parsing and planning phases, and each of its matchers (the
+ * iterators over matching document IDs).
+ */
 import { endId } from '../index/reader.ts';
 import type { Instrument } from '../plan/planner.ts';
 import type { QueryNode } from '../query/tree.ts';
@@ -8,7 +11,7 @@ import type { Explanation, Scoring } from './scoring.ts';
 export interface MatcherProfile {
   readonly node: QueryNode;
   readonly children: MatcherProfile[];
-  /** The time spent advancing, including that of the children. */
+  /** The time spent advancing this matcher, including the time spent in its children. */
   timeUs: number;
   /** The number of IDs that the matcher yielded. */
   count: number;
@@ -45,8 +48,8 @@ export class Profiler {
     this.#siblings = siblings;
     if (matcher instanceof NoMatcher) return matcher;
     profile.estimate = matcher.estimate;
-    // The planner replaces a group that has only one child left by that child, which is already
-    // being measured.
+    // If a union or intersection has only one child left, the planner returns that child instead.
+    // The child is already being measured, so it must not be wrapped again.
     const isReplaced = matcher instanceof MeasuredMatcher;
     siblings.push(isReplaced ? profile.children[0] : profile);
     return isReplaced ? matcher : new MeasuredMatcher(matcher, profile, this.#monotonicUs);

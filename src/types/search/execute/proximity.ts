@@ -1,7 +1,7 @@
 /**
- * Checks how close the parts of an intersection are in a document: phrases, SLOP and INORDER. The
- * slop is the number of other words between the first part and the last. Parts without positions,
- * such as tags, are ignored.
+ * Checks how close together the children of an intersection match in a document, for phrases, SLOP
+ * and INORDER. Each child is one part of the phrase. The slop is the number of other words between
+ * the first part and the last. Parts without word positions, such as tags, are ignored.
  */
 import type { Deadline } from './deadline.ts';
 import type { Matcher } from './matcher.ts';
@@ -11,7 +11,10 @@ export class Proximity {
   readonly #slop: number;
   readonly #children: readonly Matcher[];
   readonly #deadline: Deadline;
-  /** For each part with positions: its list, the list's length, and the index into the list. */
+  /**
+   * These three arrays have an element for each part that has positions: the part's list of
+   * positions, the length of that list, and the current index into it.
+   */
   readonly #lists: Int32Array[];
   readonly #counts: Int32Array;
   readonly #offsets: Int32Array;
@@ -68,7 +71,10 @@ export class Proximity {
     return false;
   }
 
-  /** Moves a window over the document by advancing the part that is furthest behind. */
+  /**
+   * Slides a window over the document by repeatedly advancing the part whose current position is
+   * the lowest.
+   */
   #holdsInAnyOrder(parts: number): boolean {
     const lists = this.#lists;
     const offsets = this.#offsets;
@@ -91,7 +97,10 @@ export class Proximity {
   }
 }
 
-/** The smallest distance between two lists of positions. It stops early at a distance of 1 or 0. */
+/**
+ * Returns the smallest distance between a position in `left` and a position in `right`. The search
+ * stops as soon as it finds a distance of 1 or 0.
+ */
 export function closestDistance(
   left: Int32Array,
   leftCount: number,

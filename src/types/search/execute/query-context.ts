@@ -1,10 +1,16 @@
-/** What a query needs from its command. A shard of a cluster also runs queries outside commands. */
+/**
+ * The parts of a command's context that a query needs. This is a separate type because a shard of a
+ * cluster also runs queries outside any command.
+ */
 import type { User } from '../../../engine/acl/user.ts';
 import type { Context } from '../../../engine/context.ts';
 import type { KeyScope } from '../../../engine/fan-out.ts';
 
 export interface QueryContext extends Pick<Context, 'db' | 'engine' | 'keyspace'> {
   readonly session: { readonly user: User | undefined };
-  /** Tests whether the query covers a key. The test includes the user's ACL key patterns. */
+  /**
+   * Returns true if a key is in the hash slots that the query covers and the user's ACL key
+   * patterns allow reading it.
+   */
   readonly includes?: KeyScope['includes'];
 }

@@ -1,8 +1,8 @@
 /**
  * Runs a query on one index and yields its matches in the order of their IDs. FT.SEARCH,
- * FT.AGGREGATE and FT.HYBRID read their documents through it.
+ * FT.AGGREGATE and FT.HYBRID all find their documents through `Query`.
  *
- * (1) Only live documents that the user may read are yielded.
+ * (1) A document is yielded only if it still exists and the user is allowed to read it.
  * (2) A query is valid until the command returns.
  * (3) A query that cannot produce a complete result fails, unless the caller allowed partial
  *     results. In that case `warnings` says why the result is incomplete.
@@ -21,17 +21,17 @@ import { Profiler } from './profiler.ts';
 import type { QueryContext } from './query-context.ts';
 import { type Explanation, Scoring } from './scoring.ts';
 
-/** The cost of an ACL check, in the deadline's units. */
+/** The cost of an ACL check, in the units of work that `Deadline.spend` counts. */
 const keyCheckUnits = 16;
 
 export class Query {
-  /** The current match. */
+  /** The current match: its document ID, and its slot (its position in the index's arrays). */
   id = 0;
   slot = -1;
   /** The number of matches so far. */
   count = 0;
   readonly tree: QueryNode;
-  /** The names under which vector clauses yield their distances. */
+  /** The field names under which the query's vector clauses return their distances. */
   readonly yields: readonly string[];
   readonly deadline: Deadline;
   readonly profiler: Profiler | undefined;
@@ -54,7 +54,8 @@ export class Query {
     this.tree = expandQuery(index, text, { options, deadline });
     this.profiler?.parsed();
     index.countDialect(options.dialect);
-    // Expansion may have loaded a stemmer, and that time should not count towards the timeout.
+    // Expanding the query may have loaded a stemmer. The time that this takes should not count
+    // towards the timeout.
     deadline.restart();
     const scoring = new Scoring(index, options);
     const isReadable = readableSlots(ctx, index, deadline);
@@ -103,7 +104,10 @@ export class Query {
     return this.#scoring.lastScore / this.divisor;
   }
 
-  /** The distance that `yields[number]` names, if that clause matched the document. */
+  /**
+   * Returns a document's distance for the vector clause named `yields[number]`, or undefined if
+   * that clause did not match the document.
+   */
   distance(number: number, id = this.id): number | undefined {
     return this.#planner.distances.get(this.#yieldingNodes[number])?.get(id);
   }
@@ -146,7 +150,10 @@ export function readsAllKeys({ db, session: { user } }: QueryContext): boolean {
   return user === undefined || user.isFree || user.mayAccessAllKeys(db.index, access.read);
 }
 
-/** Tests documents against the query's scope and the user's key patterns. Undefined if all pass. */
+/**
+ * Returns a function that tests whether a document's key is among the keys that the query covers
+ * and the user is allowed to read. Returns undefined if every document would pass.
+ */
 export function readableSlots(
   ctx: QueryContext,
   { documents }: IndexReader,

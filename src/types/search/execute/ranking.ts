@@ -5,14 +5,17 @@
 
 export type SortKey = string | number | undefined;
 
-/** Negative if `a` comes first. The keys of one field have one type. */
+/** Returns a negative number if `a` comes first. All sort keys of a field have the same type. */
 export function compareSortKeys(a: SortKey, b: SortKey, isDescending: boolean): number {
   if (a === b) return 0;
   if (a === undefined || b === undefined) return a === undefined ? 1 : -1;
   return a < b === isDescending ? 1 : -1;
 }
 
-/** Keeps the IDs with the highest ranks. IDs must be offered in increasing order. */
+/**
+ * Keeps the IDs with the highest ranks, where a rank is a score or is derived from a numeric sort
+ * key. IDs must be offered in increasing order.
+ */
 export class TopByNumber {
   /** A binary heap with the worst entry first. */
   #ranks = new Float64Array(16);
@@ -95,14 +98,14 @@ interface TextEntry {
 }
 
 /**
- * Keeps the IDs whose keys sort first. It collects twice as many candidates as it needs, and then
- * drops the worse half in one step.
+ * Keeps the `capacity` IDs whose sort keys come first. It collects twice that many candidates, and
+ * then drops the worse half in one step.
  */
 export class TopByText {
-  /** The bytes of the keys that are kept. */
+  /** The total size of the sort keys in `#entries`. */
   bytes = 0;
   #entries: TextEntry[] = [];
-  /** The last entry that was kept when candidates were last dropped. */
+  /** The worst entry that remained after the most recent drop of candidates. */
   #worst: TextEntry | undefined;
   readonly #capacity: number;
   readonly #isDescending: boolean;
@@ -119,7 +122,7 @@ export class TopByText {
     if (this.#entries.length >= 2 * this.#capacity) this.#worst = this.drain().at(-1);
   }
 
-  /** The entries, the best first. */
+  /** Drops the entries beyond the capacity and returns the rest, the best first. */
   drain(): readonly TextEntry[] {
     this.#entries.sort((a, b) => this.#compare(a.id, a.key, b));
     this.#entries = this.#entries.slice(0, this.#capacity);

@@ -1,4 +1,7 @@
-/** The third step of FT.SEARCH: writes rows as a reply. It needs no index. */
+/**
+ * The last step of FT.SEARCH: writes the result rows, one per document, as a reply. This step does
+ * not access the index.
+ */
 import { formatDouble } from '../../../base/number.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import type { ResultRow, SearchResult } from './collect.ts';

@@ -1,4 +1,4 @@
-/** The first step of FT.SEARCH: parses its arguments. It needs no index. */
+/** The first step of FT.SEARCH: parses its arguments. This step does not access the index. */
 import { asciiLower } from '../../../base/ascii.ts';
 import type { Args } from '../../../engine/args.ts';
 import { fail } from '../../../engine/reply-error.ts';
@@ -10,7 +10,7 @@ import type { QueryNode } from '../query/tree.ts';
 import { QueryOptions, type QuerySettings } from './options.ts';
 
 export interface ReturnedField {
-  /** A field of the schema, a yielded distance, a hash field or a JSON path. */
+  /** A field of the schema, the name of a vector distance, a hash field or a JSON path. */
   readonly source: string;
   readonly name: string;
 }
@@ -89,12 +89,12 @@ function parseFlag(request: SearchRequest, option: string): boolean {
   else if (aggregateSteps.includes(option)) {
     fail(`option \`${option}\` is mutually exclusive with simple (i.e. search) options`);
   }
-  // The count is always exact, so the options that allow an estimate have no effect.
+  // The number of matches is always exact, so WITHCOUNT and WITHOUTCOUNT have no effect.
   else return option === 'WITHCOUNT' || option === 'WITHOUTCOUNT';
   return true;
 }
 
-/** Returns the position after the option, or `at` if it is unknown. */
+/** Returns the position after the option, or `at` if the option is unknown. */
 function parseOption(request: SearchRequest, args: Args, at: number): number {
   switch (keywordAt(args, at)) {
     case 'LIMIT':
@@ -108,7 +108,7 @@ function parseOption(request: SearchRequest, args: Args, at: number): number {
       return at + 2 + list.length;
     }
     case 'LOAD':
-      // Redis accepts this step of FT.AGGREGATE here, and still returns all fields.
+      // LOAD belongs to FT.AGGREGATE. Redis accepts it in FT.SEARCH, but still returns all fields.
       return (
         at + 2 + (keywordAt(args, at + 1) === '*' ? 0 : listArgument(args, at + 1, 'LOAD').length)
       );

@@ -1,6 +1,7 @@
 /**
- * The scorers. A score has two parts: the matchers add up the contributions of the matching terms,
- * and `finish` applies what depends on the whole document.
+ * The scoring functions that SCORER selects. A score is computed in two steps. First, the query's
+ * iterators (matchers) add up the contributions of the matching terms. Then `finish` applies the
+ * factors that depend on the whole document.
  */
 import type { Documents, IndexReader } from '../index/reader.ts';
 import { fixedText } from '../query/numbers.ts';
@@ -29,7 +30,7 @@ export function isScorer(name: string): name is Scorer {
 /** A line of EXPLAINSCORE, or a line with the explanations of its parts. */
 export type Explanation = string | readonly [string, readonly Explanation[]];
 
-/** What `finish` needs from the root of the matchers. */
+/** The methods that `finish` calls on the root of the query's tree of matchers. */
 interface Scored {
   score(scoring: Scoring): void;
   spread(): number;
@@ -61,7 +62,9 @@ export class Scoring {
   readonly #isPlain: boolean;
   readonly #averageLength: number;
   readonly #saturationPerWord: number;
-  /** The term that BM25 adds to a frequency in its denominator, for the current document. */
+  /**
+   * The value that BM25 adds to the term frequency in its denominator, for the current document.
+   */
   #saturation = 0.5;
   #length = 0;
 
@@ -89,7 +92,7 @@ export class Scoring {
     return Math.log(1 + (count - found + 0.5) / (found + 0.5));
   }
 
-  /** The contribution of a term with a weight and an IDF of 1. */
+  /** The score of a term that occurs `frequency` times, if its weight and its IDF are both 1. */
   term(frequency: number): number {
     const { formula } = this;
     if (formula === formulas.bm25std)
@@ -129,7 +132,7 @@ export class Scoring {
     return scorer === 'TFIDF' ? this.#documents.frequencyMax(slot) : this.#documents.length(slot);
   }
 
-  /** Infinite if the payloads cannot be compared. */
+  /** Returns infinity if the payloads of the query and the document cannot be compared. */
   #hammingDistance(slot: number): number {
     const wanted = this.#options.payload;
     const { payload } = this.#index.load(slot);
@@ -165,7 +168,7 @@ export class Scoring {
     return `${text}: (${value} = ${weight} * ${idf} * (${f} * (k1 1.2 + 1)) / (${divisor}))`;
   }
 
-  /** The line of an intersection or union whose children score `sum`. */
+  /** The EXPLAINSCORE line of an intersection or union whose children's scores total `sum`. */
   explainGroup(weight: number, sum: number): string {
     const factor = `Weight ${twoDecimals(weight)}`;
     if (this.formula === formulas.dismax) {

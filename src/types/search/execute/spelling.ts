@@ -1,7 +1,7 @@
 /**
- * FT.SPELLCHECK: suggests indexed terms and dictionary entries for those words of a query that no
- * document contains. Only live documents that the user may read are considered, so a suggestion
- * never reveals a word from any other document.
+ * FT.SPELLCHECK: for each word of a query that no document contains, suggests similar indexed terms
+ * and dictionary entries. A suggestion never reveals a word from a deleted document, or from a
+ * document that the user is not allowed to read.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { Context } from '../../../engine/context.ts';
@@ -28,7 +28,7 @@ export interface SpellingRequest {
   readonly included: Dictionary[];
   readonly excluded: Dictionary[];
   distance: number;
-  /** FULLSCOREINFO: scores are numbers of documents instead of fractions. */
+  /** Set by FULLSCOREINFO. Each score is then a count of documents, not a fraction of them. */
   hasCounts: boolean;
 }
 

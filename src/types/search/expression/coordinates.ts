@@ -5,7 +5,10 @@ import { numberOf } from './value.ts';
 
 const coordinatesBytesMax = 128;
 
-/** Parses a longitude and a latitude with a comma or a space between them. Ranges are unchecked. */
+/**
+ * Parses a longitude and a latitude with a comma or a space between them. It does not check that
+ * the values are in range.
+ */
 export function parseCoordinates(text: string): GeoPoint | undefined {
   if (text.length > coordinatesBytesMax) return undefined;
   const parts = trimEnds(text).split(/ *, *| +/);

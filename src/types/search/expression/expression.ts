@@ -1,5 +1,6 @@
 /**
- * Compiles an expression into closures over a row. Parsing and evaluation throw `ReplyError`.
+ * Compiles an APPLY or FILTER expression into a function that evaluates it on a row, which is an
+ * array of property values. Parsing and evaluation throw `ReplyError`.
  *
  * Evaluation reports its work to the caller, because the size of an expression does not bound its
  * running time: each of its functions may process a long string.
@@ -8,18 +9,27 @@ import { ReplyError } from '../../../engine/reply-error.ts';
 import { type Call, type Chain, type Node, parseTree } from './parser.ts';
 import { compareValues, isTruthy, numberOf, type Row, type Value, valueBytes } from './value.ts';
 
-/** The property through which `matched_terms()` receives a row's terms. */
+/**
+ * The internal property that holds the query terms that a row's document matched. It is read by
+ * `matched_terms()`.
+ */
 export const termsProperty = '\0terms';
 
-/** The most bytes that the functions and comparisons of an index's FILTER process per document. */
+/**
+ * The maximum number of bytes that the functions and comparisons in an index's FILTER can process
+ * for one document.
+ */
 const filterWorkBytesMax = 64 * 1024 * 1024;
 
 export type Evaluator = (row: Row) => Value;
 
 export interface Binding {
-  /** Returns the slot of a property in the rows. */
+  /** Returns the array index at which rows store the property. */
   slotOf(property: string): number;
-  /** Receives the bytes that an operation is about to process, and may throw to stop it. */
+  /**
+   * Called with the number of bytes that an operation processes. It can throw to stop the
+   * evaluation.
+   */
   spend(bytes: number): void;
 }
 

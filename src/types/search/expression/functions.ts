@@ -11,12 +11,15 @@ import { parseCoordinates } from './coordinates.ts';
 import { type DateTime, dateTimeAt, daySeconds, formatTime, parseTime } from './time.ts';
 import { isList, isTruthy, numberOf, textOf, type Value } from './value.ts';
 
-/** The longest string that `format` builds. */
+/** The maximum length of the string that `format` builds. */
 export const resultBytesMax = 16 * 1024 * 1024;
 const timeFormatBytesMax = 1024;
 const splitPartsMax = 1024;
 const termsMax = 100;
-/** Longer needles use a linear-time algorithm, because `indexOf` does not guarantee linear time. */
+/**
+ * Needles longer than this are found with a linear-time algorithm, because `indexOf` does not
+ * guarantee linear time.
+ */
 const shortNeedleMax = 16;
 
 export interface ExpressionFunction {
@@ -68,8 +71,9 @@ const definitions: Readonly<Record<string, ExpressionFunction>> = {
 
   geodistance: { arity: [2, 4], run: geoDistance },
 
-  // The compiler evaluates `case` lazily, lets `exists` see a missing property, and passes the
-  // row's terms to `matched_terms` as an additional first operand.
+  // The compiler (expression.ts) treats these three functions specially. It evaluates only the
+  // chosen branch of `case`, and allows the operand of `exists` to be a missing property. It passes
+  // the query terms that the document matched to `matched_terms` as an additional first operand.
   case: { arity: [3], run: ([test, ifTrue, ifFalse]) => (isTruthy(test) ? ifTrue : ifFalse) },
   exists: { arity: [1], run: ([value]) => Number(value !== null) },
   matched_terms: { arity: [0, 1], run: matchedTerms },
@@ -126,7 +130,7 @@ function occurrences(text: string, needle: string): number {
   return count;
 }
 
-/** A negative offset counts from the end, and a negative length leaves out the last bytes. */
+/** A negative offset counts from the end. A length of -n omits the last n bytes of the string. */
 function substring(values: readonly Value[], name: string): Value {
   const offset = integerAt(values, 1, name);
   const length = integerAt(values, 2, name);
@@ -170,7 +174,10 @@ function joined(head: string, tail: string): string {
   throw new ReplyError(`The result of format is longer than ${resultBytesMax} bytes`);
 }
 
-/** Splits at any of the separators, strips each part and drops the empty ones. */
+/**
+ * Splits a string at any of the separator characters. Trims the characters of the third operand (by
+ * default, spaces) from both ends of each part, and drops empty parts.
+ */
 function split(values: readonly Value[], name: string): Value {
   const text = stringAt(values, 0, name);
   const separators = new Set(values.length > 1 ? stringAt(values, 1, name) : ',');
@@ -207,7 +214,10 @@ function timeText(values: readonly Value[], name: string): Value {
   return dateTime === undefined || pattern === '' ? null : formatTime(dateTime, pattern);
 }
 
-/** Each point is one operand ("longitude,latitude" or a geohash score) or two numbers. */
+/**
+ * Each of the two points is given either as one operand ("longitude,latitude" or a geohash score)
+ * or as two numeric operands.
+ */
 function geoDistance(values: readonly Value[]): Value {
   const isFirstSingle = values.length === 2 || (values.length === 3 && !isNumeral(values[0]));
   const cut = isFirstSingle ? 1 : 2;

@@ -1,9 +1,11 @@
 /**
- * Parses the expression language of APPLY, FILTER and an index's FILTER into a tree.
+ * Parses an expression into a tree. Expressions occur in the APPLY and FILTER steps of an
+ * aggregation, and in the FILTER option of FT.CREATE.
  *
- * From loosest to tightest, the operators are `||`, `&&`, `!`, the comparisons, `+ -`, `* / %` and
- * `^`. As in Redis, a sign directly before a digit belongs to the number, so `8-2` is an error.
- * Operators of one level form a flat chain, so only nesting adds to the depth of the tree.
+ * In order of increasing precedence, the operators are `||`, `&&`, `!`, the comparison operators,
+ * `+ -`, `* / %` and `^`. As in Redis, a sign directly before a digit belongs to the number, so
+ * `8-2` is an error. Consecutive operators of equal precedence are stored in one flat `Chain` node,
+ * so only nesting adds to the depth of the tree.
  */
 import { asciiLower, asciiUpper } from '../../../base/ascii.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
@@ -154,7 +156,7 @@ class Parser {
     return true;
   }
 
-  /** Moves to the next token and returns the current one. */
+  /** Moves to the next token, and returns the token that was current before the move. */
   #advance(): string {
     const text = this.#text;
     this.#previous = this.#token;

@@ -1,6 +1,7 @@
 /**
- * C's `strftime` and `strptime` in the C locale and in UTC, for `timefmt` and `parsetime`. Date
- * libraries have other format languages, and depend on `Date` and the local time zone.
+ * C's `strftime` and `strptime` in the C locale and in UTC, for the expression functions `timefmt`
+ * and `parsetime`. No date library is used, because those libraries have different format syntaxes
+ * and depend on `Date` and the local time zone.
  */
 import { asciiLower, asciiUpper, isWhitespace } from '../../../base/ascii.ts';
 import { type CivilDate, dateOf, daysOf, weekdayOf } from '../../../base/calendar.ts';
@@ -8,14 +9,14 @@ import { type CivilDate, dateOf, daysOf, weekdayOf } from '../../../base/calenda
 export const daySeconds = 86_400;
 
 export interface DateTime extends CivilDate {
-  /** Since 1970-01-01. */
+  /** The number of seconds since 1970-01-01. */
   readonly seconds: number;
   readonly hour: number;
   readonly minute: number;
   readonly second: number;
   /** 0 is Sunday. */
   readonly weekday: number;
-  /** From 0. */
+  /** The day of the year, where 0 is January 1. */
   readonly yearDay: number;
 }
 
@@ -37,7 +38,10 @@ const abbreviations: Readonly<Record<string, string>> = {
   X: '%H:%M:%S',
 };
 
-/** A conversion, with the GNU padding and case flags and an ignored locale modifier. */
+/**
+ * Matches a conversion such as `%d`. It can have a GNU padding or case flag, and a locale modifier
+ * (E or O), which is ignored.
+ */
 const conversion = /%([-_0^]?)[EO]?([\0-\xff])/g;
 
 /** Returns undefined if the time is not finite or too large to be exact. */
@@ -64,7 +68,10 @@ function expanded(pattern: string): string {
   return pattern.replace(conversion, (whole, _, letter: string) => abbreviations[letter] ?? whole);
 }
 
-/** The Thursday of a moment's ISO 8601 week, which determines the week's year and number. */
+/**
+ * Returns the Thursday of the ISO 8601 week that contains the given time. That day determines the
+ * week's year and number.
+ */
 function thursdayOf({ seconds, weekday }: DateTime): DateTime {
   return dateTimeAt(seconds + (3 - ((weekday + 6) % 7)) * daySeconds) ?? dateTimeAt(seconds)!;
 }
@@ -165,7 +172,10 @@ function skipWhitespace(text: string, from: number): number {
   return at;
 }
 
-/** Stores one conversion under its letter. Returns the position after it, or -1. */
+/**
+ * Parses the text for one conversion, and stores the value in `fields` under the conversion's
+ * letter. Returns the position after that text, or -1 if the text does not match.
+ */
 function readField(text: string, at: number, letter: string, fields: Fields): number {
   const ahead = asciiLower(text.slice(at, at + 16));
   if (letter in ranges) {

@@ -8,7 +8,7 @@ import { parseDoubleLoosely } from '../../../base/number.ts';
 
 export type Value = string | number | null | readonly Value[];
 
-/** Property values by slot number. */
+/** The property values of one record. Each property is assigned an array index, called its slot. */
 export type Row = (Value | undefined)[];
 
 const significantDigits = 12;
@@ -33,7 +33,7 @@ export function numberText(value: number): string {
   return sign + placePoint(mantissa.replace('.', ''), Number(exponent), significantDigits, false);
 }
 
-/** Returns a number, or a string's content as a number. Other values give undefined. */
+/** Converts a number or a numeric string to a number. Returns undefined for any other value. */
 export function numberOf(value: Value | undefined): number | undefined {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string' || value === '' || value.length > numeralBytesMax) return undefined;

@@ -30,10 +30,13 @@ interface Locations {
   readonly points: readonly GeoPoint[];
 }
 
-/** Slightly less than a degree of latitude, so that bounding boxes err on the large side. */
+/**
+ * Slightly less than the length of a degree of latitude, so that bounding boxes err on the large
+ * side.
+ */
 const metresPerDegree = 111_000;
 const radiansPerDegree = Math.PI / 180;
-/** A longer value is not a location, so the rest need not be read. */
+/** Only this many bytes of a hash field are read, because a longer value cannot be a location. */
 const textBytesMax = 256;
 
 export class GeoIndex implements FieldIndex<Locations> {
@@ -89,8 +92,8 @@ export class GeoIndex implements FieldIndex<Locations> {
     const visit = (slot: number, coordinates: Float64Array): void => {
       point.longitude = coordinates[0];
       point.latitude = coordinates[1];
-      // Rounding can make the distance between antipodes NaN. It then counts as half the length of
-      // the equator.
+      // Rounding can make the distance between antipodes NaN. In that case, half the length of the
+      // equator is used as the distance.
       const metres = distance(circle, point);
       const isInside =
         (Number.isNaN(metres) ? 180 * metresPerDegree : metres) <= circle.radiusMetres;
@@ -109,7 +112,7 @@ function elementsOf(matches: readonly JsonMatch[]): readonly JsonMatch[] {
   return matches.length === 1 && Array.isArray(matches[0]) ? matches[0] : matches;
 }
 
-/** The longitudes that a circle can reach. `radius` is in degrees. */
+/** Returns the ranges of longitude that a circle covers. `radius` is in degrees. */
 function longitudeRanges({ latitude, longitude }: GeoPoint, radius: number): [number, number][] {
   if (Math.abs(latitude) + radius >= 90) return [[-longitudeMax, longitudeMax]];
   const sine = Math.sin(radius * radiansPerDegree) / Math.cos(latitude * radiansPerDegree);

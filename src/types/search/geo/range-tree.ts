@@ -1,17 +1,21 @@
 /**
  * A spatial index of points with any number of dimensions, in typed arrays. A bounding box is
- * stored as one point, with a dimension for each of its sides.
+ * stored as one point, with a dimension for each of its sides. Each entry of the tree holds a point
+ * and a slot, which is the number of the document that the point belongs to.
  *
- * The tree is a k-d trie: level n branches on one bit of dimension n mod D, taken from the
- * coordinate's order-preserving 32-bit key. It needs no rebalancing and no bounds for the
- * coordinates, and its depth is at most 32 × D.
+ * The tree is a k-d trie over D dimensions. Each coordinate is mapped to an order-preserving 32-bit
+ * key, and level n branches on one bit of the key for dimension n mod D. The tree needs no
+ * rebalancing and no bounds for the coordinates, and its depth is at most 32 × D.
  *
  * (1) A node's count is the number of entries below it. A leaf has a doubly linked list of entries.
- * (2) The entries of one slot form a second list. Entry 0 and node 0 mean "none".
+ * (2) The entries of one slot are also linked in a separate list. Entry 0 and node 0 mean "none".
  */
 import { DoubleColumn, IntColumn } from '../index/columns.ts';
 
-/** Receives units of work, each about one comparison, and may throw to stop a query. */
+/**
+ * Called with an amount of work, where one unit is about one comparison. It can throw to stop the
+ * query.
+ */
 export type Spend = (units: number) => void;
 
 const leafEntriesMax = 32;
@@ -19,7 +23,8 @@ const mergeEntriesMax = 8;
 const keyBits = 32;
 const rootNode = 1;
 
-// The words of an entry and of a node. A node's two children are adjacent.
+// The offsets of the 32-bit fields of an entry and of a node, each followed by the total size. A
+// node's two children are stored next to each other.
 const [eNext, ePrevious, eSlot, eSibling, entryWords] = [0, 1, 2, 3, 4];
 const [nCount, nChildren, nFirst, nodeWords] = [0, 1, 2, 3];
 
@@ -52,7 +57,7 @@ export class RangeTree {
     return this.#entries.bytes + this.#nodes.bytes + this.#firstOfSlot.bytes + this.#points.bytes;
   }
 
-  /** Adds a point to those of the slot. */
+  /** Adds a point for the slot, and keeps any points that the slot already has. */
   add(slot: number, point: readonly number[]): void {
     const entry = this.#freeEntry || this.#entriesEnd++;
     if (entry === this.#freeEntry) this.#freeEntry = this.#entries.get(entry * entryWords + eNext);
@@ -90,7 +95,10 @@ export class RangeTree {
     this.#firstOfSlot.set(slot, 0);
   }
 
-  /** Visits the points in a closed range. `point` is valid during the call. */
+  /**
+   * Calls `visit` for each point in the range. Both bounds are inclusive. `point` is valid only
+   * during that call.
+   */
   search(
     range: { readonly low: readonly number[]; readonly high: readonly number[] },
     spend: Spend,
@@ -126,7 +134,7 @@ export class RangeTree {
     descend(rootNode, 0);
   }
 
-  /** Adds to the node's count, and returns the new one. */
+  /** Adds `change` to the node's count, and returns the new count. */
   #count(node: number, change: number): number {
     const count = this.#nodes.get(node * nodeWords + nCount) + change;
     this.#nodes.set(node * nodeWords + nCount, count);

@@ -1,12 +1,16 @@
 /**
- * The validity of a shape and the relations between two shapes, as Simple Features defines them.
+ * Checks the validity of a shape and the spatial relations between two shapes, as the OGC Simple
+ * Features standard defines them.
  */
 import type { Spend } from './range-tree.ts';
 import { type Edge, isSame, type Location, type Shape } from './shape.ts';
 import { alignment, squaredDistance, type Vertex } from './surfaces.ts';
 import { InvalidShape } from './wkt.ts';
 
-/** Writes have no timeout, so validation has a fixed budget. */
+/**
+ * The maximum work for validating one shape. A fixed limit is needed because writes have no
+ * timeout.
+ */
 const validationUnitsMax = 1_000_000;
 
 /** Throws `InvalidShape` if rings cross or a hole is misplaced. Rings may touch at points. */
@@ -86,9 +90,10 @@ interface Avoidance {
 }
 
 /**
- * True if two conditions hold. First, no part of the boundary of `shape` lies on the given `side`
- * of `other`. Second, wherever the two boundaries coincide, both interiors are on the same side of
- * them.
+ * Returns true if both of these conditions hold:
+ * - No part of the boundary of `shape` lies on the given `side` (inside or outside) of `other`.
+ * - Wherever the two boundaries share a segment, both interiors are on the same side of that
+ *   segment.
  *
  * A boundary can change sides only where it meets the other boundary, so only the first edge of
  * each ring and the edges that touch `other` are tested.

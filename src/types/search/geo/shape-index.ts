@@ -1,6 +1,6 @@
 /**
- * The index of a GEOSHAPE field. A tree of bounding boxes selects the candidates, and an exact test
- * on their stored rings decides which ones match.
+ * The index of a GEOSHAPE field. A tree of bounding boxes selects the candidate shapes, and an
+ * exact geometric test on each candidate decides whether it matches.
  */
 import { latin1 } from '../../../base/bytes.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';
@@ -23,7 +23,7 @@ interface Parsed {
   readonly shape: Shape;
 }
 
-/** The cost of preparing one edge of a stored shape. */
+/** The work, as reported to `spend`, of preparing one edge of a stored shape for the exact test. */
 const unitsPerEdge = 8;
 
 export class ShapeIndex implements FieldIndex<Parsed> {

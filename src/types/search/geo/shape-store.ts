@@ -1,6 +1,7 @@
 /**
- * Stores the rings of each slot's shape in one column of doubles. Block sizes are powers of two,
- * and freed blocks are kept in a list per size, linked through their first element.
+ * Stores the rings (closed outlines) of each document's shape, looked up by the document's slot
+ * number. Each shape occupies one block within a single array of doubles. Block sizes are powers of
+ * two. Freed blocks are kept in one list per size, linked through their first element.
  *
  *   block   size class | number of rings | for each ring: number of positions, then x and y of each
  */

@@ -1,8 +1,10 @@
 /**
- * A point or a polygon with holes, prepared for the predicates of `relations.ts`. Consecutive edges
- * are close to each other, so a binary tree of boxes over the edges finds those near a given one.
+ * A point or a polygon with holes, prepared for the predicates of `relations.ts`. A binary tree of
+ * bounding boxes is used to find the edges near a given segment. The tree groups the edges in ring
+ * order, which works well because consecutive edges are close to each other.
  *
- * (1) Rings are closed. The interior is on the same side of every edge of every polygon.
+ * (1) Rings are closed. They are oriented so that the interior is always on the same side of an
+ *     edge, in every polygon.
  */
 import pointInPolygon from 'point-in-polygon-hao';
 import type { Spend } from './range-tree.ts';
@@ -13,7 +15,7 @@ export interface Edge {
   readonly from: Vertex;
   readonly to: Vertex;
   readonly ring: number;
-  /** The position in its ring. */
+  /** The index of this edge within its ring. */
   readonly number: number;
 }
 
@@ -71,7 +73,7 @@ export class Shape {
     return { low: box.slice(0, axes), high: box.slice(3, 3 + axes) };
   }
 
-  /** The edges whose boxes overlap that of the segment. */
+  /** Returns the edges whose bounding boxes overlap the box of the segment from `from` to `to`. */
   edgesNear(from: Vertex, to: Vertex, spend: Spend): Edge[] {
     const box = this.#box(from, to);
     const found: Edge[] = [];

@@ -15,7 +15,7 @@ export type Vertex = readonly [x: number, y: number, z: number];
 export type Projection = (vertex: Vertex) => Position | undefined;
 
 export interface Surface {
-  /** The number of coordinates that vary. */
+  /** The number of coordinates that vary: 2 on the plane and 3 on the sphere. */
   readonly axes: number;
   /**
    * The points at which a coordinate is at its minimum or maximum on the surface. A polygon that
@@ -31,7 +31,7 @@ export interface Surface {
   middle(a: Vertex, b: Vertex): Vertex;
   /** How far an edge can extend beyond the bounding box of its endpoints. */
   bulge(a: Vertex, b: Vertex): number;
-  /** A projection that shows all the vertices. */
+  /** Returns a projection that is defined for all the given vertices. */
   projection(vertices: readonly Vertex[]): Projection;
 }
 

@@ -6,7 +6,10 @@ const coordinateMax = 1e100;
 
 export type Position = [x: number, y: number];
 
-/** The rings of a polygon, starting with its shell. A point is one ring with one position. */
+/**
+ * The rings (closed outlines) of a polygon: first the outer ring, then the holes. A point is stored
+ * as one ring with one position.
+ */
 export type Rings = Position[][];
 
 /** Thrown for text or geometry that is invalid. */
@@ -20,7 +23,7 @@ export class InvalidShape {
 
 const numeral = /[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?/y;
 
-/** Polygon rings are returned closed, and without repeated positions. */
+/** Each returned polygon ring ends with its first position. Consecutive duplicates are removed. */
 export function parseWkt(text: string): Rings {
   if (text.length > wktBytesMax)
     throw new InvalidShape(`shape is longer than ${wktBytesMax} bytes`);

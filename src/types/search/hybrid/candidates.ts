@@ -1,5 +1,6 @@
 /**
- * Runs the two queries of FT.HYBRID on one shard, and loads a row for each of their best matches.
+ * Runs the text query and the vector query of FT.HYBRID on one shard. For the best matches of each
+ * query, it loads a row, which is the array of field values that the later steps work on.
  */
 
 import { fail } from '../../../engine/reply-error.ts';
@@ -18,7 +19,7 @@ import type { HybridRequest } from './request.ts';
 
 export interface Candidate {
   readonly key: string;
-  /** Breaks ties: the document that was written first wins. */
+  /** The document ID, for breaking ties: the document whose last write was earlier wins. */
   readonly id: number;
   /** The text score, or the vector's similarity. Higher is better. */
   readonly score: number;

@@ -41,7 +41,10 @@ export function hybridRequestOf(ctx: Context, profiling?: ProfileRequest): Hybri
   return request;
 }
 
-/** As in Redis, a profile is appended to the entries of the result. */
+/**
+ * Fuses the text and vector candidates into one ranking, runs the remaining steps and writes the
+ * reply. As in Redis, the profile of FT.PROFILE is appended to the entries of that reply.
+ */
 export function replyFused(
   ctx: Context,
   search: Omit<Search, 'index'> & { startUs: number; profiling: ProfileRequest | undefined },
@@ -79,7 +82,10 @@ export function replyFused(
   });
 }
 
-/** WITHCURSOR returns one cursor for each query's keys and scores, without fusing them. */
+/**
+ * Replies to WITHCURSOR with two cursors: one for the text query and one for the vector query. The
+ * results are not fused: each cursor returns the keys and scores of its own query.
+ */
 export function replyCursors(
   ctx: Context,
   search: Search & { cursor: CursorRequest; keySlot: 0 | undefined },

@@ -1,4 +1,7 @@
-/** Fuses the candidates of FT.HYBRID, from one shard or several, into the rows of its pipeline. */
+/**
+ * Fuses the text and vector matches of FT.HYBRID, from one shard or several, into one ranking. The
+ * result has a row of property values for each document, and is the input of the aggregation steps.
+ */
 import { firstSourceSlot, keyProperty, type Plan, planPipeline } from '../aggregate/plan.ts';
 import { scoreProperty } from '../aggregate/source.ts';
 import type { Row } from '../expression/value.ts';
@@ -6,7 +9,10 @@ import type { IndexDefinition } from '../schema/definition.ts';
 import { byScore, type Candidate, type Candidates } from './candidates.ts';
 import type { HybridRequest } from './request.ts';
 
-/** The slots of the properties that `planHybrid` lists in `sourceProperties`, in the same order. */
+/**
+ * The positions, within a row, of the properties that `planHybrid` lists in `sourceProperties`.
+ * Both lists have the same order.
+ */
 const sourceSlots = {
   key: firstSourceSlot,
   score: firstSourceSlot + 1,
@@ -16,8 +22,8 @@ const sourceSlots = {
 } as const;
 
 /**
- * A row shows its key and score unless there is a LOAD. It always shows the scores that were named
- * with YIELD_SCORE_AS.
+ * Plans the aggregation steps. The reply includes each document's key and score unless the request
+ * has a LOAD. It always includes the scores that were named with YIELD_SCORE_AS.
  */
 export function planHybrid(definition: IndexDefinition, request: HybridRequest): Plan {
   const { aliases, options, steps } = request;

@@ -14,12 +14,15 @@ export interface HybridRequest {
   readonly options: QueryOptions;
   readonly text: string;
   readonly vectorField: string;
-  /** A query that yields the distance, and takes the vector from the parameters of `options`. */
+  /**
+   * The VSIM clause, rewritten as a query that yields each match's distance. The query takes its
+   * vector from `options.parameters`.
+   */
   readonly vectorText: string;
-  /** The number of candidates that the vector query contributes. */
+  /** The maximum number of matches that the vector query contributes to the fused ranking. */
   readonly neighborsMax: number;
   readonly fusion: Fusion;
-  /** The names after YIELD_SCORE_AS. */
+  /** The names that YIELD_SCORE_AS gives to the scores. */
   readonly aliases: { readonly [Part in 'text' | 'vector' | 'combined']?: string | undefined };
   readonly steps: readonly Step[];
   readonly cursor: CursorRequest | undefined;
@@ -27,7 +30,7 @@ export interface HybridRequest {
 
 export interface Fusion {
   readonly method: 'RRF' | 'LINEAR';
-  /** The number of candidates that each query contributes. */
+  /** The maximum number of matches that each query contributes to the fused ranking. */
   readonly window: number;
   readonly constant: number;
   readonly alpha: number;
@@ -118,7 +121,7 @@ class HybridParser {
     if (this.#keyword() === 'KNN' || this.#keyword() === 'RANGE') this.#listed(clause);
     if (clause.has('KNN') && !clause.has('K')) fail('Missing required argument K');
     if (clause.has('RANGE') && !clause.has('RADIUS')) fail('Missing required argument RADIUS');
-    // A second FILTER is a step of the pipeline.
+    // The loop ends at a repeated option, so a second FILTER is parsed as an aggregation step.
     for (let option = this.#keyword(); !clause.has(option); option = this.#keyword()) {
       if (option === 'FILTER' && integerAt(this.#args, this.#at + 1) > 0) this.#listed(clause);
       else if (['FILTER', 'POLICY', 'BATCH_SIZE', 'SHARD_K_RATIO', yieldOption].includes(option)) {
@@ -144,7 +147,7 @@ class HybridParser {
     let cursor: CursorRequest | undefined;
     while (this.#at < args.count) {
       const at = this.#at;
-      // The fused rows are already in order, so there is no work for NOSORT to save.
+      // NOSORT is ignored: the fused results are already sorted, so it would save no work.
       if (this.#keyword() === 'NOSORT') this.#at++;
       else if (this.#keyword() === 'WITHCURSOR') {
         [cursor, this.#at] = parseCursor(args, at + 1, this.#settings);
@@ -169,8 +172,8 @@ class HybridParser {
   }
 
   /**
-   * Reads an option that is followed by a count and that many words, which are names and values.
-   * For FILTER, the first word is the filter's query.
+   * Reads an option that is followed by a count and that many arguments, which are name-value
+   * pairs. For FILTER, the filter's query comes before the pairs.
    */
   #listed(clause: Clause): void {
     const option = this.#keyword();
@@ -221,8 +224,8 @@ function fusionOf(clause: Clause): Fusion {
 }
 
 /**
- * Returns the vector that a parameter names. Older clients send the vector itself instead, and its
- * first byte can happen to be `$`.
+ * Returns the vector for the VSIM argument `word`, which is normally a `$name` reference to a
+ * parameter. Older clients send the vector itself instead, and its first byte can happen to be `$`.
  */
 function vectorOf(word: string, parameters: ReadonlyMap<string, string>): string {
   const value = word.startsWith('$') ? parameters.get(word.slice(1)) : undefined;

@@ -1,14 +1,16 @@
 /**
  * The allocator for an index's variable-length data: keys, terms, postings and sortable strings.
- * Indexes do not use the arena, because snapshots and `fork()` would copy them with the keys.
+ * Indexes do not use the arena (the memory that holds the keyspace), because snapshots and `fork()`
+ * would then copy the index data along with the keys.
  *
  *   address = page (14 bits) | 8-byte unit within the page (17 bits)
  *
- * Pages double from 1 KiB to 1 MiB, so that a small index stays small. Freed blocks are kept in a
- * list for each size class. A large block has its own page, which is released with it.
+ * Successive pages double in size from 1 KiB to 1 MiB, so that a small index stays small. Freed
+ * blocks are kept in a list for each size class. A large block has its own page, which is released
+ * when the block is freed.
  *
  * (1) Address 0 is never allocated.
- * (2) The owner of a block remembers its length.
+ * (2) The pool does not record the length of a block, so the block's owner must remember it.
  */
 import { assert } from '../../../base/assert.ts';
 import { latin1, writeLatin1 } from '../../../base/bytes.ts';
@@ -22,7 +24,10 @@ const sharedBlockBytesMax = 256 * 1024;
 const noWords = new Int32Array(0);
 const noBytes = new Uint8Array(0);
 
-/** The size class of a length: multiples of 8 up to 64, and then four classes per doubling. */
+/**
+ * Rounds a length up to its size class. The classes are the multiples of 8 up to 64, and above that
+ * there are four classes per doubling.
+ */
 function blockSize(length: number): number {
   const step = length <= 64 ? 8 : 1 << (29 - Math.clz32(length - 1));
   return Math.max(8, (length + step - 1) & -step);
@@ -44,7 +49,10 @@ export class BytePool {
     return this.#bytes[address >>> pageShift];
   }
 
-  /** The same memory as `bytes`, in which the block starts at `base(address) >>> 2`. */
+  /**
+   * A 32-bit view of the array that `bytes` returns. In this view, the block starts at index
+   * `base(address) >>> 2`.
+   */
   words(address: number): Int32Array {
     return this.#words[address >>> pageShift];
   }

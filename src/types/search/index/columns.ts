@@ -1,10 +1,11 @@
 /**
- * Arrays of numbers that hold a value for each slot or term. They are divided into pages, because
- * growing one array for a million documents would copy it in a single step of 10 ms or more.
+ * Growable arrays of numbers that hold a value for each document or term of an index. They are
+ * divided into pages, because growing a single array for a million documents would require a copy
+ * that blocks for 10 ms or more.
  *
- * (1) The first page grows gradually, so that a small index stays small. The others are allocated
- *     whole when they are first written.
- * (2) There is a class for each element type, so that V8 sees only one in each method.
+ * (1) The first page grows gradually, so that a small index stays small. The other pages are
+ *     allocated at full size when they are first written.
+ * (2) There is a class for each element type, so that V8 sees only one array type in each method.
  */
 
 const pageShift = 14;

@@ -1,4 +1,7 @@
-/** A binary heap of the slots whose key or hash fields expire, ordered by time. */
+/**
+ * A binary heap of the indexed documents whose key or hash fields expire, ordered by expiry time. A
+ * document is identified by its slot, which is its position in the index's arrays.
+ */
 import { DoubleColumn, IntColumn } from './columns.ts';
 
 export class Deadlines {
@@ -12,7 +15,7 @@ export class Deadlines {
     return 16 * this.#count;
   }
 
-  /** A slot whose deadline is before `nowMs`, or -1. */
+  /** Returns a slot whose deadline is before `nowMs`, or -1 if there is none. */
   due(nowMs: number): number {
     return this.#count > 0 && this.#times.get(0) < nowMs ? this.#slots.get(0) : -1;
   }
@@ -29,7 +32,7 @@ export class Deadlines {
     }
   }
 
-  /** Puts the slot where it belongs, starting from a vacant position. */
+  /** Inserts the slot into the heap, sifting up or down from the empty position `vacant`. */
   #sift(vacant: number, slot: number, atMs: number): void {
     const times = this.#times;
     let at = vacant;

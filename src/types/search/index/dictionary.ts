@@ -1,9 +1,11 @@
 /**
  * Maps terms to posting lists. The terms are the words of all TEXT fields, or the values of one TAG
- * field. A hash table is used to find a term, and an ordered list to expand patterns.
+ * field. A hash table is used to find a term, and an ordered list of the terms is used to expand
+ * patterns such as prefixes.
  *
  * (1) Every term has at least one posting, which may belong to a deleted document.
- * (2) A term that only occurs as a derived term (text/analysis.ts) is not in the ordered list.
+ * (2) A term that occurs only as a derived term (a stem, phonetic code or synonym group; see
+ *     text/analysis.ts) is not in the ordered list.
  */
 import type { Hasher } from '../../../structures/hasher.ts';
 import type { TextField } from '../schema/definition.ts';
@@ -26,7 +28,7 @@ export class Dictionary implements Terms {
   readonly #order = new OrderedItems();
   readonly #lists: PostingLists;
   readonly #hasFieldMasks: boolean;
-  /** Where `reclaim` continues. */
+  /** The term and the block of postings at which the next call of `reclaim` continues. */
   #nextTerm = 0;
   #nextBlock = 0;
 
@@ -45,7 +47,7 @@ export class Dictionary implements Terms {
     return this.#lists.entries;
   }
 
-  /** Without the blocks in the pool. */
+  /** The memory in use, excluding the blocks in the `BytePool`. */
   get bytes(): number {
     return this.#table.bytes + this.#order.bytes + 4 * listWords * this.termCount;
   }
@@ -82,8 +84,9 @@ export class Dictionary implements Terms {
       const start = this.#pool.base(address);
       const outcome = matcher.test(this.#pool.bytes(address), start, start + table.length(number));
       if (outcome === isMatch) terms.push(table.text(number));
-      // A positive outcome rules out all terms with the same first `outcome` bytes. Seeking past
-      // them is faster than testing each only if there are many, as with a short prefix.
+      // A positive outcome means that no term with the same first `outcome` bytes can match.
+      // Seeking past those terms saves time only if there are many of them, which is likely when
+      // the shared prefix is short.
       const skips =
         outcome > 0 && outcome <= 3 && this.#pool.bytes(address)[start + outcome - 1] < 128;
       position = skips ? this.#seekPast(this.#pool.text(address, outcome)) : order.after(position);

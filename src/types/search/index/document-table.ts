@@ -1,4 +1,8 @@
-/** The documents of an index: their keys, IDs and the statistics that scorers use. */
+/**
+ * The documents of an index: their keys, their IDs and the statistics that scorers use. A document
+ * gets a new ID on every write. It also has a slot, an array index that stays the same while its
+ * key is indexed.
+ */
 import type { Hasher } from '../../../structures/hasher.ts';
 import type { BytePool } from './byte-pool.ts';
 import { DoubleColumn, IntColumn } from './columns.ts';
@@ -37,7 +41,7 @@ export class DocumentTable implements Documents {
     return this.#keys.end;
   }
 
-  /** Without the keys, which the pool counts. */
+  /** The memory in use, excluding the keys, which the `BytePool` counts. */
   get bytes(): number {
     return this.#keys.bytes + this.#map.bytes + 20 * this.count;
   }
@@ -91,7 +95,10 @@ export class DocumentTable implements Documents {
     return new LiveIds(this.#map, this.count);
   }
 
-  /** The live documents that pass a test, of which there are at most `estimate`. */
+  /**
+   * Returns a cursor over the documents whose slot passes `accepts`. `estimate` must be an upper
+   * bound on the number of such documents.
+   */
   where(accepts: (slot: number) => boolean, estimate: number): IdCursor {
     return new LiveIds(this.#map, estimate, accepts);
   }

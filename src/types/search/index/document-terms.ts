@@ -9,8 +9,8 @@ import { writeVarint } from './varints.ts';
 
 const termsMax = 1_000_000;
 /**
- * Limits the term occurrences of a document. One word can produce many occurrences, through synonym
- * groups or because several fields have the same path.
+ * The maximum number of term occurrences in a document. One word can produce many occurrences,
+ * through synonym groups or because several fields have the same path.
  */
 const occurrencesMax = 10_000_000;
 /** A stem counts less than the word itself. */
@@ -21,12 +21,18 @@ const scratch = new Uint8Array(1024);
 
 interface Occurrences {
   frequency: number;
-  /** False while the term only occurred as a derived term. */
+  /**
+   * False if the term has so far occurred only as a derived term: a stem, a phonetic code or a
+   * synonym group.
+   */
   isWord: boolean;
-  /** The numbers of the fields, in increasing order. */
+  /** The numbers of the TEXT fields that contain the term, in increasing order. */
   readonly fields: number[];
   readonly positions: number[];
-  /** The stem's term, '' if the word is its own stem, or undefined until it is needed. */
+  /**
+   * The derived term for this word's stem. It is '' if the word is its own stem, and undefined if
+   * the stem has not been computed yet.
+   */
   stem: string | undefined;
 }
 
@@ -46,7 +52,10 @@ export class DocumentTerms {
     this.#language = language;
   }
 
-  /** Describes the limit that the document exceeds, if any. Words after that point are dropped. */
+  /**
+   * Describes the limit that the document exceeds, if any. Once a limit is exceeded, further words
+   * are dropped.
+   */
   get excess(): string | undefined {
     if (this.#terms.size >= termsMax) return `${termsMax} different terms`;
     return this.#occurrences > occurrencesMax ? `${occurrencesMax} terms` : undefined;
@@ -76,8 +85,10 @@ export class DocumentTerms {
       }
       payload.bytes = bytes;
       payload.end = at;
-      // A real word can start with an escaped marker, and so equal an existing derived term. Such a
-      // term is listed for pattern matching only if it occurred as a word.
+      // A derived term starts with a marker character, such as `+` for a stem. A real word can
+      // start with the same character if it is escaped, and can therefore equal a derived term. A
+      // term that starts with a marker is made available to pattern matching only if it occurred as
+      // a real word.
       dictionary.add(term, id, payload, markers.includes(term[0]) ? isWord : undefined);
     }
   }
@@ -123,7 +134,7 @@ export class DocumentTerms {
   }
 }
 
-/** Frequencies are integers, so a weight is rounded down to an integer, but at least 1. */
+/** Frequencies are integers, so a weight is rounded down to an integer, with a minimum of 1. */
 function countOf(weight: number): number {
   return Math.max(1, Math.floor(Math.fround(weight)));
 }

@@ -1,4 +1,7 @@
-/** The documents that could not be indexed: counters for FT.INFO, and the most recent keys. */
+/**
+ * Records the documents that could not be indexed: counters for FT.INFO, and a list of the keys
+ * that failed most recently.
+ */
 import type { Field } from '../schema/definition.ts';
 
 export interface Failure {
@@ -19,7 +22,7 @@ const failureBytes = 400;
 
 export class Failures {
   readonly total: FailureCount = { count: 0, last: undefined };
-  /** The keys that still fail, oldest first. */
+  /** The keys that failed to be indexed and have not changed since, oldest first. */
   readonly listed = new Map<string, Failure>();
   readonly #byField: FailureCount[] = [];
 
@@ -42,7 +45,7 @@ export class Failures {
     if (this.listed.size > listedMax) this.listed.delete(this.listed.keys().next().value!);
   }
 
-  /** The key was changed or deleted. */
+  /** Removes a key from the list. Called when the key is changed or deleted. */
   forget(key: string): void {
     if (this.listed.size > 0) this.listed.delete(shortened(key));
   }

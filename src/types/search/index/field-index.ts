@@ -1,11 +1,13 @@
 /**
- * The interface of the index of one field. It identifies documents by slot (reader.ts).
+ * The interface for the index of one field. A field index identifies a document by its slot, a
+ * small integer that stays the same while the document's key is indexed (reader.ts).
  *
- * A document is indexed in two phases, so that an invalid field leaves no partial entries: all its
- * fields are parsed, and only then is each one added.
+ * A document is indexed in two phases, so that an invalid field leaves no partial entries. First
+ * all its fields are parsed, and only then are they added.
  *
- * (1) A field index keeps its data outside the keyspace's arena. `fork()` copies that whole arena
- *     but recreates the indexes, so a copy of their data would be wasted.
+ * (1) A field index keeps its data outside the arena, the memory that holds the keyspace. `fork()`
+ *     copies the whole arena but recreates the indexes, so a copy of the index data would be
+ *     wasted.
  */
 import type { FrozenGraph } from '../vector/stored-graph.ts';
 
@@ -32,11 +34,14 @@ export class IndexingFailure {
 export interface FieldIndex<Value = unknown> {
   /** The memory in use. It is read after every change, so it must take constant time. */
   readonly bytes: number;
-  /** Changes nothing. Returns undefined if there is nothing to index, as for a JSON null. */
+  /**
+   * Parses a field's content without changing the index. Returns undefined if there is nothing to
+   * index, as for a JSON null.
+   */
   parse(input: FieldInput): Value | IndexingFailure | undefined;
   /**
    * Sets the slot's value. If the document is being updated, the slot still has its previous value,
-   * which may be equal.
+   * which may equal the new value.
    */
   add(slot: number, value: Value): void;
   /** Removes the slot's value, if it has one. The slot may be reused immediately. */
@@ -45,10 +50,12 @@ export interface FieldIndex<Value = unknown> {
   sortValue?(value: Value): string | number | undefined;
   /**
    * Does about 0.1 ms of deferred work, and returns true if there is more. It is called at least
-   * once per tick.
+   * once per tick (the equivalent of Redis's `serverCron`).
    */
   maintain?(): boolean;
-  /** State that is expensive to rebuild, as strings, for RDB files and `fork()`. */
+  /**
+   * Returns the state that is expensive to rebuild, as byte strings, for RDB files and `fork()`.
+   */
   save?(): readonly Uint8Array[];
   /**
    * Makes the index's state available to another thread until `thaw` is called. It is the same
@@ -57,8 +64,9 @@ export interface FieldIndex<Value = unknown> {
   freeze?(): FrozenGraph;
   thaw?(): void;
   /**
-   * Offers saved state to a new, empty index. Every document is then added as usual, with a slot
-   * that may differ, and `built` is called. State that is invalid or outdated must be ignored.
+   * Passes saved state to a new, empty index. The caller then adds every document as usual, and
+   * finally calls `built`. A document's slot may differ from the slot that it had when the state
+   * was saved. The index must ignore state that is invalid or outdated.
    */
   restore?(pieces: readonly Uint8Array[]): void;
   /**
@@ -66,8 +74,11 @@ export interface FieldIndex<Value = unknown> {
    * there is more.
    */
   prepare?(): boolean;
-  /** All existing keys have been added. */
+  /** Called after all existing keys have been added. */
   built?(): void;
-  /** The index was dropped or replaced. Releases what the garbage collector cannot. */
+  /**
+   * Called when the index is dropped or replaced. Releases the resources that the garbage collector
+   * cannot free.
+   */
   close?(): void;
 }

@@ -1,4 +1,7 @@
-/** Creates the index of a GEO, GEOSHAPE or VECTOR field. Their code is in geo/ and vector/. */
+/**
+ * Creates the index of a GEO, GEOSHAPE or VECTOR field. These indexes are implemented in geo/ and
+ * vector/.
+ */
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { GeoIndex } from '../geo/geo-index.ts';
 import { ShapeIndex } from '../geo/shape-index.ts';

@@ -26,7 +26,7 @@ export interface ParsedField {
   /** The values of a TEXT field, or the tags of a TAG field. */
   readonly texts?: readonly string[];
   readonly numbers?: readonly number[];
-  /** The value for the `FieldIndex`. */
+  /** The value that `FieldIndex.parse` returned, for a GEO, GEOSHAPE or VECTOR field. */
   readonly value?: unknown;
   readonly sortText?: string | undefined;
 }
@@ -46,7 +46,7 @@ export class FieldStore {
     this.index = createFieldIndex(field, documents, keyspace);
   }
 
-  /** Without the blocks in the pool. */
+  /** The memory in use, excluding the blocks in the `BytePool`. */
   get bytes(): number {
     const { index, numbers, sortTexts, tags } = this;
     return (
@@ -71,7 +71,10 @@ export class FieldStore {
     return { texts: field.isIndexed ? texts : [], sortText };
   }
 
-  /** Replaces the slot's values. `parsed` is undefined if the document has none, or is deleted. */
+  /**
+   * Replaces this field's values for the document in `slot`. `parsed` is undefined if the document
+   * has no values for the field or is being deleted.
+   */
   set(slot: number, id: number, parsed: ParsedField | undefined): void {
     const { index, tags } = this;
     if (tags !== undefined) for (const tag of parsed?.texts ?? []) tags.add(tag, id, noPayload);

@@ -7,7 +7,8 @@ import { foldCase } from '../text/case-folding.ts';
 import { type FieldInput, IndexingFailure, type JsonMatch } from './field-index.ts';
 
 /**
- * The size limit of a TEXT or TAG field. It is needed because the field is tokenized on the heap.
+ * The size limit of a TEXT or TAG field. A limit is needed because the field is tokenized on the
+ * JavaScript heap.
  */
 const textBytesMax = 16 * 1024 * 1024;
 const tagsMax = 1_000_000;
@@ -16,8 +17,8 @@ const quotedBytesMax = 128;
 const tooLong = new IndexingFailure(`The field is longer than ${textBytesMax} bytes`);
 
 /**
- * If the only match is an array, returns its elements, and otherwise the matches. Nulls are
- * skipped.
+ * Returns the matches of a JSON path. If the only match is an array, returns the array's elements
+ * instead. Nulls are skipped.
  */
 function elementsOf(matches: readonly JsonMatch[]): JsonMatch[] {
   const [first] = matches;

@@ -1,9 +1,10 @@
 /**
- * Assigns document IDs and maps the live ones to slots.
+ * Assigns document IDs, and maps each live ID to the document's slot, which is its position in the
+ * index's arrays. An ID is live until its document is changed or deleted.
  *
- * IDs are never reused, so the map is divided into pages that shrink as their documents are changed
- * or deleted. A dense page has the slot of each of its IDs. A sparse page lists pairs of ID and
- * slot. A slot of -1 marks a deleted document.
+ * IDs are never reused, so the map is divided into pages that shrink as their IDs stop being live.
+ * A dense page stores a slot for every ID in its range. A sparse page lists pairs of ID and slot. A
+ * slot of -1 marks an ID that is not live.
  */
 import { IntColumn } from './columns.ts';
 import { endId, type IdCursor } from './reader.ts';

@@ -1,4 +1,7 @@
-/** The FILTER of an index, which selects documents by their fields. */
+/**
+ * The FILTER option of FT.CREATE: an expression over a key's fields that decides whether the key is
+ * indexed.
+ */
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { Expression } from '../expression/expression.ts';
 import { isTruthy } from '../expression/value.ts';
@@ -18,7 +21,7 @@ export class IndexFilter {
     return [...this.#expression.properties].map((name) => fieldNamed(name)?.path ?? name);
   }
 
-  /** A document for which the expression fails, for example on a missing field, is excluded. */
+  /** A document is excluded if evaluating the expression fails, for example on a missing field. */
   accepts(
     key: string,
     document: KeyDocument,

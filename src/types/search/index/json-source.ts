@@ -8,10 +8,10 @@ import { compileJsonPath, type JsonValue, jsonTextOf, selectJson } from '../../j
 import { jsonTag } from '../../json/tag.ts';
 import { type JsonMatch, jsonObject } from './field-index.ts';
 
-/** Queries can name any path, so the cache is emptied when it is full. */
+/** The cache needs a limit because queries can name any path. It is emptied when it is full. */
 const cachedPathsMax = 2048;
 const cachedPathBytesMax = 256;
-/** An array of vectors is the deepest value that a field accepts. */
+/** The most deeply nested value that a field accepts is an array of vectors, which has 2 levels. */
 const depthMax = 2;
 const elementsMax = 4_000_000;
 

@@ -29,7 +29,10 @@ export class KeyDocument implements StoredDocument {
     this.#cursor = new HashCursor(keyspace.arena, keyspace);
   }
 
-  /** Selects a key. Returns false if it has another type or has expired. */
+  /**
+   * Selects the key to read. Returns false if the key has expired or is not of the type that the
+   * index covers.
+   */
   open(ref: number): boolean {
     const keyspace = this.#keyspace;
     this.#ref = ref;
@@ -41,7 +44,10 @@ export class KeyDocument implements StoredDocument {
     return this.#cursor.next();
   }
 
-  /** The last time at which neither the key nor a field that the index reads has expired. */
+  /**
+   * Returns the earliest expiry time of the key and of the hash fields in `paths`, or infinity if
+   * nothing expires. The index must check the key again once that time has passed.
+   */
   deadlineMs(paths: readonly string[]): number {
     const { arena, values } = this.#keyspace;
     const expiry = expiryOf(arena, this.#ref);
@@ -51,8 +57,9 @@ export class KeyDocument implements StoredDocument {
       const atMs = values.hashes.timeOf(this.#ref, latin1Bytes(path), 0, path.length);
       if (atMs >= 0) deadline = Math.min(deadline, atMs);
     }
-    // If all fields expire, the key disappears with the last one. That cannot happen before the
-    // latest expiry among a few sampled fields, so the key is checked again at that time.
+    // If every field of a hash has an expiry time, the key disappears when its last field expires.
+    // That cannot happen before the latest expiry time among a few sampled fields, so the key is
+    // checked again at that time.
     let lastMs = 0;
     this.#cursor.begin(this.#ref);
     for (let i = 0; i < 16 && this.#cursor.next(); i++) {
@@ -91,7 +98,10 @@ export class KeyDocument implements StoredDocument {
     return { kind: 'hash', bytes: value.isInteger ? bytes.slice() : bytes };
   }
 
-  /** A hash field, or the first match of a path if it is a string, number or boolean. */
+  /**
+   * Returns the value of a hash field. For a JSON document, returns the first match of the path if
+   * that match is a string, number or boolean.
+   */
   scalar(path: string | undefined): string | number | undefined {
     if (path === undefined) return undefined;
     if (this.#json === undefined) return this.hashValue(path);

@@ -1,8 +1,10 @@
 /**
- * The index of a NUMERIC field: the values of each slot, and all values in order.
+ * The index of a NUMERIC field. It stores each document's values under the document's slot number,
+ * and also keeps all values in an ordered list.
  *
- * A narrow range is read from the ordered list and sorted by ID. For a wide range, the documents
- * are tested in ID order instead, so that an intersection tests only the IDs that it needs.
+ * For a narrow range, the matching documents are read from the ordered list and then sorted by ID.
+ * For a wide range, the documents are tested in ID order instead, so that an intersection tests
+ * only the IDs that it needs.
  */
 import type { BytePool } from './byte-pool.ts';
 import { DoubleColumn, IntColumn } from './columns.ts';
@@ -11,10 +13,10 @@ import { afterEqualKeys, beforeEqualKeys, OrderedItems } from './ordered-items.t
 import type { IdCursor, NumericRange } from './reader.ts';
 import { SortedIds } from './sorted-ids.ts';
 
-/** A range is wide if its number of values exceeds this fraction of the number of documents. */
+/** A range is wide if it contains more values than this fraction of the document count. */
 const wideShare = 1 / 32;
 
-/** Converts between a double and its two words. */
+/** Converts between a double and its two 32-bit words. */
 const double = new Float64Array(1);
 const halves = new Int32Array(double.buffer);
 
@@ -25,7 +27,10 @@ export class NumericIndex {
   readonly #order: OrderedItems | undefined;
   /** The first value of each slot, or NaN. */
   readonly #firsts = new DoubleColumn();
-  /** For a slot with more values, the address of a block with their count and the values. */
+  /**
+   * For a slot with several values, the address of a block in the pool. The block holds the number
+   * of values, followed by all values except the first.
+   */
   readonly #others = new IntColumn();
 
   constructor(pool: BytePool, documents: DocumentTable, isIndexed: boolean) {

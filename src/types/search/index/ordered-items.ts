@@ -1,6 +1,6 @@
 /**
- * A sorted list of (key, item) pairs in blocks of typed arrays. It orders the values of a numeric
- * field, and the terms of a dictionary by their first bytes.
+ * A sorted list of (key, item) pairs, stored in blocks of typed arrays. It is used to order the
+ * values of a numeric field, and to order the terms of a dictionary by their first bytes.
  *
  * (1) No block is empty.
  */
@@ -13,7 +13,10 @@ interface Block {
   length: number;
 }
 
-/** Compares a stored item with the wanted one if their keys are equal. */
+/**
+ * Compares a stored item with the item being sought, when their keys are equal. Returns a negative
+ * number if the stored item comes first.
+ */
 export type TieBreak = (item: number) => number;
 
 export const beforeEqualKeys: TieBreak = () => 1;
@@ -27,8 +30,8 @@ export class OrderedItems {
   }
 
   /**
-   * The position of the first pair that is not below the wanted one. The position is valid until
-   * the list changes.
+   * Returns the position of the first pair that does not sort before the pair being sought. The
+   * position is valid until the list changes.
    */
   seek(key: number, tieBreak: TieBreak): number {
     const blocks = this.#blocks;
@@ -54,7 +57,7 @@ export class OrderedItems {
     return low * blockItemsMax + at;
   }
 
-  /** The item at a position, or -1 after the last one. */
+  /** Returns the item at a position, or -1 if the position is past the end of the list. */
   itemAt(position: number): number {
     const index = position >>> 8;
     return index < this.#blocks.length ? this.#blocks[index].items[position & 255] : -1;
@@ -111,7 +114,7 @@ export class OrderedItems {
     else if (!this.#merge(index)) this.#merge(index - 1);
   }
 
-  /** Merges a block with the next one if both are sparse. */
+  /** Merges a block with the next block if together they fill at most three quarters of a block. */
   #merge(index: number): boolean {
     const blocks = this.#blocks;
     if (index < 0 || index + 1 >= blocks.length) return false;

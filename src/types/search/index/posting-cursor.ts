@@ -1,6 +1,6 @@
 /**
- * Reads a posting list (posting-lists.ts). A tag's entries have an empty payload. A word's payload
- * is:
+ * Reads a posting list (posting-lists.ts). Each entry has a document ID and a payload. In the list
+ * of a tag, the payload is empty. In the list of a word, the payload is:
  *
  *   varint frequency, field mask, varint differences between positions
  *
@@ -27,14 +27,17 @@ export class ListCursor implements PostingCursor {
   readonly estimate: number;
   positions = noPositions;
   readonly #pool: BytePool;
-  /** The wanted fields in groups of 7 bits; undefined for all fields. */
+  /** A bit mask of the fields to search, with 7 bits per byte. Undefined for all fields. */
   readonly #mask: Uint8Array | undefined;
   readonly #directory: Int32Array;
   readonly #directoryAt: number;
   readonly #sealed: number;
   readonly #tail: number;
   readonly #tailLength: number;
-  /** The number of the current block. It equals `#sealed` for the tail block. */
+  /**
+   * The number of the current block. `#sealed` is the number of full blocks, so this number equals
+   * `#sealed` in the tail block, which takes new entries.
+   */
   #block = -1;
   #bytes: Uint8Array;
   /** The current entry's payload is [#payloadAt, #at). */
@@ -112,7 +115,10 @@ export class ListCursor implements PostingCursor {
     return count;
   }
 
-  /** Decodes entries after the one with ID `previous` until one is at or above `target`. */
+  /**
+   * Decodes entries until it finds one whose ID is at or above `target`. IDs are stored as
+   * differences, so `previous` must be the ID of the preceding entry, or 0 at the start of a block.
+   */
   #scan(previous: number, target: number): number {
     let id = previous;
     for (;;) {
