@@ -1,8 +1,8 @@
 /**
  * The chunks of SCANDUMP and LOADCHUNK for Bloom and cuckoo filters. The first chunk is the header,
- * and its iterator is 1. The filter's parts (layout.ts) follow as one sequence of bytes. The
- * iterator of each further chunk is its end offset in that sequence, plus 1. A chunk never spans
- * two parts.
+ * and its iterator is 1. The filter's data is stored in one or more byte arrays, called parts
+ * (layout.ts). The remaining chunks cover these parts as one sequence of bytes. The iterator of
+ * such a chunk is its end offset in that sequence, plus 1. A chunk never spans two parts.
  */
 import type { View } from '../../memory/view.ts';
 import type { RequestOutput } from '../../persistence/aof/request-output.ts';
@@ -17,7 +17,7 @@ const chunkBytesMax = 16 * 2 ** 20;
 interface Position {
   readonly part: number;
   readonly at: number;
-  /** The bytes from `at` to the end of the part. */
+  /** The number of bytes from `at` to the end of the part. */
   readonly room: number;
 }
 
@@ -62,8 +62,8 @@ export function storeChunk(
 }
 
 /**
- * Rewrites a filter as LOADCHUNK commands: one for the header, then one for each page that is not
- * all zeros.
+ * Writes a filter as LOADCHUNK commands for an AOF rewrite: one for the header, then one for each
+ * page (up to 64 KiB of a part) that is not all zeros.
  */
 export function chunkRewriter(
   view: View,
@@ -100,7 +100,7 @@ export function chunkRewriter(
   };
 }
 
-/** Reads the little-endian fields of a header, which must be long enough. */
+/** Reads the little-endian fields of a header. The caller must check the header's length first. */
 export class HeaderReader {
   readonly #view: DataView;
   #at = 0;
@@ -109,7 +109,7 @@ export class HeaderReader {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
-  /** Rounded above 2^53. */
+  /** Reads an unsigned integer of `bytes` bytes. A value above 2^53 is rounded. */
   unsigned(bytes: number): number {
     let value = 0;
     for (let i = 0; i < bytes; i++) value += this.#view.getUint8(this.#at++) * 256 ** i;

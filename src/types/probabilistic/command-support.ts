@@ -1,4 +1,4 @@
-/** Steps that the commands of all probabilistic types share. */
+/** Key lookup, memory checks and replies that the commands of all probabilistic types share. */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
@@ -16,7 +16,7 @@ export function failArity(ctx: Context): never {
   return fail(wrongArity(ctx.command.name));
 }
 
-/** Adds the key at argument 1 and returns its record. */
+/** Adds the key that argument 1 names, and returns its record (the block that stores the key). */
 export function addKey(ctx: Context, tag: TypeTag, root: number): number {
   const { args, db } = ctx;
   return db.addCollection(args.bytes, args.start(1), args.end(1), tag, encodings.registered, root);
@@ -27,12 +27,18 @@ export function changed(ctx: Context): void {
   ctx.changed(1, 0, '');
 }
 
-/** The root of a record, or the error `missing` if there is no record. */
+/**
+ * Returns the root block of the value in record `ref`. If `ref` is 0, throws a reply error with the
+ * text `missing`.
+ */
 export function requireRoot(ctx: Context, ref: number, missing: string): number {
   return ref === 0 ? fail(missing) : rootOf(ctx.keyspace.arena, ref);
 }
 
-/** The root of the key at argument 1, or 0 if the key is missing or has another type. */
+/**
+ * Returns the root block of the value whose key is argument 1, or 0 if the key is missing or has
+ * another type.
+ */
 export function rootIfType(ctx: Context, tag: TypeTag): number {
   const { arena } = ctx.keyspace;
   const ref = ctx.read(1);
@@ -66,7 +72,7 @@ export function propagateArguments(ctx: Context, count: number): void {
   ctx.engine.propagateAs(ctx.db.index, parts);
 }
 
-/** The reply of the INFO commands. Undefined stands for null. */
+/** Writes the reply of a command such as BF.INFO. An undefined value is written as null. */
 export function replyFacts(
   reply: ReplyWriter,
   facts: readonly (readonly [name: string, value: number | undefined])[],

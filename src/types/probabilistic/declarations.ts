@@ -1,4 +1,7 @@
-/** What the descriptors, rows and docs of the five probabilistic types have in common. */
+/**
+ * Shared pieces of the type descriptors, command table rows and COMMAND DOCS entries of the five
+ * probabilistic types.
+ */
 import { asciiLower } from '../../base/ascii.ts';
 import type { CommandRow } from '../../engine/command.ts';
 import type { ArgumentDoc, ArgumentType } from '../../engine/command-doc.ts';
@@ -49,7 +52,7 @@ export function probabilisticType(declaration: Declaration): TypeDescriptor {
   };
 }
 
-/** As in Redis, the key specs name no kind of access. */
+/** As in Redis, the key specs have only the flag RW or RO, and none such as ACCESS or UPDATE. */
 export const writtenKey = [keyAt(1, 'RW')];
 const readKey = [keyAt(1, 'RO')];
 export const uncached = ['dont_cache'];
@@ -57,8 +60,9 @@ export const uncached = ['dont_cache'];
 type RowMaker = (arity: number, rest?: Partial<CommandRow>) => CommandRow;
 
 /**
- * Returns functions that create the command table rows of one type. `fast` is the value of
- * `categories` for a command that is also in @fast.
+ * Returns the functions `read` and `write`, which create the command table rows of one type. Also
+ * returns `fast`, the `categories` value for a command that is in both the type's ACL category and
+ * the category `@fast`.
  */
 export function rowMakers(
   category: string,
@@ -86,7 +90,7 @@ export const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
 export const keyAndItem: readonly ArgumentDoc[] = [key, { name: 'item', type: 'string' }];
 export const items: ArgumentDoc = { name: 'item', type: 'string', multiple: true };
 
-/** An optional keyword with a value. */
+/** Describes an optional argument that consists of a keyword and a value. */
 export function option(token: string, type: ArgumentType = 'integer'): ArgumentDoc {
   return { name: asciiLower(token), type, token, optional: true };
 }

@@ -1,15 +1,18 @@
 /**
- * The arena layout of all probabilistic types: a few numbers and a list of byte arrays, the parts.
+ * The layout of all probabilistic types in the arena, the off-heap memory that holds the data. A
+ * value consists of a few numeric fields and a list of byte arrays, called parts. Its root block
+ * holds the fields and an entry for each part:
  *
  *   root   part count, doubles per part | 8 fields | part | part | …       (8 bytes each)
  *   part   data reference, page count | length in bytes | the type's fields for the part
  *
- * The data of a part of up to one page is a single block. A longer part has a directory of pages,
- * so that no block is large: snapshots copy, and deletion frees, one page at a time.
+ * If a part fits in one page (64 KiB), its data is a single block. A longer part has a directory of
+ * pages. This keeps blocks small, so that a value can be copied for a snapshot, or freed, one page
+ * at a time.
  *
  * (1) A part is identified by the index of its first double in the root (`partAt`).
- * (2) The root owns the directories and pages. A part has fewer pages than its length requires only
- *     while it is being loaded or freed.
+ * (2) The root owns the directories and pages. A part has all the pages that its length requires,
+ *     except while it is being loaded or freed.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { View } from '../../memory/view.ts';
@@ -19,14 +22,17 @@ const pageMask = 0xffff;
 export const pageBytes = 65_536;
 /** The index of the first part, in doubles from the root. Doubles 1 to 8 are the type's fields. */
 export const firstPart = 9;
-/** The type's fields for a part start at this offset. */
+/** The offset, in doubles, of the type's own fields within a part's entry. */
 export const partHeadDoubles = 2;
 
-/** The limit for the parts of a filter. An RDB string and a DUMP payload must stay below 2 GiB. */
+/**
+ * The maximum total size of a filter's parts. An RDB string and a DUMP payload must stay below 2
+ * GiB.
+ */
 export const filterBytesMax = 2000 * 2 ** 20;
-/** The limit for a sketch, which must fit in one RESTORE argument in the AOF. */
+/** The maximum size of a sketch. In the AOF, a sketch must fit in one argument of RESTORE. */
 export const sketchBytesMax = 500 * 2 ** 20;
-/** The most rows of a count-min or top-k sketch. Every item is hashed once per row. */
+/** The maximum number of rows in a count-min or top-k sketch. Every item is hashed once per row. */
 export const depthMax = 65_536;
 
 export function partCount(view: View, root: number): number {
@@ -62,7 +68,9 @@ export function totalLength(view: View, root: number): number {
   return partsOf(view, root).reduce((sum, part) => sum + partLength(view, root, part), 0);
 }
 
-/** Yields the bytes of each page of a part. They are valid until the next page is requested. */
+/**
+ * Yields the bytes of each page of a part. The bytes are valid until the next page is requested.
+ */
 export function* pagesOf(view: View, root: number, part: number): Generator<Uint8Array> {
   const length = partLength(view, root, part);
   for (let at = 0; at < length; at += pageBytes) {
@@ -72,7 +80,10 @@ export function* pagesOf(view: View, root: number, part: number): Generator<Uint
   }
 }
 
-/** Random access to one part in the live arena. `open` it again after its pages were replaced. */
+/**
+ * Provides random access to one part in the live arena (not in a snapshot). Call `open` again after
+ * the part's pages have been replaced.
+ */
 export class PartCursor {
   readonly #arena: Arena;
   #dataRef = 0;

@@ -1,11 +1,14 @@
 /**
  * Runs the RDB codecs of the probabilistic types, which are written as generators.
  *
- * A decoder yields functions that read from the input. The reader calls such a function repeatedly
- * until its bytes have arrived, and then resumes the decoder with the result. An encoder yields
- * wherever the save may pause.
+ * A decoder yields functions that read from the input. `SketchReader` calls such a function
+ * repeatedly until the bytes that the function needs have arrived, and then resumes the decoder
+ * with the result. An encoder yields wherever the save can pause.
  *
- * (1) Pages are allocated as their bytes arrive, never for an announced length.
+ * A value's data consists of byte arrays, called parts, which are stored in pages of up to 64 KiB.
+ *
+ * (1) A page is allocated only when its bytes have arrived. A length that the input declares is not
+ *     enough to allocate pages.
  */
 import type { View } from '../../memory/view.ts';
 import {
@@ -20,7 +23,10 @@ import { encodings, rootOf, setRoot, type TypeTag } from '../../values/value.ts'
 import { isPaged, pageBytes, pagesOf, partLength } from './layout.ts';
 import type { PartStore } from './store.ts';
 
-/** Returns `missing`, `broken`, or a result that is not negative. */
+/**
+ * Returns a non-negative result, `missing` if more input is needed, or `broken` if the input is
+ * invalid.
+ */
 type Read = () => number;
 export type Decoding<Result = void> = Generator<Read, Result, number>;
 export type Encoding = Generator<void, void, void>;
@@ -70,12 +76,15 @@ export class SketchReader<Store extends PartStore> implements TypeReader {
     setRoot(this.store.arena, this.#builder.ref, root);
   }
 
-  /** Creates the record, which from then on owns whatever is loaded. */
+  /**
+   * Creates the key's record. From then on, the record owns all memory that is allocated for the
+   * value.
+   */
   create(root: number): void {
     this.#builder.createCollection(this.#tag, encodings.registered, root);
   }
 
-  /** Ends the load with `reason` unless `isValid` is set. */
+  /** Fails the load with `reason` unless `isValid` is true. */
   *check(isValid: boolean, reason: string): Decoding {
     if (!isValid) yield () => this.input.input.fail(reason);
   }
@@ -159,7 +168,7 @@ export function* writePart(view: View, root: number, part: number, to: ModuleOut
   }
 }
 
-/** Starts a string whose bytes the caller writes. */
+/** Writes the header of a string. The caller must then write the string's `length` bytes. */
 export function beginString({ output }: ModuleOutput, length: number): void {
   output.byte(itemTags.string);
   output.length(length);

@@ -1,4 +1,8 @@
-/** Allocates, copies and frees values with the layout of `layout.ts`. Each type extends it. */
+/**
+ * The base class for the stores of the probabilistic types. It allocates, copies and frees their
+ * values. A value consists of a root block and byte arrays called parts, which are stored in pages
+ * of up to 64 KiB (layout.ts).
+ */
 import type { Digest } from '../../base/digest.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
@@ -28,7 +32,10 @@ export class PartStore implements TypeStore {
     this.cursor = new PartCursor(arena);
   }
 
-  /** Returns a root without parts. `fields` are stored from double 1 on. */
+  /**
+   * Allocates a root that has no parts yet. The root is an array of doubles, in which `fields`
+   * start at index 1.
+   */
   createRoot(fields: readonly number[], fieldsPerPart = 0): number {
     const { arena } = this;
     const root = arena.alloc(8 * firstPart);
@@ -48,7 +55,9 @@ export class PartStore implements TypeStore {
     return grown;
   }
 
-  /** Appends a part whose pages the caller adds. Returns the new root. */
+  /**
+   * Appends a part without pages, which the caller must add with `addPage`. Returns the new root.
+   */
   addEmptyPart(root: number, length: number, fields: readonly number[] = []): number {
     const { arena } = this;
     const count = partCount(arena, root);
@@ -100,7 +109,9 @@ export class PartStore implements TypeStore {
     this.arena.setI32(root, 0, partCount(this.arena, root) - 1);
   }
 
-  /** Frees up to `limit` pages. With the last one, the directory is freed too. */
+  /**
+   * Frees up to `limit` pages of a part. If no page remains, also frees the part's page directory.
+   */
   #freePages(root: number, part: number, limit: number): void {
     const { arena } = this;
     let count = pageCount(arena, root, part);
@@ -112,8 +123,8 @@ export class PartStore implements TypeStore {
   }
 
   /**
-   * Adds 1 to a counter of the root. The counter stops at the largest safe integer, because the RDB
-   * reader rejects larger values.
+   * Adds 1 to a counter that is stored in the root. The counter stops at the largest safe integer,
+   * because the RDB reader rejects larger values.
    */
   increment(root: number, index: number): void {
     const count = this.arena.f64(root, index);

@@ -11,7 +11,7 @@ export function newEngine(): TestEngine {
   return testEngine([...types.map(commandsOf), genericCommands, dumpFamily()]);
 }
 
-/** Returns an engine that runs what `primary` propagates from now on. */
+/** Returns an engine that executes every command that `primary` propagates after this call. */
 export function replicaOf(primary: TestEngine): TestEngine {
   const replica = newEngine();
   const link = replica.session();

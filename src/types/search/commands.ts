@@ -1,6 +1,4 @@
-/**
- * Pairs the command table rows of search with their handlers, and checks the number of arguments.
- */
+/** Pairs the command table rows of the FT.* commands with their handlers, and adds arity checks. */
 import { asciiUpper } from '../../base/ascii.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -91,7 +89,7 @@ export function searchWork(engine: Engine): boolean {
   return indexerOf(engine).work();
 }
 
-/** Adds the arity check. As in Redis, its error names the command in upper case. */
+/** Adds the arity check. As in Redis, the error message names the command in upper case. */
 function withArity(definition: CommandDefinition): CommandDefinition {
   const { name, run } = definition;
   const arity = arities[name.replace(/^_?ft\._?|ifn?x$/g, '')] ?? -1;

@@ -1,6 +1,6 @@
 /**
- * Search, as in Redis 8 (FT.*). Indexes are auxiliary state. The only keys of this type are
- * suggestion lists.
+ * The type descriptor for search (the FT.* commands of Redis 8). Indexes are auxiliary state, which
+ * means that they are stored outside of keys. The only keys of this type are suggestion lists.
  */
 import { moduleTypeNumber, type TypeDescriptor } from '../descriptor.ts';
 import * as deferredDocs from './docs.ts';

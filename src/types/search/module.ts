@@ -1,4 +1,7 @@
-/** The module entry of search. Its arguments are also the option names of FT.CONFIG. */
+/**
+ * Describes search as a Redis module. The names of the module's load arguments are also the option
+ * names of FT.CONFIG.
+ */
 import type { ModuleDescriptor } from '../module.ts';
 
 export const searchModule = {

@@ -20,7 +20,7 @@ export function searchSettings(ctx: Pick<Context, 'engine'>): SearchSettings {
 function read(config: Config) {
   return {
     defaultDialect: config.integer('search-default-dialect'),
-    /** 0 means no timeout. */
+    /** 0 selects the longest allowed timeout, `timeoutMsMax` in query/limits.ts. */
     timeoutMs: config.integer('search-timeout'),
     onTimeout: config.enumeration('search-on-timeout'),
     prefixLengthMin: config.integer('search-min-prefix'),

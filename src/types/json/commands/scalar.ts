@@ -1,4 +1,4 @@
-/** The commands that change numbers, strings and booleans. */
+/** The JSON commands that change numbers, strings and booleans. */
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
@@ -33,7 +33,7 @@ interface Arithmetic {
   floats(a: number, b: number): number;
 }
 
-/** The longest text of a number. */
+/** The maximum length of a number when it is written as text. */
 const numberBytesMax = 24;
 const trueText = textOf('true');
 const falseText = textOf('false');
@@ -87,7 +87,7 @@ function calculateAll(
   operation: Arithmetic,
   operand: Operand,
 ): (Operand | undefined)[] {
-  // A number that matches twice is changed twice.
+  // If the path matches the same number twice, the operation is applied to that number twice.
   const locations = matches.length > 1 ? locate(matches) : undefined;
   const latest = locations && new Map<Location, Operand>();
   return matches.map((node, match) => {

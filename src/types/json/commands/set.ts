@@ -25,7 +25,7 @@ import {
 } from './support.ts';
 
 interface Assignment {
-  /** The argument that names the key. */
+  /** The index of the argument that names the key. */
   readonly keyIndex: number;
   readonly path: JsonPath;
   readonly value: ParsedText;
@@ -33,7 +33,10 @@ interface Assignment {
   readonly isMerge: boolean;
 }
 
-/** A checked assignment: a function that performs it, an error, or undefined if it does nothing. */
+/**
+ * The result of checking an assignment: a function that performs the assignment, an error message,
+ * or undefined if there is nothing to do.
+ */
 type Plan = (() => void) | string | undefined;
 
 export function set(ctx: Context): void {
@@ -87,7 +90,8 @@ export function mset(ctx: Context): void {
       changed(ctx, 'json.mset', at);
     }
   } catch (error) {
-    // The changed document exceeds a limit. Replicas get only the assignments that were made.
+    // An assignment can still fail here, if the earlier ones have grown the document so that it
+    // would exceed a limit. Propagate only the assignments that were made.
     const made = Array.from({ length: at }, (_, i) => ctx.args.slice(i));
     ctx.engine.propagateAs(ctx.db.index, made);
     throw error;
@@ -149,7 +153,7 @@ function plan(ctx: Context, assignment: Assignment): Plan {
   checkGrowth(editor, growth);
   if (!isMerge && targets.length === 1) return () => editor.replace(targets[0], value);
   return () => {
-    // Deeper targets come first, so that no change removes a target that is yet to be changed.
+    // Change deeper targets first, so that no change removes a target that is yet to be changed.
     for (const location of [...new Set(locate(targets))].sort((a, b) => b.depth - a.depth)) {
       if (isMerge) mergePatch(editor, location, JsonNode.ofText(store.host, value));
       else editor.replace(location.find(editor)!, value);
@@ -159,8 +163,8 @@ function plan(ctx: Context, assignment: Assignment): Plan {
 
 /**
  * Plans an assignment that adds a new member to an object. The path must be static, which means
- * that it can match only one value. Only its last step may be missing, and that step must be a
- * name.
+ * that it can match only one value. The path's last step must be a member name, and the steps
+ * before it must lead to an existing object.
  */
 function planMember(editor: JsonEditor, { path, value }: Assignment): Plan {
   if (!isStaticPath(path)) return 'Err wrong static path';

@@ -16,7 +16,7 @@ import { selectAll } from '../selection.ts';
 import type { JsonStore } from '../store.ts';
 import { jsonTag } from '../tag.ts';
 
-/** Redis's texts. Some have no error code, and one has a grammatical mistake. */
+/** Redis's error messages. Some have no error code, and one has a grammatical mistake. */
 export const jsonErrors = {
   wrongKeyType: 'Existing key has wrong Redis type',
   noKey: "ERR could not perform this operation on a key that doesn't exist",
@@ -33,15 +33,18 @@ export const jsonErrors = {
 } as const;
 
 /**
- * Widening, which converts a float array (floats.ts) to an ordinary array, makes its text at most
- * this many times as long.
+ * A float array (JSON.SET ... FPHA) stores its numbers in a 16-bit or 32-bit format. Converting it
+ * to an ordinary array is called widening, and multiplies the length of its text by at most this
+ * factor.
  */
 const wideningMax = 6;
 
 export const legacyRoot: JsonPath = compilePath('.');
 const root = compilePath('$');
 
-/** The matches of a command that changes an existing document. */
+/**
+ * The values that a command's path matches in an existing document, and an editor to change them.
+ */
 export interface Targets {
   readonly editor: JsonEditor;
   readonly path: JsonPath;
@@ -52,7 +55,10 @@ export function storeOf(ctx: Context): JsonStore {
   return ctx.keyspace.values.store(jsonTag);
 }
 
-/** Returns the root of the document at an argument, or undefined if the key is missing. */
+/**
+ * Returns the root of the document whose key is argument `index`, or undefined if the key is
+ * missing.
+ */
 export function readRoot(ctx: Context, index: number): JsonNode | undefined {
   checkAccess(ctx, index, access.read);
   const ref = checked(ctx, ctx.read(index));
@@ -76,29 +82,35 @@ export function targetsOf(ctx: Context, path: JsonPath): Targets {
   return { editor, path, matches: selectAll(editor.root(), path) };
 }
 
-/** The path at an argument, or the legacy root if the request is shorter. */
+/**
+ * Returns the path at argument `index`. If that argument is absent, returns `.`, the root in the
+ * legacy path syntax (paths without a leading `$`).
+ */
 export function pathAt({ args }: Context, index: number): JsonPath {
   if (index >= args.count) return legacyRoot;
   if (args.length(index) === 1 && args.bytes[args.start(index)] === 0x24) return root;
   return compilePath(args.text(index));
 }
 
-/** Parses the JSON text at an argument. The result is valid until the next one is parsed. */
+/** Parses argument `index` as JSON. The result is valid until the parser is used again. */
 export function jsonAt(ctx: Context, index: number, errorPrefix = ''): ParsedText {
   const { args } = ctx;
   const text = { bytes: args.bytes, start: args.start(index), end: args.end(index) };
   return storeOf(ctx).parser.parse(text, errorPrefix);
 }
 
-/** The integer at an argument. If it is invalid, returns `fallback`, or fails if there is none. */
+/**
+ * Parses argument `index` as an integer. If the argument is invalid, returns `fallback`, or throws
+ * a reply error if no fallback was given.
+ */
 export function integerAt({ args }: Context, index: number, fallback?: number): number {
   const value = parseIntegerLossy(args.bytes, args.start(index), args.end(index));
   return Number.isNaN(value) ? (fallback ?? fail(jsonErrors.notInteger)) : value;
 }
 
 /**
- * Returns an upper bound on the bytes that widening adds to a float array when an entry is added or
- * set. The entry itself is not counted.
+ * Adding or setting an element can widen a float array. Returns an upper bound on the bytes that
+ * the widening adds, not counting the new element.
  */
 export function wideningBytes(container: JsonNode): number {
   return container.floatFormat === 0 ? 0 : wideningMax * container.textBytes;
@@ -109,9 +121,10 @@ export function checkGrowth(editor: JsonEditor, bytes: number): void {
 }
 
 /**
- * Redis 8.8 packs an array that holds only integers or only floats, and JSON.CLEAR and JSON.MERGE
- * refuse its elements. Clients get the same error here, so that what works in a test also works on
- * Redis. A command from a primary or an AOF succeeded where it first ran, so it is never refused.
+ * Redis 8.8 stores an array of only integers or only floats in a packed encoding. In Redis,
+ * JSON.CLEAR and JSON.MERGE fail if the path matches an element of such an array. This function
+ * throws the same error, so that code that was tested on Starling also works on Redis. A command
+ * from a primary or an AOF succeeded where it first ran, so it is never refused.
  */
 export function refusePackedElements(ctx: Context, matches: readonly JsonNode[]): void {
   if (ctx.session.repeats) return;

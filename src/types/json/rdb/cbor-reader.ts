@@ -1,6 +1,8 @@
 /**
- * Converts the CBOR of version 4 of the RDB encoding to JSON text with float array marks. The
- * caller parses that text, which checks its strings and member names.
+ * Converts a document from CBOR, which version 4 of RedisJSON's RDB encoding uses, to JSON text. In
+ * that text, an array of 16-bit or 32-bit floats has a mark: a byte after the opening bracket that
+ * gives the float format. Strings and member names are validated later, when the caller parses the
+ * text.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { floatFormats, floatText, narrowText } from '../floats.ts';
@@ -130,7 +132,7 @@ class CborReader {
     return fail('a CBOR item without a length');
   }
 
-  /** Consumes `length` bytes and returns their position. */
+  /** Consumes `length` bytes and returns the offset of the first one. */
   #advance(length: number): number {
     if (length > this.#bytes.length - this.#at) fail('truncated CBOR');
     this.#at += length;

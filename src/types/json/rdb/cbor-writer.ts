@@ -1,4 +1,7 @@
-/** Converts canonical text with float arrays to CBOR, for version 4 of the RDB encoding. */
+/**
+ * Converts a document's stored JSON text to CBOR, for version 4 of RedisJSON's RDB encoding. That
+ * version is used for documents that contain a float array (JSON.SET ... FPHA).
+ */
 import { latin1 } from '../../../base/bytes.ts';
 import { floatFormats, isFloatMark, numberAt, roundFloat } from '../floats.ts';
 import {
@@ -18,7 +21,8 @@ const scratch = new Uint8Array(8);
 const scratchView = new DataView(scratch.buffer);
 
 export function encodeCbor({ bytes, end, start }: JsonText): JsonText {
-  // A float can take more than twice as many bytes as its text.
+  // The output has no size limit, because a float can take more than twice as many bytes in CBOR as
+  // in text.
   const out = new TextBuffer(end - start, Number.POSITIVE_INFINITY);
   writeValue(bytes, start, end, out);
   return out.take();

@@ -12,13 +12,16 @@ export const majors = {
   simple: 7,
 } as const;
 
-/** The low five bits of a head with the major type `simple`. */
+/** The values of the low five bits in an item's first byte, for the major type `simple`. */
 export const simples = { false: 20, true: 21, null: 22, fp16: 25, fp32: 26, fp64: 27 } as const;
 
-/** If the low five bits of a head are 24 to 27, an argument of 1, 2, 4 or 8 bytes follows. */
+/**
+ * If the low five bits of an item's first byte are 24 to 27, an argument of 1, 2, 4 or 8 bytes
+ * follows.
+ */
 export const firstSizeCode = 24;
 
-/** The tag of the little-endian array, and the element size, by float format. */
+/** Maps a float format to the CBOR tag of its little-endian typed array and to its element size. */
 export const floatArrays: ReadonlyMap<number, { tag: number; bytes: number }> = new Map([
   [floatFormats.fp16, { tag: 84, bytes: 2 }],
   [floatFormats.fp32, { tag: 85, bytes: 4 }],
@@ -41,7 +44,10 @@ export function fromShortBits(bits: number, format: number): number {
   return bits >= 0x8000 ? -size : size;
 }
 
-/** The bits of a finite number that a 16-bit format represents exactly. */
+/**
+ * Encodes `value` as a 16-bit float. The value must be finite and exactly representable in
+ * `format`.
+ */
 export function toShortBits(value: number, format: number): number {
   single[0] = value;
   const bits = singleBits[0];

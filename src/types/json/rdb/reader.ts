@@ -1,6 +1,6 @@
 /**
- * Reads JSON documents in all versions of RedisJSON's encoding (docs/formats/rdb.md). Each version
- * is converted to JSON text, and the parser validates that.
+ * Reads JSON documents in all versions of RedisJSON's encoding (docs/formats/rdb.md). Every
+ * document is first converted to JSON text, which the JSON parser then validates.
  */
 import { bigintOf } from '../../../base/number.ts';
 import { fail, ReplyError } from '../../../engine/reply-error.ts';
@@ -34,7 +34,7 @@ export class JsonReader implements TypeReader {
   readonly #string = new RdbString();
   readonly #ignored = new RdbString();
   #version = 0;
-  /** Version 0: the text so far, and the arrays and objects that are still open. */
+  /** Used only for version 0: the JSON text written so far, and the unclosed arrays and objects. */
   readonly #text = new TextBuffer();
   readonly #open: { closer: number; left: number }[] = [];
 
@@ -106,7 +106,10 @@ export class JsonReader implements TypeReader {
     return more;
   }
 
-  /** Writes the node that was just read. Returns true if that completes a value. */
+  /**
+   * Appends the node that was just read to the JSON text. Returns true if the node is a complete
+   * value, and false if it is a member name or the start of a non-empty array or object.
+   */
   #write(type: number, count: number): boolean {
     const text = this.#text;
     const { input, value } = this.#input;

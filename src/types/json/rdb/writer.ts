@@ -1,7 +1,7 @@
 /**
- * Writes a JSON document as one string. That is JSON text (version 3), which every Redis 8 and
- * valkey-json can read. Only CBOR (version 4) can express float arrays, so it is used for documents
- * that have one.
+ * Writes a JSON document as one RDB string. The string is normally JSON text (encoding version 3),
+ * which every Redis 8 and valkey-json can read. A document that contains a float array (JSON.SET
+ * ... FPHA) is written as CBOR (version 4), because JSON text cannot express the float format.
  */
 import type { View } from '../../../memory/view.ts';
 import type { ModuleOutput } from '../../../persistence/rdb/module-codec.ts';

@@ -1,10 +1,13 @@
-/** The time and memory that a pipeline may use. */
+/** Tracks the time and memory that an aggregation pipeline uses, and enforces their limits. */
 import { fail } from '../../../engine/reply-error.ts';
 import type { Deadline } from '../execute/deadline.ts';
 import { type Row, valueBytes } from '../expression/value.ts';
 import { rowBytesMax } from './limits.ts';
 
-/** Processing this many bytes counts as one unit of work for a `Deadline`. */
+/**
+ * A `Deadline` counts units of work to decide when to read the clock. Processing this many bytes
+ * counts as one unit.
+ */
 const bytesPerUnit = 16;
 
 export class Budget {
@@ -16,18 +19,18 @@ export class Budget {
     this.deadline = deadline;
   }
 
-  /** Accounts for the time that it takes to process this many bytes. */
+  /** Reports the work of processing `bytes` bytes to the deadline. */
   spendBytes(bytes: number): void {
     this.deadline.spend(Math.ceil(bytes / bytesPerUnit));
   }
 
-  /** Accounts for memory that is kept, or released if `bytes` is negative. */
+  /** Adds `bytes` to the memory in use and checks the limit. A negative number releases memory. */
   hold(bytes: number): void {
     this.heldBytes += bytes;
     this.check(0);
   }
 
-  /** Fails unless there is room for a row of this size. */
+  /** Throws a reply error if `bytes` more would exceed the memory limit. */
   check(bytes: number): void {
     if (this.heldBytes + bytes <= rowBytesMax) return;
     fail(

@@ -1,10 +1,13 @@
-/** Fills the columns of a row from a document of the local index. */
+/**
+ * Loads values from a document of this server's index into a row of an aggregation. A column
+ * describes one such value and its position in the row.
+ */
 import { numberOf, type Row, type Value, valueBytes } from '../expression/value.ts';
 import type { IndexReader, StoredDocument } from '../index/reader.ts';
 import type { Budget } from './budget.ts';
 import { type Column, fixedSlots, type Plan } from './plan.ts';
 
-/** The cost of looking up a key, in the deadline's units. */
+/** The cost of looking up a key, in the units of work that the query's `Deadline` counts. */
 const lookupUnits = 16;
 /** The cost of evaluating a JSON path. */
 const pathUnits = 64;
@@ -72,7 +75,10 @@ function hashValue(document: StoredDocument, { field, kind, path }: Column): Val
   return field?.type === 'NUMERIC' ? (numberOf(text) ?? text) : text;
 }
 
-/** A path's value is its first match. Booleans are numbers, and containers are JSON text. */
+/**
+ * Returns the value of a column for a JSON document, which is normally the path's first match. A
+ * boolean is converted to a number, and an array or object to JSON text.
+ */
 function jsonValue(document: StoredDocument, { kind, path }: Column): Value | undefined {
   if (path === '$' && kind !== 'json') return document.jsonTexts(path)[0];
   if (kind === 'json') {

@@ -98,7 +98,8 @@ function cursorCommand(ctx: Context): void {
     fail('The index was dropped or rebuilt while the cursor was idle');
   }
   const cursor = cursors.find(ctx, id);
-  // A cursor keeps its index, even if the alias that was used now refers to another index.
+  // An existing cursor stays bound to its index, even if the alias in the command has since been
+  // moved to another index. The name is therefore looked up only if the cursor is not found.
   if (cursor === undefined && openIndex(ctx, args.text(2)) === undefined) return;
   if (Number.isNaN(id)) fail('Bad cursor ID');
   if (subcommand === 'READ') {
@@ -145,7 +146,7 @@ export function replyPage(ctx: Context, cursor: Cursor): void {
     replyResult(ctx.reply, page, replyOptions);
     ctx.reply.integer(hasMore ? id : 0);
   } finally {
-    // An error also closes the cursor, because it could not continue without skipping rows.
+    // An error also closes the cursor, because the cursor could not continue without skipping rows.
     if (!hasMore) cursorsOf(ctx.keyspace).close(id);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The open cursors of a server. A cursor belongs to the user who created it, with the permissions
- * that the user had then. It is not part of the data set, so it is neither saved nor replicated.
+ * The open FT.CURSOR cursors of a server. A cursor belongs to the user who created it, and is valid
+ * only while that user's permissions stay the same. Cursors are not part of the data set, so they
+ * are neither saved nor replicated.
  */
 import type { User } from '../../../engine/acl/user.ts';
 import type { Context } from '../../../engine/context.ts';
@@ -36,8 +37,8 @@ const cursorOverheadBytes = 16 * 1024;
 /** The largest factor by which the size of a request grows when it is parsed. */
 const parsedGrowth = 64;
 /**
- * The share of `maxmemory` that cursors may use. They count towards it, so without this limit a
- * read-only client could cause every key to be evicted.
+ * The share of `maxmemory` that cursors may use. Cursors count towards `maxmemory`, so without this
+ * limit a read-only client could cause every key to be evicted.
  */
 const maxmemoryShare = 1 / 4;
 
@@ -105,7 +106,9 @@ export class Cursors {
     return cursor;
   }
 
-  /** Restarts the idle time after a page was read, and releases the page's memory. */
+  /**
+   * Called after a page was read. Resets the cursor's idle time and updates its memory estimate.
+   */
   touch(cursor: Cursor): void {
     const bytes = cursor.requestBytes + cursor.pages.bytes;
     this.bytes += bytes - cursor.bytes;
@@ -148,7 +151,10 @@ export class Cursors {
   }
 }
 
-/** The user's rules without the passwords, which can be rotated while a cursor is open. */
+/**
+ * Returns the user's ACL rules as text. Passwords are left out, so that they can be rotated while a
+ * cursor is open.
+ */
 export function permissionsOf(user: User | undefined): string | undefined {
   return user?.selectors.map((selector) => selector.text).join('\n');
 }

@@ -1,7 +1,8 @@
 /**
- * GROUPBY. A missing key is null. A row whose key is a list belongs to one group per element. If
- * several of its keys are lists, it belongs to one group per combination of their elements. Groups
- * are emitted in order of appearance.
+ * The GROUPBY stage of an aggregation. A row's keys are its values of the properties to group by. A
+ * missing key is treated as null. A row whose key is a list belongs to one group per element. If
+ * several of its keys are lists, the row belongs to one group per combination of their elements.
+ * Groups are emitted in order of first appearance.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { isList, type Row, type Value, valueBytes } from '../expression/value.ts';

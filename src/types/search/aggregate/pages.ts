@@ -1,9 +1,10 @@
 /**
- * The two sources of a cursor's pages.
+ * The two sources of a cursor's pages. A page is the batch of rows in one reply.
  *
  * A pipeline that sorts, groups or uses scores runs to completion immediately, and `BufferedPages`
- * keeps its rows. For any other pipeline, `StreamedPages` keeps only the matches and loads each
- * page when it is read, so the whole result can be larger than the memory limit.
+ * stores its rows. For any other pipeline, `StreamedPages` stores only the list of matching
+ * documents. It loads the rows of a page when the client reads that page, so the whole result can
+ * be larger than the memory limit.
  *
  * In both cases, a document that matches for the whole life of the cursor appears exactly once. A
  * deleted or expired document no longer appears, except as part of a group.
@@ -30,7 +31,7 @@ export interface Pages {
 
 export class BufferedPages implements Pages {
   bytes = 0;
-  /** In reverse order. */
+  /** The rows that have not been read yet, in reverse order. */
   readonly #rows: Row[];
   readonly #total: number;
   readonly #warnings: readonly string[];
@@ -57,8 +58,8 @@ export class BufferedPages implements Pages {
 }
 
 /**
- * The number of matches that `#recheck` covers in one call. It runs the query again on those whose
- * documents have changed.
+ * The number of matches that `#recheck` examines in one call. If the documents of some of these
+ * matches have changed, `#recheck` runs the query again on those documents.
  */
 const recheckedMax = 4096;
 
@@ -69,7 +70,10 @@ export class StreamedPages implements Pages {
   readonly #pipeline: Pipeline;
   readonly #loader: ColumnLoader;
   readonly #warnings: readonly string[];
-  /** The ID and the slot of each match. The ID is 0 if the document no longer matches. */
+  /**
+   * Two numbers for each match: the document's ID, and its slot (position) in the index's document
+   * table. The ID is 0 if the document no longer matches.
+   */
   readonly #matches: Int32Array;
   #at = 0;
   #rows: Row[] = [];
@@ -139,8 +143,8 @@ export class StreamedPages implements Pages {
   }
 
   /**
-   * Updates the IDs of the next matches whose documents have changed. A changed document has a new
-   * ID, but can be found by its slot, which stays the same.
+   * Examines the next `recheckedMax` matches, and updates the IDs of those whose documents have
+   * changed. A changed document has a new ID, but can be found by its slot, which stays the same.
    */
   #recheck(ctx: Context): void {
     const { documents } = this.#index;

@@ -1,6 +1,6 @@
 /**
- * Runs the stages of a plan over rows from any source. Rows are pushed through a chain of
- * processors, so only the sorting and grouping stages keep rows in memory.
+ * Runs the stages of an aggregation plan over rows from any source. Rows are pushed one at a time
+ * through a chain of processors, so only the sorting and grouping stages keep rows in memory.
  */
 import { isTruthy, type Row, valueBytes } from '../expression/value.ts';
 import { Grouper } from './grouper.ts';
@@ -88,8 +88,8 @@ function processorOf(stage: Stage, options: PipelineOptions, emit: Emit): Proces
   return {
     push(row) {
       row[target] = evaluate(row);
-      // Count the value's memory while later steps process the row, because they can add more
-      // values to the same row.
+      // Count the value against the memory limit while later stages process the row, because those
+      // stages can add more values to the same row.
       const bytes = valueBytes(row[target]);
       budget.hold(bytes);
       const isNeeded = emit(row);

@@ -1,10 +1,12 @@
 /**
- * Resolves the property names of a pipeline to the slots of its rows. A plan depends only on the
- * request and the index definition, so every shard of a cluster derives the same one.
+ * Builds the plan of an aggregation pipeline. A row is an array of values, and the plan resolves
+ * each property name to an index in that array, called a slot. A plan depends only on the request
+ * and the index definition, so every shard of a cluster derives the same plan.
  *
- * A source row has the slots of `fixedSlots`, then the properties that the source provides (scores
- * and distances), then the columns and the results of APPLY. GROUPBY creates new rows, which hold
- * the group's keys, the results of its reducers, and the values listed in `GroupStage.carried`.
+ * A row that enters the pipeline starts with the slots of `fixedSlots`. Next come the properties
+ * that the query provides (scores and distances), then the columns (values loaded from the
+ * document) and the results of APPLY. GROUPBY creates new rows, which hold the group's keys, the
+ * results of its reducers, and the values listed in `GroupStage.carried`.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { type Expression, termsProperty } from '../expression/expression.ts';
@@ -21,7 +23,9 @@ import {
   tooMany,
 } from './steps.ts';
 
-/** `document` is the document's slot in the local index. */
+/**
+ * The slot `document` holds the document's position in the document table of this server's index.
+ */
 export const fixedSlots = { document: 0, score: 1, terms: 2 } as const;
 export const firstSourceSlot = 3;
 export const keyProperty = '__key';
@@ -30,16 +34,17 @@ export const keyProperty = '__key';
 export interface Column {
   readonly slot: number;
   /**
-   * In dialect 3 and later, a JSON path has two columns. `first` is the path's first match, or the
-   * first element if that match is an array. `json` is the JSON text of all matches. An `all`
-   * column is the list of a hash's field names and values.
+   * In dialect 3 and later, a JSON path has two columns, of kinds `first` and `json`. The `first`
+   * column holds the path's first match, or the first element if that match is an array. The `json`
+   * column holds the JSON text of all matches. An `all` column holds the list of a hash's field
+   * names and values.
    */
   readonly kind: 'key' | 'sortable' | 'stored' | 'first' | 'json' | 'all';
   readonly path: string;
   readonly field: Field | undefined;
   /**
-   * False if only the reply needs the column. It is then loaded only for the rows that reach the
-   * end of the pipeline.
+   * False if only the reply needs the column. Such a column is loaded only for the rows that reach
+   * the end of the pipeline.
    */
   isUsedByPipeline: boolean;
 }
@@ -49,7 +54,7 @@ export type Stage =
       readonly kind: 'expression';
       readonly expression: Expression;
       readonly slots: ReadonlyMap<string, number>;
-      /** Undefined for FILTER. */
+      /** The slot in which APPLY stores its result. Undefined for FILTER. */
       readonly target: number | undefined;
     }
   | GroupStage
@@ -59,7 +64,8 @@ export interface GroupStage {
   readonly kind: 'group';
   readonly keys: readonly number[];
   /**
-   * The slots of the keys' JSON texts (see `Column.kind`). A group copies them from its first row.
+   * The slots of the `json` columns that belong to the group keys (see `Column.kind`). A group
+   * copies the values in these slots from its first row.
    */
   readonly carried: readonly number[];
   readonly reducers: readonly { readonly reducer: Reducer; readonly slots: readonly number[] }[];
@@ -76,8 +82,8 @@ export interface Output {
   readonly name: string;
   readonly slot: number;
   /**
-   * The slot of the JSON text that the reply shows instead of the value, unless the value is
-   * missing.
+   * The slot of the JSON text that the reply shows instead of the value in `slot`. If the value in
+   * `slot` is missing, the reply shows neither.
    */
   readonly jsonSlot?: number | undefined;
 }
@@ -86,9 +92,12 @@ export interface Plan {
   readonly columns: readonly Column[];
   readonly stages: readonly Stage[];
   readonly outputs: readonly Output[];
-  /** With `LOAD *`, the slot of the list of names and values. */
+  /** With `LOAD *`, the slot that holds the list of the hash's field names and values. */
   readonly allSlot: number | undefined;
-  /** The slot of the document's key, if it was requested and the rows are not grouped. */
+  /**
+   * The slot of the document's key. It is set only if `PlanInput.keepsKeys` is true and the rows
+   * are not grouped.
+   */
   readonly keySlot: number | undefined;
   readonly isGrouped: boolean;
   readonly usesTerms: boolean;
@@ -97,7 +106,10 @@ export interface Plan {
 export interface PlanInput {
   readonly definition: IndexDefinition;
   readonly steps: readonly Step[];
-  /** Properties that the source provides. A hidden one is returned only if it is loaded. */
+  /**
+   * The properties that the query provides, such as scores and distances. A hidden property appears
+   * in the reply only if LOAD names it.
+   */
   readonly sourceProperties: readonly { readonly name: string; readonly isHidden?: boolean }[];
   readonly dialect: number;
   readonly keepsKeys?: boolean;

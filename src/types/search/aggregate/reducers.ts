@@ -11,9 +11,9 @@ import type { Budget } from './budget.ts';
 import { ValueMap } from './value-map.ts';
 
 export interface Reducer {
-  /** The properties whose values `add` receives. */
+  /** The properties whose values are passed to `Accumulator.add`. */
   readonly properties: readonly string[];
-  /** Returns the state of one group. */
+  /** Creates the reducer's state for one group. */
   create(resources: Resources): Accumulator;
 }
 
@@ -23,7 +23,7 @@ export interface Resources {
 }
 
 export interface Accumulator {
-  /** A missing value is null. */
+  /** Adds one row's values of the reducer's properties. A missing value is passed as null. */
   add(value: Value, second: Value): void;
   result(): Value;
 }
@@ -215,7 +215,10 @@ class Sample implements Accumulator {
   }
 }
 
-/** The value of the first row in the order of a key. Rows without the key come last. */
+/**
+ * FIRST_VALUE: returns the value from the row that sorts first by the BY property (`key`). Rows
+ * without that property sort last.
+ */
 class First implements Accumulator {
   readonly #budget: Budget;
   readonly #sign: number;

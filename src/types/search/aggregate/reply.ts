@@ -68,8 +68,8 @@ export function replyRow(
 }
 
 /**
- * The names and values that `LOAD *` loaded, except those whose name is also a property in
- * `present`.
+ * Returns the field names and values that `LOAD *` loaded, without the fields that have the same
+ * name as a property in `present`.
  */
 function othersOf(all: readonly string[], present: readonly { name: string }[]): readonly string[] {
   if (present.length === 0) return all;

@@ -11,11 +11,11 @@ export interface AggregateRequest {
   readonly text: string;
   readonly options: QueryOptions;
   readonly steps: readonly Step[];
-  /** ADDSCORES: the score is the property `__score`. */
+  /** ADDSCORES: each row has its document's score in the property `__score`. */
   readonly addsScores: boolean;
   readonly withScores: boolean;
   readonly hasContent: boolean;
-  /** The total at the start of the reply must be exact, so all rows are read despite LIMIT. */
+  /** True if the total in the reply must be exact. All rows are then read despite LIMIT. */
   readonly countsAll: boolean;
   readonly cursor: CursorRequest | undefined;
 }
@@ -81,7 +81,7 @@ export function checkLimits(steps: readonly Step[], { aggregateResultsMax }: Sea
   }
 }
 
-/** Parses the options after WITHCURSOR, and returns them with the next position. */
+/** Parses the options after WITHCURSOR. Returns them and the index of the next argument. */
 export function parseCursor(
   args: Args,
   from: number,

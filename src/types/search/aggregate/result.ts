@@ -1,4 +1,4 @@
-/** Runs a plan to its end and collects the rows of the reply. */
+/** Runs an aggregation plan to completion and collects the rows of the reply. */
 
 import { Deadline } from '../execute/deadline.ts';
 import type { QueryOptions } from '../execute/options.ts';
@@ -20,9 +20,12 @@ export interface Execution {
   readonly options: QueryOptions;
   readonly budget: Budget;
   readonly countsAll: boolean;
-  /** Emits the source rows until `emit` returns false. */
+  /** Passes the pipeline's input rows to `emit`, and stops early if `emit` returns false. */
   feed(emit: Emit): void;
-  /** Loads the columns that the source left out, in a row that is not a group. */
+  /**
+   * Loads the document fields that `feed` left out because only the reply needs them. It is not
+   * called for rows that GROUPBY produced.
+   */
   complete?(row: Row): void;
 }
 
@@ -42,7 +45,8 @@ export function collect(
   });
   const { deadline } = budget;
   runAllowingTimeout(deadline, () => feed(pipeline.push));
-  // A partial result still has to be sorted and grouped, so that work gets a new full timeout.
+  // Even after a timeout, a partial result has to be sorted and grouped. The timeout therefore
+  // restarts for that work.
   if (deadline.allowsPartial) budget.deadline = deadlineFor(ctx, options);
   runAllowingTimeout(budget.deadline, () => pipeline.finish());
   const warnings = [...new Set([...deadline.warnings, ...budget.deadline.warnings])];
@@ -53,7 +57,10 @@ export function deadlineFor({ engine }: QueryContext, options: QueryOptions): De
   return new Deadline(engine.monotonicUs, options.timeoutMs, options.allowsPartial);
 }
 
-/** Returns false if `work` timed out and the caller accepts partial results. */
+/**
+ * Runs `work` and returns true if it finishes. After a timeout, returns false if the deadline
+ * allows partial results, and otherwise throws the timeout error.
+ */
 export function runAllowingTimeout(deadline: Deadline, work: () => void): boolean {
   try {
     work();

@@ -1,9 +1,10 @@
 /**
- * SORTBY. It keeps at most twice as many rows as LIMIT needs: whenever the buffer is full, it is
- * sorted and halved, and its last row becomes the threshold for new rows.
+ * The SORTBY stage of an aggregation. It buffers at most twice as many rows as LIMIT needs, or
+ * `bufferedRowsMin` rows if that is more. Whenever the buffer is full, it is sorted and cut down to
+ * the rows that LIMIT needs. New rows that sort after the last remaining row are discarded.
  *
- * Missing values come last in both directions. Ties keep their order of arrival, reversed if the
- * last key is descending, as in Redis.
+ * Missing values come last in both ascending and descending order. Rows that compare equal stay in
+ * their order of arrival. As in Redis, that order is reversed if the last sort key is descending.
  */
 import { compareValues, type Row, valueBytes } from '../expression/value.ts';
 import { type Budget, rowBytes } from './budget.ts';

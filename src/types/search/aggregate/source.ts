@@ -1,4 +1,7 @@
-/** Produces the rows of one shard: the matches of a query, with the columns that a plan needs. */
+/**
+ * Produces the input rows of an aggregation on one server. There is one row for each document that
+ * matches the query, with the fields that the plan needs.
+ */
 import type { Query } from '../execute/query.ts';
 import type { Row } from '../expression/value.ts';
 import type { IndexDefinition } from '../schema/definition.ts';
@@ -9,7 +12,7 @@ import type { AggregateRequest } from './request.ts';
 
 export const scoreProperty = '__score';
 
-/** `yields` are the names of the query's vector distances. */
+/** `yields` lists the names of the properties in which the query returns vector distances. */
 export function planAggregate(
   definition: IndexDefinition,
   request: AggregateRequest,

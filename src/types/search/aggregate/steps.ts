@@ -1,4 +1,4 @@
-/** Parses the steps of a pipeline, which FT.AGGREGATE and FT.HYBRID share. */
+/** Parses the pipeline steps of FT.AGGREGATE and FT.HYBRID, such as LOAD, APPLY and GROUPBY. */
 import { asciiLower, asciiUpper } from '../../../base/ascii.ts';
 import type { Args } from '../../../engine/args.ts';
 import { fail } from '../../../engine/reply-error.ts';
@@ -52,7 +52,10 @@ export class StepParser {
     this.#isHybrid = command === 'hybrid';
   }
 
-  /** Parses the step at `at` and returns the position after it, or `at` if it is not a step. */
+  /**
+   * Parses the step that starts at argument `at`, and returns the index of the argument after the
+   * step. Returns `at` if no step starts there.
+   */
   parse(args: Args, at: number): number {
     if (this.steps.length > stepsMax) fail(`A pipeline can have at most ${stepsMax} steps`);
     switch (keywordAt(args, at)) {
@@ -73,7 +76,7 @@ export class StepParser {
     }
   }
 
-  /** The SORTBY or LIMIT step after the last GROUPBY. */
+  /** The last SORTBY or LIMIT step, or undefined if there is none or a GROUPBY follows it. */
   get lastArrangement(): ArrangeStep | undefined {
     const step = this.steps.findLast(({ kind }) => kind === 'arrange' || kind === 'group');
     return step?.kind === 'arrange' ? step : undefined;

@@ -15,7 +15,10 @@ export interface SearchTest {
   readonly tested: TestEngine;
   readonly ask: Ask;
   client(protocol: 2 | 3): Ask;
-  /** A client of a new user, who may run every command on the keys that match the pattern. */
+  /**
+   * Creates a user who may run every command on the keys that match `pattern`, and returns a client
+   * that is logged in as that user.
+   */
   login(name: string, pattern: string): { ask: Ask; user: User };
 }
 

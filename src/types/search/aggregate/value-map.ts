@@ -1,4 +1,7 @@
-/** A map whose keys are values, compared by content. It iterates in insertion order. */
+/**
+ * A map whose keys are aggregation values (strings, numbers, null or lists), compared by content.
+ * It iterates in insertion order.
+ */
 import { isList, type Value } from '../expression/value.ts';
 
 export class ValueMap<Item> {
@@ -21,7 +24,10 @@ export class ValueMap<Item> {
   }
 }
 
-/** A list's identity starts with a character above 0xff, so it cannot equal any byte string. */
+/**
+ * Returns the Map key for a value. A list is encoded as a string that starts with a character above
+ * 0xff. String values contain only characters up to 0xff, so they cannot collide with a list.
+ */
 function identityOf(value: Value): string | number | null {
   return isList(value) ? `\u0100${encoded(value)}` : value;
 }

@@ -1,11 +1,13 @@
-/** How a command finds an index and waits until it is complete. */
+/**
+ * Finds the search index that a command names, and makes the command wait until the index is built.
+ */
 import type { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import type { SearchIndex } from '../index/search-index.ts';
 import type { IndexEntry } from './catalog.ts';
 import { indexerOf } from './indexer.ts';
 
-/** In a database with at most this many keys, a command builds an index at once. */
+/** If the database has at most this many keys, a command builds the index synchronously. */
 export const immediateKeysMax = 200;
 /**
  * The limit that replaces `immediateKeysMax` if the command cannot block, as in a transaction or
@@ -14,14 +16,14 @@ export const immediateKeysMax = 200;
 const unblockableKeysMax = 10_000;
 
 /**
- * Returns the complete, current content of an index. If the index is still being built, the client
- * is blocked and undefined is returned; the handler must return, and will be called again.
+ * Returns the index, fully built and up to date. If the index is still being built, blocks the
+ * client and returns undefined. The command handler must then return, and it is called again later.
  */
 export function openIndex(ctx: Context, name: string): SearchIndex | undefined {
   return contentOf(ctx, entryOf(ctx, name));
 }
 
-/** Finds an index by its name or an alias, and counts the use. */
+/** Finds an index by its name or an alias, and updates its use count and time of last use. */
 export function entryOf(ctx: Context, name: string): IndexEntry {
   const { catalog } = indexerOf(ctx.engine);
   const entry = catalog.find(ctx.db.index, name) ?? fail(`${name}: no such index`);
@@ -33,8 +35,9 @@ export function entryOf(ctx: Context, name: string): IndexEntry {
 export function contentOf(ctx: Context, entry: IndexEntry): SearchIndex | undefined {
   const indexer = indexerOf(ctx.engine);
   const { deniesBlocking } = ctx.session;
-  // A built index only has to remove its expired documents. No limit applies then, because that is
-  // no more work than deleting the expired keys, which will happen anyway.
+  // If the index is already built, the only work left is to remove its expired documents.
+  // `unblockableKeysMax` does not apply to that work, because it costs no more than deleting the
+  // expired keys, which has to happen anyway.
   const unblockableMax =
     entry.content !== undefined && entry.scan === undefined ? Infinity : unblockableKeysMax;
   const content = indexer.complete(entry, deniesBlocking ? unblockableMax : immediateKeysMax);

@@ -1,7 +1,8 @@
 /**
- * The definitions, aliases and synonyms of all indexes: the part of search that belongs to the data
- * set. The content of an index is derived from the keys (indexer.ts), so tools and forks that only
- * load and save never build it.
+ * The definitions, aliases and synonyms of all search indexes. These belong to the data set, so
+ * they are saved and replicated. An index's content (its searchable data structures) is derived
+ * from the keys by indexer.ts. Tools and forks that only load and save the data never build the
+ * content.
  *
  * Indexes belong to a database. FLUSHDB drops them, and SWAPDB moves them with their keys.
  */
@@ -28,25 +29,30 @@ export interface IndexEntry extends StoredIndex {
   database: number;
   /** Undefined until the build starts. */
   content: SearchIndex | undefined;
-  /** The walk over existing keys. The content is incomplete while there is one. */
+  /**
+   * The running scan that indexes the existing keys. While it is set, the content is incomplete.
+   */
   scan: Scan | undefined;
   /**
    * A background deletion of the index's documents, after which the index is dropped. Queries wait
-   * for it to end.
+   * for the deletion to end.
    */
   purge: Purge | undefined;
-  /** The saved state of field indexes by field number, kept until the build has finished. */
+  /**
+   * The field indexes that were loaded from a snapshot, such as HNSW graphs, by field number. They
+   * are kept until the build has finished.
+   */
   readonly saved: Map<number, Uint8Array[]>;
   uses: number;
   /**
-   * The time of the last use, from which a TEMPORARY index expires. For a loaded index, it is
-   * undefined until the indexer or a command first sets it.
+   * The time of the last use. A TEMPORARY index counts its idle time from here. After an index is
+   * loaded, the time is undefined until the indexer or a command sets it.
    */
   usedMs: number | undefined;
   indexingUs: number;
 }
 
-/** The estimated heap size of an index and of a field, with their empty structures. */
+/** The estimated heap sizes of an empty index and of each of its fields. */
 const indexBytes = 8192;
 const fieldBytes = 512;
 /** The estimated heap size of a string, without its characters. */
@@ -59,11 +65,13 @@ export function catalogOf({ auxiliary }: Keyspace): Catalog {
 }
 
 export class Catalog implements AuxiliaryState, KeyObserver {
-  /** The indexes of all databases. The array is replaced when it changes. */
+  /**
+   * The indexes of all databases. Adding or dropping an index replaces the array with a new one.
+   */
   entries: readonly IndexEntry[] = [];
   /**
-   * In a cluster, shows which node has the newer definitions (cluster/stamp.ts). It is 0 on a
-   * standalone server.
+   * The version of the definitions. The nodes of a cluster compare their versions to find the
+   * newest definitions (cluster/stamp.ts). It is 0 on a standalone server.
    */
   version = 0;
   readonly #keyspace: Keyspace;
@@ -189,7 +197,10 @@ export class Catalog implements AuxiliaryState, KeyObserver {
   }
 }
 
-/** The memory of a definition's strings. It is cached, because `maxmemory` reads it often. */
+/**
+ * Returns the memory of a definition's strings. The result is cached, because the `maxmemory` check
+ * needs it often.
+ */
 function definitionBytes(definition: IndexDefinition): number {
   let bytes = definitionSizes.get(definition);
   if (bytes !== undefined) return bytes;
@@ -203,7 +214,10 @@ function definitionBytes(definition: IndexDefinition): number {
   return bytes;
 }
 
-/** If the index stays in the catalog, it will be built again from the keys. */
+/**
+ * Frees an index's content. If the index stays in the catalog, the content is rebuilt from the
+ * keys.
+ */
 export function discardContent(entry: IndexEntry): void {
   entry.content?.close();
   entry.content = undefined;

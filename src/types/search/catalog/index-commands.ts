@@ -1,8 +1,8 @@
 /**
  * The commands that create, change and drop indexes, aliases and synonyms.
  *
- * As in Redis, they are propagated in lenient forms (IFNX, IFX), which do nothing if the change has
- * already been made.
+ * As in Redis, these commands are propagated as lenient variants, such as FT._CREATEIFNX and
+ * FT._DROPINDEXIFX. A lenient variant does nothing if the change has already been made.
  */
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
@@ -24,9 +24,12 @@ import { replyName } from './info.ts';
 import { checkMayWrite, checkMayWriteAll, includesKey, writeTest } from './permissions.ts';
 
 const indexesMax = 10_000;
-/** A snapshot encodes all definitions as one string, whose length V8 limits. */
+/**
+ * The limit on the total size of all definitions. A snapshot encodes them as one string, and V8
+ * limits the length of a string.
+ */
 const textMegabytesMax = 64;
-/** redis-om compares this text for equality. */
+/** The redis-om client library checks for exactly this error message. */
 export const unknownIndex = 'Unknown index name';
 
 type Form = 'strict' | 'lenient';
@@ -58,7 +61,7 @@ export const indexHandlers = {
   'ft.tagvals': tagValues,
 };
 
-/** Counts a change, propagates the command under another name, and replies. */
+/** Increments the dirty counter, propagates the command under the name `name`, and replies OK. */
 function succeed(ctx: Context, name: string): void {
   ctx.dirty(1);
   const { args, db, engine } = ctx;
@@ -66,7 +69,10 @@ function succeed(ctx: Context, name: string): void {
   ctx.reply.ok();
 }
 
-/** Fails unless the request's text, and `extraBytes` more, can be added to the definitions. */
+/**
+ * Throws a reply error if adding the command's arguments and `extraBytes` to the definitions would
+ * exceed `textMegabytesMax`.
+ */
 function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0): void {
   if (session.repeats) return;
   const addedBytes = args.end(args.count - 1) - args.start(1) + extraBytes;
@@ -75,7 +81,7 @@ function checkDefinitionSize({ args, engine, session }: Context, extraBytes = 0)
   }
 }
 
-/** Indexes the existing keys again, at once if there are few. */
+/** Indexes the existing keys again: synchronously if there are few, otherwise in the background. */
 function reindex(ctx: Context, entry: IndexEntry): void {
   const indexer = indexerOf(ctx.engine);
   indexer.rescan(entry);
@@ -183,15 +189,17 @@ function drop(ctx: Context, form: Form): void {
 }
 
 /**
- * Blocks the client while the documents are deleted in the background, which continues if it
- * disconnects. Returns false if the command must delete them itself.
+ * Deletes the index's documents in the background, and blocks the client until that is done. The
+ * deletion continues if the client disconnects. Returns false if the caller must delete the
+ * documents synchronously instead.
  */
 function purge(ctx: Context, entry: IndexEntry): boolean {
   const { engine, reply, session } = ctx;
   const indexer = indexerOf(engine);
   const mayDelete = writeTest(ctx);
-  // In a cluster, a change of the definitions is recorded only while its command runs. So only the
-  // documents are deleted in the background, and the command then runs again to drop the index.
+  // In a cluster, the version of the definitions advances only if they change while a command is
+  // running. The background task therefore only deletes the documents, and the command then runs
+  // again to drop the index.
   if (engine.cluster !== undefined) {
     if (mayDelete !== undefined) checkMayWrite(ctx, keysOf(entry.content!));
     if (!indexer.empty(entry)) return false;
@@ -205,7 +213,7 @@ function purge(ctx: Context, entry: IndexEntry): boolean {
     mayDelete,
     ended(error) {
       if (session.blocked !== blocked) return;
-      // WAIT and WAITAOF must cover the deletions.
+      // A later WAIT or WAITAOF from this client must also wait for the deletions.
       if (engine.feed !== undefined) engine.fed?.(session);
       engine.unblock(session, error);
     },
@@ -213,7 +221,10 @@ function purge(ctx: Context, entry: IndexEntry): boolean {
   return true;
 }
 
-/** Whether a command that drops an index also deletes its documents. A string is an error. */
+/**
+ * Returns true if a command that drops an index also deletes the index's documents. Returns an
+ * error message if the options are invalid.
+ */
 export function deletesDocuments(
   { definition }: IndexEntry,
   command: string,
@@ -223,7 +234,7 @@ export function deletesDocuments(
   const [option] = options.map(asciiUpper);
   if (option === '_FORCEKEEPDOCS') return false;
   const isTemporary = definition.idleSecondsMax !== undefined;
-  // Clients send FT.DROP an empty argument to delete the documents.
+  // Some clients pass an empty argument to FT.DROP when they want the documents deleted.
   if (!command.includes('dropindex')) return isTemporary || option !== 'KEEPDOCS';
   return option === undefined ? isTemporary : option === 'DD' || 'Unknown argument';
 }
@@ -296,7 +307,7 @@ function updateSynonyms(ctx: Context): void {
   const group = args.text(2);
   const skipsScan = args.is(3, 'skipinitialscan');
   const words = args.texts(skipsScan ? 4 : 3);
-  // The group's ID is stored with each word.
+  // The group's ID is stored with each word, so its size counts once per word.
   checkDefinitionSize(ctx, words.length * group.length);
   indexerOf(ctx.engine).settle();
   for (const word of words) entry.synonyms.add(word, group);

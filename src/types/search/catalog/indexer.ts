@@ -1,10 +1,13 @@
 /**
- * Keeps the content of all indexes in sync with the keys.
+ * Keeps the content (the searchable data structures) of all indexes in sync with the keys.
  *
  * Changed keys are queued. They are indexed when the command, transaction or script ends, or before
- * the next query if that comes first. By then a key has its final value and TTL. Building an index,
- * reclaiming its stale postings and deleting the documents of a large index are done in the
- * background, in short time slices.
+ * the next query if that comes first. The delay ensures that a key is indexed with its final value
+ * and TTL.
+ *
+ * Three kinds of work run in the background, in short time slices: building an index, reclaiming
+ * its stale postings, and purging a large index (deleting the keys of all its documents). An index
+ * is called current if it is fully built, is not being purged and contains no expired documents.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import type { Engine } from '../../../engine/engine.ts';
@@ -20,14 +23,18 @@ import { Purge, type PurgeOptions } from './purge.ts';
 import { Scan } from './scan.ts';
 
 /**
- * The length of a slice. A request may have to wait for two slices: one before it is read, and one
- * before it is executed.
+ * The length of a time slice. A client's request can be delayed by two slices: one before the
+ * server reads the request, and one before the server executes it.
  */
 const sliceUs = 1000;
-/** Ends a slice when the clock is simulated and does not advance. */
+/**
+ * The maximum number of steps in a slice. It ends a slice even if a simulated clock stands still.
+ */
 const sliceStepsMax = 2000;
 const queuedKeysMax = 64;
-/** The documents of an index are deleted in one step if there are at most this many. */
+/**
+ * An index with at most this many documents has them deleted synchronously instead of by a purge.
+ */
 const immediateDeletionsMax = 500;
 const interrupted = 'ERR The index was dropped or reloaded before all its documents were deleted';
 
@@ -51,21 +58,22 @@ class Indexer implements KeyObserver {
    */
   #queued: string[] = [];
   #database = 0;
-  /** The indexes that clients wait for. */
+  /** The indexes that blocked clients are waiting for. */
   readonly #awaited = new Set<IndexEntry>();
   /** The running purges. A purge that was aborted stays here until its clients are notified. */
   readonly #purges = new Map<Purge, IndexEntry>();
   readonly #emptied = new WeakSet<IndexEntry>();
   /**
-   * The position of the index that was maintained last. Indexes take turns, so that one long build
-   * does not delay the others.
+   * The position in `catalog.entries` of the index that received background work last. Indexes are
+   * served round-robin, so that one long build does not delay the others.
    */
   #turn = 0;
 
   constructor(engine: Engine) {
     this.#engine = engine;
     this.catalog = catalogOf(engine.keyspace);
-    // Create the auxiliary state now, because it is saved only if it exists.
+    // Create the state that saves what Redis's format cannot hold (storage/own-state.ts). It is
+    // normally created on first use, and a snapshot includes it only if it exists.
     engine.keyspace.auxiliary.of(auxiliaryKind('search')!);
   }
 
@@ -122,15 +130,15 @@ class Indexer implements KeyObserver {
     return content;
   }
 
-  /** Indexes all keys again, while the index stays in place. */
+  /** Starts to index all keys again, without discarding the index's content. */
   rescan(entry: IndexEntry): void {
     if (entry.content !== undefined) entry.scan = new Scan(entry.content.documents.lastId);
     this.#engine.hasWork?.();
   }
 
   /**
-   * Brings an index up to date. If the database has more than `keysMax` keys, it stops after one
-   * slice. Returns the content if it is complete and current.
+   * Brings an index up to date. If the database has more than `keysMax` keys, the work stops after
+   * one slice. Returns the content if the index is current afterwards.
    */
   complete(entry: IndexEntry, keysMax: number): SearchIndex | undefined {
     const { keyspace } = this.#engine;
@@ -140,7 +148,7 @@ class Indexer implements KeyObserver {
     if (entry.purge !== undefined) return undefined;
     if (keyspace.databases[entry.database].size <= keysMax) this.#catchUp(entry, () => false);
     // Only the first waiting client runs a slice. Otherwise each waiting client would add a slice
-    // to this turn of the event loop.
+    // to this iteration of the event loop.
     else if (!this.#awaited.has(entry)) this.#catchUp(entry, this.#slice());
     return isCurrent(entry) ? content : undefined;
   }
@@ -168,10 +176,11 @@ class Indexer implements KeyObserver {
 
   /**
    * Starts to delete the documents of a current index in the background, and keeps the index.
-   * Returns false if the caller must delete them itself. That is the case if there are few
-   * documents, or if this method has already emptied the index once. In the second case, the
-   * remaining documents were written during the first purge. If clients keep writing, repeated
-   * purges might never leave the index empty.
+   *
+   * Returns false if the caller must delete the documents synchronously instead. That is the case
+   * if there are few documents, or if this method has already emptied the index once. In the second
+   * case, the remaining documents were written during the first purge. A second purge is not
+   * started, because repeated purges might never empty the index while clients keep writing.
    */
   empty(entry: IndexEntry): boolean {
     if (!this.mayPurge(entry) || this.#emptied.has(entry)) return false;
@@ -221,8 +230,8 @@ class Indexer implements KeyObserver {
   }
 
   /**
-   * Registers the catalog and the indexer as key observers again. After the script debugger has run
-   * FT.CREATE, it restores the earlier list of observers, which may lack both.
+   * Registers the catalog and the indexer as key observers again. If FT.CREATE ran in the script
+   * debugger, the debugger has restored an earlier list of observers, which may lack both of them.
    */
   #observe(): void {
     const { observers } = this.#engine.keyspace;
@@ -230,12 +239,12 @@ class Indexer implements KeyObserver {
     observers.add(this);
   }
 
-  /** Returns true if the slice ended before the work did. */
+  /** Does the background work of one index. Returns true if work remains when the slice ends. */
   #maintain(entry: IndexEntry, shouldYield: () => boolean): boolean {
     const engine = this.#engine;
     const { nowMs } = engine.keyspace;
-    // A replica does not see its primary's queries, so it treats the index as in use. Idle time
-    // starts to count only when the replica is promoted.
+    // A replica does not see its primary's queries, so it treats the index as in use. The idle time
+    // of a TEMPORARY index starts to count only when the replica is promoted.
     const isReplica = engine.keyspace.settings.expiry !== 'delete';
     if (isReplica || this.#awaited.has(entry)) entry.usedMs = nowMs;
     if (entry.purge !== undefined) return this.#continuePurge(entry, entry.purge, shouldYield);
@@ -269,18 +278,18 @@ class Indexer implements KeyObserver {
     feed?.unitEnds(false);
   }
 
-  /** Returns true if there is more to do in the next turn. */
+  /** Returns true if the slice ended before the purge was finished. */
   #continuePurge(entry: IndexEntry, purge: Purge, shouldYield: () => boolean): boolean {
     const { deletesExpired, settings } = this.#engine.keyspace;
-    // If the server has become a replica, abort the purge: it must keep the keys that its primary
-    // has.
+    // If the server has become a replica, abort the purge, because a replica must keep the keys
+    // that its primary has.
     if (settings.expiry !== 'delete') discardContent(entry);
     // While writes are paused, as during a failover, the replication offset must not advance.
     if (entry.purge === undefined || !deletesExpired) return false;
     const remove = (key: string): void => {
       this.deleteKeys(entry.database, [key]);
-      // Other indexes may contain the key too. Update them now, so that the time counts towards
-      // this slice.
+      // Other indexes may contain the key too. Update them immediately, so that the time spent on
+      // them counts towards this slice.
       this.settle();
     };
     let state = purge.step(remove);
@@ -336,7 +345,7 @@ class Indexer implements KeyObserver {
     }
   }
 
-  /** Starts a slice, and returns the test for its end. */
+  /** Starts a slice. Returns a function that reports whether the slice is over. */
   #slice(): () => boolean {
     const { monotonicUs } = this.#engine;
     const endUs = monotonicUs() + sliceUs;
@@ -365,8 +374,8 @@ function isCurrent({ content, purge, scan }: IndexEntry): boolean {
 }
 
 /**
- * True if the index has used 3/4 of its document IDs. The remaining IDs leave room for a scan to
- * give every document a new one.
+ * True if the index has used 3/4 of its document IDs. The remaining quarter is a reserve, so that a
+ * rescan can give every document a new ID.
  */
 function isLowOnIds({ content }: IndexEntry): boolean {
   return content !== undefined && content.documents.lastId > endId - endId / 4;

@@ -1,4 +1,4 @@
-/** FT.INFO: the definition, statistics and failures of an index. */
+/** FT.INFO: the definition, statistics and indexing failures of an index. */
 
 import type { Args } from '../../../engine/args.ts';
 import type { Context } from '../../../engine/context.ts';
@@ -17,13 +17,13 @@ import { indexerOf } from './indexer.ts';
 import { includesKey, mayRead } from './permissions.ts';
 
 /**
- * A part of the reply, as plain data that shards can exchange. Strings are simple strings and
- * numbers are integers.
+ * A part of the reply, as plain data that shards can exchange. A string is written as a RESP simple
+ * string, and a number as a RESP integer.
  */
 export type Item = string | number | readonly Item[] | Pairs;
 /**
- * A map, whose undefined values are omitted from the reply. An object with the key `$double` or
- * `$bulk` stands for a double or a bulk string instead.
+ * A map in the reply. Entries whose value is undefined are omitted. As a special case, an object
+ * with the key `$double` is written as a double, and one with the key `$bulk` as a bulk string.
  */
 export interface Pairs {
   readonly [name: string]: Item | undefined;
@@ -89,7 +89,8 @@ function flattened(pairs: Pairs): Item[] {
 }
 
 /**
- * Leaves `attributes` empty for the caller to fill in, because its form depends on the protocol.
+ * Builds the reply of FT.INFO. The caller must fill in `attributes`, because its structure differs
+ * between RESP2 and RESP3.
  */
 export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchIndex): Pairs {
   const { definition, scan } = entry;
@@ -191,7 +192,10 @@ function parametersOf(field: Field): Pairs {
   };
 }
 
-/** Keys, terms, postings and positions share one pool, which is reported as the inverted index. */
+/**
+ * Keys, terms, postings and positions share one memory pool, whose size is reported as
+ * `inverted_sz_mb`.
+ */
 function sizesOf({ bytes, documents, pool, stores, terms }: SearchIndex): Pairs {
   const sum = (part: (store: FieldStore) => number | undefined): number =>
     stores.reduce((total, store) => total + (part(store) ?? 0), 0);
@@ -234,7 +238,7 @@ function gcStatsOf({ sweeper }: SearchIndex): Pairs {
 }
 
 function errorsOf(ctx: QueryContext, { count, last }: FailureCount): Pairs {
-  // The reason can quote the key's value, so it is shown only to users who may read the key.
+  // The error message can quote the key's value, so it is shown only to users who may read the key.
   const shown = last !== undefined && mayRead(ctx, last.key) ? last : undefined;
   return {
     'indexing failures': count,

@@ -10,8 +10,8 @@ export function mayRead({ db, session: { user } }: QueryContext, key: string): b
 }
 
 /**
- * True if the query covers the key. In a cluster, a query may cover only some of the keys that the
- * user may read.
+ * True if the key is allowed to appear in the query's results. The user must have read access to
+ * the key. In a cluster, the query can also be restricted to the keys of certain hash slots.
  */
 export function includesKey(ctx: QueryContext, key: string): boolean {
   return ctx.includes?.(latin1Bytes(key), 0, key.length) ?? mayRead(ctx, key);
@@ -26,7 +26,10 @@ export function checkMayWrite(writer: Writer, keys: readonly string[]): void {
   if (mayWrite !== undefined && !keys.every(mayWrite)) fail(keyRefused);
 }
 
-/** Returns a test of whether the user may write a key, or undefined if the user is unrestricted. */
+/**
+ * Returns a function that tests whether the user may write a key. Returns undefined if the user has
+ * no ACL restrictions.
+ */
 export function writeTest({
   db,
   session: { user },

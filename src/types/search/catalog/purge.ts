@@ -1,12 +1,14 @@
 /**
- * A resumable walk that deletes the documents of an index before the index is dropped.
+ * A purge deletes the documents of an index, one per step, before the index is dropped. If the user
+ * has ACL restrictions, the purge first checks the user's access to every document.
  *
  *   checking (if the user is restricted) ──▶ deleting ──▶ the index is dropped
  *
  * (1) The definition is dropped last. After a restart, failover or backup during the purge, the
  *     index is consistent with the remaining keys, and repeating the command finishes the work.
  * (2) No document is deleted unless the user may delete all of them.
- * (3) A key that is written meanwhile has a higher ID or is no longer a document, so it is kept.
+ * (3) A key that is written during the purge is not deleted. The write either gives its document an
+ *     ID above those that the purge visits, or removes the document from the index.
  */
 import { endId, type IdCursor } from '../index/reader.ts';
 import type { SearchIndex } from '../index/search-index.ts';
@@ -15,8 +17,8 @@ export interface PurgeOptions {
   /** Tests whether the user may delete a key. Undefined if the user is unrestricted. */
   readonly mayDelete?: ((key: string) => boolean) | undefined;
   /**
-   * Deletes only the documents, and the index stays usable. A cluster uses this, and drops the
-   * index after all shards have deleted their keys.
+   * If set, only the documents are deleted, and the index stays usable. A cluster uses this option,
+   * and drops the index after all shards have deleted their keys.
    */
   readonly keepsIndex?: boolean;
   ended?(error: string | undefined): void;
@@ -51,8 +53,8 @@ export class Purge {
     if (key !== undefined) return mayDelete!(key);
     this.#isChecking = false;
     this.#cursor = this.#content.documents.all();
-    // Close the index first. Otherwise each deletion would remove a vector from its graph, which
-    // takes far longer than deleting the key.
+    // Close the index before deleting keys. Otherwise each deletion would also remove a vector from
+    // the HNSW graph, which takes far longer than deleting the key.
     if (keepsIndex !== true) this.#content.close();
     return true;
   }

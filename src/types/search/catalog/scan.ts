@@ -1,6 +1,7 @@
 /**
- * A resumable walk over the keys of a database, for building an index. Like SCAN, it finds every
- * key that exists throughout. Keys that change meanwhile are indexed when they change.
+ * A resumable scan of the keys of a database, for building an index. Like SCAN, it finds every key
+ * that exists from the start of the scan to its end. Keys that change during the scan are indexed
+ * when they change.
  */
 import { latin1 } from '../../../base/bytes.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
@@ -13,11 +14,11 @@ export class Scan {
   visited = 0;
   /** Documents with a higher ID were indexed after the scan began, and are skipped. */
   readonly lastOldId: number;
-  /** -1 after the last keys were fetched. */
+  /** The SCAN cursor, or -1 after the last keys were fetched. */
   #cursor = 0;
   /**
-   * The keys still to be returned. They are kept as names, because a slice can end after any key
-   * and a reference to a key's record may be invalid by the next slice.
+   * The keys that `step` has yet to return. They are stored as names, because the scan can pause
+   * after any key, and a reference to a key's memory may be invalid when the scan resumes.
    */
   readonly #fetched: string[] = [];
 

@@ -1,6 +1,7 @@
 /**
- * FT.AGGREGATE and FT.HYBRID over all shards. The shards load the columns and run the steps that
- * need no other shard's rows. The coordinator runs the rest, and keeps the rows of a cursor.
+ * FT.AGGREGATE and FT.HYBRID over all shards. Each shard loads the document fields and runs the
+ * steps that need no other shard's rows. The coordinator (the node that received the command) runs
+ * the remaining steps. With WITHCURSOR, the coordinator also stores the cursor's rows.
  */
 import { Args } from '../../../engine/args.ts';
 import { Context } from '../../../engine/context.ts';
@@ -33,8 +34,9 @@ import { type Knn, knnOf, nearest } from './nearest.ts';
 import { queryShards, type Shard, sumOf, warningsOf } from './query.ts';
 
 /**
- * One shard's result. It includes the definition and the other inputs of the plan, because a
- * coordinator without slots may not have the index.
+ * One shard's result. It includes the index definition and the other inputs that the coordinator
+ * needs to plan the pipeline, because a coordinator that owns no hash slots might not have the
+ * index.
  */
 interface AggregatePart extends Result {
   readonly definition: IndexDefinition;
@@ -172,8 +174,8 @@ export function hybrid(running: Context, profiling?: ProfileRequest): void {
 }
 
 /**
- * Copies the context. The reply is written after the handler has returned, when the engine may
- * already have reused the original.
+ * Copies the command's context. The reply is written after the handler has returned, when the
+ * engine may already have reused the original context for another command.
  */
 function detached({ args, command, db, engine, reply, session }: Context): Context {
   const { bounds, bytes, count } = keepArgs(command, args);
@@ -182,7 +184,10 @@ function detached({ args, command, db, engine, reply, session }: Context): Conte
   return Object.assign(ctx, { command, db, reply, session });
 }
 
-/** A cursor belongs to the coordinator's copy of the index, and is closed with it. */
+/**
+ * Returns the coordinator's own copy of the index. A cursor belongs to that copy, and is closed
+ * when the copy is closed.
+ */
 function cursorIndex({ db, engine }: Context, { name }: IndexDefinition): IndexReader {
   const indexer = indexerOf(engine);
   const entry = indexer.catalog.named(db.index, name);

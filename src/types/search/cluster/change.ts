@@ -1,13 +1,15 @@
 /**
- * Coordinates a command that changes definitions.
+ * Coordinates a command that changes the search definitions (indexes, aliases, synonyms and
+ * dictionaries) in a cluster. To synchronize means to copy the newest definitions to all primaries.
  *
- *   synchronize ──▶ delete the documents (DD) ──▶ run it on the leader ──▶ synchronize ──▶ reply
+ *   synchronize ──▶ delete the documents (DD) ──▶ run on the leader ──▶ synchronize ──▶ reply
  *
- * (1) The leader is the owner of slot 0. It orders concurrent changes and decides the reply.
+ * (1) The leader is the owner of slot 0. Every change runs on the leader, which serializes
+ *     concurrent changes. The client receives the leader's reply.
  * (2) Nothing changes unless all shards are reachable at the start. The command reports success
  *     only if all shards have the change.
- * (3) An index is dropped after its documents, so that repeating a failed command finishes the
- *     work.
+ * (3) An index is dropped only after its documents have been deleted, so that repeating a failed
+ *     command finishes the work.
  */
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Handler } from '../../../engine/command.ts';
@@ -40,8 +42,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     const { dirty } = engine.stats;
     local(ctx);
     if (engine.stats.dirty === dirty) return;
-    // Dictionary commands rely on the default propagation, which `advanceVersion` disables by
-    // propagating the version. They must therefore be propagated explicitly.
+    // Dictionary commands are normally propagated automatically. `advanceVersion` propagates a
+    // command of its own, which turns that off, so they must be propagated explicitly.
     if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
     advanceVersion(ctx);
     if (role === 'alone') synchronizerOf(engine).markForCheck();
@@ -50,8 +52,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
   if (session.deniesBlocking) {
     fail('ERR A change to the indexes of several shards cannot run in a transaction or script');
   }
-  // The leader runs the command as the user that nodes use among themselves, so the client's
-  // permissions must be checked here.
+  // The leader runs the command as the ACL user for connections between nodes, not as the client's
+  // user. The client's permissions must therefore be checked here.
   if (session.user?.isFree === false && createsTemporary(ctx)) checkMayWriteAll(ctx);
   const change = new Change(ctx, shards);
   shards.after(0, () => change.start());
@@ -71,7 +73,9 @@ class Change {
   readonly #synchronizer: Synchronizer;
   readonly #database: number;
   readonly #words: readonly string[];
-  /** The name of the client's user, if it is restricted. */
+  /**
+   * The name of the client's user if that user has ACL restrictions. Otherwise the array is empty.
+   */
   readonly #user: readonly string[];
   readonly #isDrop: boolean;
   readonly #end: (reply: Reply) => void;
@@ -128,7 +132,8 @@ class Change {
   #runOn(leader: Primary, words: readonly string[]): void {
     leader.send({ database: this.#database, words, isIdempotent: false }, (reply) => {
       if (reply.is !== 'error') return this.#broadcast(reply);
-      // If the connection was lost, the leader may have made the change.
+      // If the connection was lost, the leader may have made the change anyway, and the other
+      // primaries would lack it.
       if (reply.text.startsWith('CLUSTERDOWN')) this.#synchronizer.markForCheck();
       this.#fail(reply.text, () => this.start());
     });

@@ -1,4 +1,7 @@
-/** FT.MGET over all shards. FT.GET names its key, so clients are redirected to its shard. */
+/**
+ * FT.MGET over all shards. FT.GET needs no such handler: the command has a key argument, so the
+ * client is redirected to the shard that owns the key.
+ */
 import type { Context } from '../../../engine/context.ts';
 import { checkMayRead, fieldsOf, replyFields } from '../catalog/document-commands.ts';
 import { includesKey } from '../catalog/permissions.ts';

@@ -18,13 +18,14 @@ interface Part {
   readonly definition: IndexDefinition;
   readonly documentCount: number;
   /**
-   * Undefined in the extra part that a node sends for the keys it is importing, because the node's
-   * main part already includes those sizes.
+   * The shard's FT.INFO reply. A node that is importing slots can send an extra `Part` for the
+   * imported keys. That part has no description, because the node's main part already covers those
+   * keys in its description.
    */
   readonly description: Pairs | undefined;
 }
 
-/** Values that are not summed. */
+/** Numbers from the shards are summed by default. These fields are combined in another way. */
 const combiners: Readonly<Record<string, (values: number[]) => number>> = {
   default_score: ([first]) => first,
   index_capacity: ([first]) => first,
@@ -66,7 +67,8 @@ function collect({ ctx, entry, index, scope }: Shard): Part {
 }
 
 /**
- * Combines items that have the same structure. For strings, it takes the first that is not 'N/A'.
+ * Combines the shards' items, which all have the same structure. For strings, the result is the
+ * first string that is not 'N/A'.
  */
 function combine(name: string, items: readonly Item[]): Item {
   const [first] = items;

@@ -1,9 +1,14 @@
-/** Each shard finds its own K nearest neighbors. Only the K nearest of all those are matches. */
+/**
+ * Merges the results of a KNN query in a cluster. Each shard finds its own K nearest neighbors, and
+ * the result is the K nearest among all of those.
+ */
 import type { Query } from '../execute/query.ts';
 
 export interface Knn {
   readonly k: number;
-  /** The position of the distance among the query's yielded properties. */
+  /**
+   * The index of the KNN distance in `Query.yields`, the list of distances that the query returns.
+   */
   readonly number: number;
 }
 
@@ -12,7 +17,7 @@ export function knnOf({ tree, yields }: Query): Knn | undefined {
   return { k: tree.limit, number: yields.indexOf(tree.alias as string) };
 }
 
-/** Keeps the order of the rows. */
+/** Returns the K nearest rows, in their original order. */
 export function nearest<Row>(
   rows: readonly Row[],
   { k }: Knn,

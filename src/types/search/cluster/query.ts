@@ -1,9 +1,10 @@
 /**
  * Runs a query on one index in all shards.
  *
- * (1) Results are merged only if all shards have the same definitions. Otherwise the coordinator
- *     synchronizes the definitions and repeats the query, so a shard that lacks the index is never
- *     mistaken for a shard without matches.
+ * (1) Results are merged only if all shards have the same index definitions. Otherwise the
+ *     coordinator (the node that received the command) copies the newest definitions to all shards
+ *     and repeats the query. A shard that lacks the index is thus never mistaken for a shard
+ *     without matches.
  * (2) The query waits while a shard is building the index.
  */
 import type { Context } from '../../../engine/context.ts';
@@ -18,7 +19,7 @@ import type { SearchIndex } from '../index/search-index.ts';
 import { compareStamps, type Stamp, stampOf } from './stamp.ts';
 import { synchronizerOf } from './synchronizer.ts';
 
-/** What a query sees on one shard. */
+/** The context in which a query runs on one shard: the index, and the keys to search. */
 export interface Shard {
   readonly ctx: QueryContext;
   readonly entry: IndexEntry;
@@ -27,15 +28,16 @@ export interface Shard {
 }
 
 export interface IndexQuery<Result> {
-  /** The query also runs on an index that is being built. */
+  /** If set, the query does not wait for an index that is being built. */
   readonly acceptsIncomplete?: boolean;
   collect(shard: Shard): Result;
   finish(results: readonly Result[], reply: ReplyWriter): void;
 }
 
 /**
- * One shard's response. Its error is reported only if all shards have the same stamp, because an
- * outdated schema could have caused the error.
+ * One shard's response. `stamp` identifies the version of the shard's definitions. `error` is
+ * reported only if all shards have the same stamp, because an outdated schema could have caused the
+ * error.
  */
 interface Part<Result> {
   readonly stamp: Stamp;

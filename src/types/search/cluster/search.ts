@@ -1,4 +1,7 @@
-/** FT.SEARCH over all shards. Each returns its matches up to the end of the requested page. */
+/**
+ * FT.SEARCH over all shards. Each shard returns its matches from the first one up to the end of the
+ * page that LIMIT requests.
+ */
 import type { Context } from '../../../engine/context.ts';
 import { collectRows, type ResultRow, type SearchResult } from '../execute/collect.ts';
 import { requestOf, searchStages } from '../execute/commands.ts';
@@ -14,7 +17,10 @@ import { queryShards, type Shard, sumOf, warningsOf } from './query.ts';
 interface Part extends SearchResult {
   readonly rows: readonly (ResultRow & { readonly distance?: number | undefined })[];
   readonly knn: Knn | undefined;
-  /** What the shard divided its scores by. */
+  /**
+   * The number by which the shard divided its scores: the shard's highest score with the scorer
+   * BM25STD.NORM, and otherwise 1.
+   */
   readonly divisor: number;
   readonly profile: QueryProfile | undefined;
 }
@@ -52,7 +58,10 @@ function collect({ ctx, index }: Shard, request: SearchRequest): Part {
   return { ...result, rows, knn, divisor: query.divisor, profile };
 }
 
-/** The sort is stable, so that matches with equal rank do not appear on more than one page. */
+/**
+ * Merges the shards' rows and selects the requested page. The sort is stable, so that matches with
+ * equal rank do not appear on more than one page.
+ */
 function merge(parts: readonly Part[], { count, offset, sortBy }: SearchRequest): SearchResult {
   const { knn } = parts[0];
   const highest = Math.max(...parts.map(({ divisor, total }) => (total > 0 ? divisor : 0)));

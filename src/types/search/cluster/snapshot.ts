@@ -1,7 +1,8 @@
 /**
- * Exports all definitions of a node as JSON, and applies them on another node. `adopt` changes only
- * what differs, and uses the ordinary commands to do so. Unchanged indexes therefore keep their
- * content, and replicas and the AOF receive the changes as usual.
+ * Exports a node's search definitions (indexes, aliases, synonyms and dictionaries) as JSON, and
+ * applies them on another node. `adopt` changes only what differs, and uses the ordinary FT.*
+ * commands to do so. Unchanged indexes therefore keep their content, and replicas and the AOF
+ * receive the changes as usual.
  */
 import { asciiLower } from '../../../base/ascii.ts';
 import { latin1Bytes } from '../../../base/bytes.ts';
@@ -24,7 +25,7 @@ interface IndexSnapshot {
   readonly creation: readonly Words[];
   readonly options: Words;
   readonly fields: readonly Words[];
-  /** Pairs of a group and a term. */
+  /** Pairs of a synonym group's ID and a term. */
   readonly synonyms: readonly Words[];
   readonly aliases: Words;
 }
@@ -32,7 +33,7 @@ interface IndexSnapshot {
 export interface Snapshot {
   readonly stamp: Stamp;
   readonly indexes: readonly IndexSnapshot[];
-  /** Each is a name followed by its terms. */
+  /** Each entry is a dictionary's name followed by the dictionary's terms. */
   readonly dictionaries: readonly Words[];
 }
 
@@ -90,10 +91,13 @@ function isListOf(value: unknown, isItem: (item: never) => boolean): boolean {
   return Array.isArray(value) && value.every((item) => isItem(item as never));
 }
 
-/** `skipsScan` means that the change was made with SKIPINITIALSCAN. */
+/**
+ * Changes this node's definitions to match `snapshot`. `skipsScan` is true if the command that
+ * changed the definitions had the option SKIPINITIALSCAN.
+ */
 export function adopt(ctx: Context, snapshot: Snapshot, skipsScan: boolean): void {
   const wanted = new Map(snapshot.indexes.map((one) => [`${one.database} ${one.name}`, one]));
-  // Removals come first, because a name can pass from one index or alias to another.
+  // Remove indexes and aliases first, because a new index or alias can reuse a removed name.
   for (const entry of catalogOf(ctx.keyspace).entries) {
     const { aliases, database, definition } = entry;
     const index = wanted.get(`${database} ${definition.name}`);
@@ -138,13 +142,13 @@ function complete(ctx: Context, index: IndexSnapshot, skipsScan: boolean): void 
     run(ctx, database, ['FT.SYNUPDATE', name, group, 'SKIPINITIALSCAN', term]);
   }
   for (const alias of without(index.aliases, local.aliases)) {
-    // Add the alias directly. An index with the same name may have been created after the alias,
-    // and FT.ALIASADD would then refuse it.
+    // Add the alias directly instead of with FT.ALIASADD. That command refuses an alias that is
+    // also an index name, and such an index may have been created after the alias.
     entry.aliases.add(alias);
     ctx.engine.propagateAs(database, ['FT._ALIASADDIFNX', alias, name]);
   }
-  // Scan even an index with SKIPINITIALSCAN if this shard learns of it late, because keys that
-  // belong in the index may have been written here in the meantime.
+  // If this shard receives the index only after FT.CREATE has finished, scan the keys despite
+  // SKIPINITIALSCAN. Keys that belong in the index may have been written here in the meantime.
   const isUnscanned = isNew && entry.definition.skipsInitialScan;
   if (!skipsScan && (isUnscanned || fields.length + synonyms.length > 0)) {
     indexerOf(ctx.engine).rescan(entry);
@@ -175,7 +179,7 @@ function without<Item>(items: readonly Item[], others: readonly Item[]): Item[] 
   return items.filter((item) => !known.has(JSON.stringify(item)));
 }
 
-/** Runs an index command as part of the current one, and discards its reply. */
+/** Runs an index command within the command that is executing, and discards the inner reply. */
 function run(ctx: Context, database: number, words: Words): void {
   const { args, db, keyspace, reply } = ctx;
   const handler = indexHandlers[asciiLower(words[0]) as keyof typeof indexHandlers];

@@ -11,8 +11,8 @@ import { creationCommands } from '../storage/rewrite.ts';
 import { dictionariesOf } from '../suggest/dictionary-commands.ts';
 
 /**
- * FLUSHDB removes definitions from one node without changing the version, so `count` and `digest`
- * are needed to detect that.
+ * `count` is the number of indexes and dictionaries, and `digest` is a hash of the index names.
+ * They are needed because FLUSHDB removes definitions from one node without changing the version.
  */
 export type Stamp = readonly [version: number, count: number, digest: number];
 
@@ -23,8 +23,8 @@ export function stampOf(keyspace: Keyspace): Stamp {
   const { names } = dictionariesOf({ keyspace });
   let digest = 0;
   for (const { database, definition } of entries) {
-    // Definitions without a version were loaded from a server that was not in this cluster. Indexes
-    // with the same name may then differ, so the whole definition is hashed.
+    // Definitions with version 0 were loaded from a server that was not in this cluster. Two nodes
+    // can then have different indexes with the same name, so hash the whole definition.
     const content = version === 0 ? creationCommands(definition).join() : definition.name;
     digest = (digest + hashOf(`${database} ${content}`)) >>> 0;
   }

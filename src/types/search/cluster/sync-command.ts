@@ -1,4 +1,7 @@
-/** FT._SYNC, which the nodes of a cluster use to compare and copy their definitions. */
+/**
+ * FT._SYNC, which the nodes of a cluster use to compare and copy their search definitions (indexes,
+ * aliases, synonyms and dictionaries).
+ */
 
 import { access } from '../../../engine/acl/selector.ts';
 import type { Context } from '../../../engine/context.ts';
@@ -30,7 +33,8 @@ export function syncCommand(ctx: Context): void {
   } else if (action === 'ADOPT' && args.count >= 3) {
     const snapshot = parseSnapshot(args.text(2), keyspace);
     const order = compareStamps(snapshot.stamp, stampOf(keyspace));
-    // A node without slots also adopts older definitions: its own may be from another cluster.
+    // A node without slots also adopts definitions that are older than its own, because its own
+    // definitions may come from another cluster.
     if (order > 0 || (order < 0 && shards.firstSlot === undefined)) {
       adopt(ctx, snapshot, keywordAt(args, 3) === 'SKIPINITIALSCAN');
     }
@@ -40,7 +44,7 @@ export function syncCommand(ctx: Context): void {
   } else fail(syntaxError);
 }
 
-/** FT._SYNC VERSION version, and FT._SYNC RESCAN index, from the primary or the AOF. */
+/** Handles FT._SYNC VERSION and FT._SYNC RESCAN, which come from the primary or the AOF. */
 function repeat(ctx: Context, action: string): void {
   const { args, db, engine } = ctx;
   if (args.count !== 3) fail(syntaxError);
@@ -57,8 +61,9 @@ function repeat(ctx: Context, action: string): void {
 }
 
 /**
- * FT._SYNC CHECK|PURGE index [user]: checks that the user may delete this shard's documents. PURGE
- * also deletes them. A missing index is not an error here; the command that drops it reports that.
+ * FT._SYNC CHECK index [user], and FT._SYNC PURGE index [user]. Both check that the user may delete
+ * the index's documents on this shard, and PURGE then deletes the documents. A missing index is not
+ * an error here, because the command that drops the index reports that error.
  */
 function purge(ctx: Context, deletes: boolean): void {
   const { args, db, engine } = ctx;
@@ -71,8 +76,8 @@ function purge(ctx: Context, deletes: boolean): void {
     const user = engine.acl.users.get(args.text(3)) ?? fail('NOPERM The user is missing');
     checkMayWrite({ db, session: { user } }, keys());
   }
-  // A large index is emptied in the background. The error makes the coordinator repeat the request
-  // until that has finished.
+  // A large index is emptied in the background. The TRYAGAIN error makes the requesting node repeat
+  // the request until the deletion has finished.
   if (deletes && entry !== undefined && indexer.empty(entry)) fail(building);
   ctx.propagateNothing();
   ctx.reply.integer(deletes ? indexer.deleteKeys(db.index, keys()) : 0);

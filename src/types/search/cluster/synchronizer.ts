@@ -1,10 +1,11 @@
 /**
- * Copies the newest definitions in the cluster to all primaries. This happens before and after each
- * change, when a query finds that shards differ, and in the background when the set of primaries
- * changes.
+ * Copies the cluster's newest search definitions (indexes, aliases, synonyms and dictionaries) to
+ * all primaries. This happens before and after each change of the definitions, and when a query
+ * finds that the shards' definitions differ. It also happens in the background when the set of
+ * primaries changes.
  *
- * (1) Definitions are copied only from nodes that own slots. A failure of a node without slots is
- *     not an error.
+ * (1) Definitions are copied only from nodes that own slots. If a request to a node without slots
+ *     fails, the synchronization still succeeds.
  * (2) Copying is idempotent, so any number of nodes may do it at once.
  */
 import { latin1 } from '../../../base/bytes.ts';
@@ -20,7 +21,10 @@ interface State {
   readonly firstSlot?: number;
 }
 
-/** An error reply, or the primaries that reported slot 0 as theirs. */
+/**
+ * Receives an error message on failure. On success, receives the primaries that claim to own slot
+ * 0.
+ */
 type Done = (outcome: string | readonly Primary[]) => void;
 
 const retryMs = 1000;
@@ -34,11 +38,14 @@ export function synchronizerOf(engine: Engine): Synchronizer {
 }
 
 export class Synchronizer {
-  /** Why the last repair failed, if it did. */
+  /** The error from the last call of `repair`, or undefined if that call succeeded. */
   lastError: string | undefined;
   readonly #engine: Engine;
   readonly #shards: Shards;
-  /** The set of primaries at the last time that this node knew them to be in sync. */
+  /**
+   * The set of primaries as it was when this node last synchronized them. Undefined if they need to
+   * be checked again.
+   */
   #members: string | undefined;
   #isRepairing = false;
   #nextCheckMs = 0;
@@ -48,12 +55,16 @@ export class Synchronizer {
     this.#shards = engine.cluster!.shards();
   }
 
-  /** Records that some primary may lack the current definitions, so that `watch` checks them. */
+  /**
+   * Records that some primary may lack the current definitions, so that `watch` synchronizes again.
+   */
   markForCheck(): void {
     this.#members = undefined;
   }
 
-  /** Called in every tick. */
+  /**
+   * Called periodically. Synchronizes if the set of primaries has changed or a check is pending.
+   */
   watch(): void {
     const { keyspace } = this.#engine;
     if (this.#shards.firstSlot === undefined || keyspace.nowMs < this.#nextCheckMs) return;
