@@ -1,6 +1,7 @@
 /**
- * The reference of the JavaScript API, from the declaration files that the package ships. They are
- * split by indentation, which is safe because the compiler always prints them in the same layout.
+ * Generates the JavaScript API reference from the declaration files that the package ships. The
+ * files are split into declarations by indentation, which is safe because the compiler always
+ * prints declarations in the same layout.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * The command reference. It is made from the replies of a server and a Sentinel to COMMAND DOCS and
- * COMMAND INFO, so it has every registered command and agrees with the help of the CLI.
+ * Generates the command reference from the replies that a server and a Sentinel give to COMMAND
+ * DOCS and COMMAND INFO. The page therefore has every registered command and agrees with the help
+ * text of the CLI.
  */
 import { createClient } from 'redis';
 import { startSentinel } from '../../src/api/index.ts';
@@ -62,11 +63,11 @@ export async function commandsPage(): Promise<string> {
   }
   const own = commands.filter(([, command]) => isOwn(command)).map(([name]) => linkTo(name));
   return page('Commands', 'the `rows.ts` and `docs.ts` files of the command families', [
-    'This page lists every command of a server and of a Sentinel, with its syntax and its ACL categories. ' +
+    'This page gives the syntax and ACL categories of every command that a server or a Sentinel accepts. ' +
       '`COMMAND DOCS` returns the same information. [Compatibility](compatibility.md) lists the commands ' +
       'that are not implemented and the differences from Redis.',
-    'In the syntax, words in capitals are literal, `[ ]` marks an optional part, `< | >` a required ' +
-      'choice, and `...` a repetition.',
+    'In the syntax, words in capitals are literal, `[ ]` marks an optional part, `< | >` marks a required ' +
+      'choice, and `...` marks a repetition. In a complexity, "N = keys" means that N is the number of keys.',
     `These commands exist only in Starling: ${own.join(', ')}.`,
     ...sortedByName(groups).flatMap(([title, blocks]) => [`## ${title} commands`, ...blocks]),
   ]);
@@ -82,7 +83,11 @@ async function allCommands(): Promise<[string, Command][]> {
   }
 }
 
-/** A container such as CONFIG is represented by its subcommands. COMMAND also runs on its own. */
+/**
+ * Lists the commands of the server at `url`. For a command with subcommands, such as CONFIG, only
+ * the subcommands are listed. COMMAND is itself listed too, because it also runs without a
+ * subcommand.
+ */
 async function commandsOf(url: string): Promise<[string, Command][]> {
   const client = await createClient({ url, RESP: 3 }).connect();
   const docs = await client.sendCommand<Record<string, Doc>>(['COMMAND', 'DOCS']);
@@ -104,7 +109,10 @@ function groupTitle(group: string): string {
   return groupTitles[group] ?? group[0].toUpperCase() + group.slice(1).replace(/[-_]/g, ' ');
 }
 
-/** Other commands carry the version of Redis or Valkey that introduced them. */
+/**
+ * True for commands that only Starling has, whose `since` is a Starling version (0.x). For all
+ * other commands, `since` is the version of Redis or Valkey that introduced the command.
+ */
 function isOwn({ since }: Command): boolean {
   return since.startsWith('0.');
 }
@@ -138,7 +146,7 @@ function wrapped(line: string): string {
   return line.replace(/(.{1,76})(?: |$)/g, '$1\n  ').trimEnd();
 }
 
-/** The notation of the Redis manual. */
+/** Formats an argument in the syntax notation of the Redis manual. */
 export function syntaxOf(argument: Argument): string {
   const { flags = [], token, type } = argument;
   const isOptional = flags.includes('optional');

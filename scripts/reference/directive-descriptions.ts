@@ -1,6 +1,6 @@
 /**
- * The prose of the configuration reference. It is kept out of the directive tables because the
- * server does not need it at run time.
+ * The descriptions of directives for the configuration reference. They are kept out of the
+ * directive tables because the server does not need them at run time.
  */
 import type { DirectiveName } from '../../src/engine/config/directives/table.ts';
 
@@ -11,27 +11,27 @@ export const ownDirectives: Descriptions = {
   'backup-to':
     'The backup destination: an existing directory, or `s3://BUCKET/PREFIX`. Setting it enables [backups](../operations/backups.md).',
   'backup-name':
-    "The name of this server's directory at the backup destination. If it is not set, `HOST-PORT` is used. Only a primary and its replicas may share a name. Leave it unset in a cluster.",
+    "The name of this server's directory at the backup destination. If this directive is not set, the name is `HOST-PORT`. Servers must not share a name unless they are a primary and its replicas. Leave this directive unset in a cluster.",
   'backup-schedule':
     'When to take snapshots: an interval (`30m`, `6h`, `1d`), a shortcut such as `@daily`, or a cron expression in local time.',
   'backup-by':
-    'With `replica`, a primary makes no backups while one of its replicas does. With `any`, every server makes its own.',
+    'Selects which servers make backups. With `replica`, a primary makes no backups while one of its replicas is making them. With `any`, every server makes its own backups.',
   'backup-verify-every':
     'Verify every Nth snapshot by reading it back and loading it. 0 disables this. Encrypted snapshots are not verified.',
   'backup-keep-hourly':
-    'Retention: the number of hours for which the last snapshot of the hour is kept.',
+    'The number of hourly snapshots to keep. An hourly snapshot is the last snapshot taken in an hour.',
   'backup-keep-daily':
-    'Retention: the number of days for which the last snapshot of the day is kept.',
+    'The number of daily snapshots to keep. A daily snapshot is the last snapshot taken on a day.',
   'backup-keep-weekly':
-    'Retention: the number of weeks for which the last snapshot of the week is kept.',
+    'The number of weekly snapshots to keep. A weekly snapshot is the last snapshot taken in a week.',
   'backup-keep-monthly':
-    'Retention: the number of months for which the last snapshot of the month is kept.',
+    'The number of monthly snapshots to keep. A monthly snapshot is the last snapshot taken in a month.',
   'backup-changes-every':
-    'Seconds between uploads of the change log, which point-in-time recovery needs. 0 disables the change log.',
+    'The number of seconds between uploads of the change log, which records the writes between snapshots. Point-in-time recovery needs the change log. 0 disables the change log.',
   'backup-changes-keep-days':
-    'The number of days for which the change log is kept. Point-in-time recovery can go back this far.',
+    'The number of days for which the change log (the record of writes between snapshots) is kept. Point-in-time recovery can go back this far.',
   'backup-recipients':
-    'Public keys in the age format, separated by spaces. Backups are encrypted so that any one of the matching secret keys can restore them.',
+    'Public keys in the format of the `age` encryption tool, separated by spaces. Backups are encrypted so that any one of the matching secret keys can restore them.',
   'backup-s3-access-key':
     'The access key ID for S3. If it is not set, credentials are taken from the environment or the AWS credentials file; see [backup destinations](../operations/backup-destinations.md).',
   'backup-s3-secret-key': 'The secret access key for S3.',
@@ -39,59 +39,62 @@ export const ownDirectives: Descriptions = {
   'backup-s3-role-from':
     "The metadata service that issues an IAM role's credentials: `ec2`, `container`, or a URL. No metadata service is contacted unless one is configured.",
   'backup-s3-endpoint':
-    'The URL of an S3-compatible service, such as MinIO. If it is not set, the environment and the AWS configuration file are consulted, and then Amazon S3 is used.',
+    'The URL of an S3-compatible service, such as MinIO. If this directive is not set, the URL is taken from the environment or the AWS configuration file. If neither has a URL, Amazon S3 is used.',
   'backup-s3-region':
-    'The region of the bucket. If it is not set, the environment and the AWS configuration file are consulted, and then `us-east-1` is used.',
+    'The region of the bucket. If this directive is not set, the region is taken from the environment or the AWS configuration file. If neither has a region, `us-east-1` is used.',
   'backup-s3-addressing-style':
-    'Whether the bucket is named in the path of the URL (`path`) or in the host name (`virtual`). `auto` means `path` if an endpoint is set or the bucket name contains a dot.',
-  'backup-s3-path-style': '`yes` is the same as `backup-s3-addressing-style path`.',
+    'Selects whether the bucket name goes in the path of the URL (`path`) or in the host name (`virtual`). `auto` means `path` if an endpoint is set or the bucket name contains a dot.',
+  'backup-s3-path-style':
+    'Setting this directive to `yes` is the same as setting `backup-s3-addressing-style` to `path`.',
   'backup-s3-storage-class':
     "The storage class of uploaded objects. If it is not set, the bucket's default applies.",
   'backup-s3-encryption':
     "Server-side encryption of uploaded objects: `AES256`, `aws:kms` or `aws:kms:KEY`. If it is not set, the bucket's default applies.",
   'restore-from':
-    'The backup from which to [restore](../operations/backups.md) the data set at start-up. Give it on the command line; `CONFIG REWRITE` does not save it.',
+    'The backup from which to [restore](../operations/backups.md) the data set at start-up. Set this directive on the command line; `CONFIG REWRITE` does not save it.',
   'restore-to':
     'The point in time to which `restore-from` restores the data. If it is not set, the newest data is restored.',
   'restore-identity':
-    'The file with the age secret key that `restore-from` needs for an encrypted backup.',
+    'The file that contains the secret key, in the format of the `age` encryption tool. `restore-from` needs this key to decrypt an encrypted backup.',
   'http-port':
     'The HTTP port for [metrics and health probes](../operations/monitoring.md), the console and the REST API. 0 disables HTTP.',
-  'http-bind': 'The address on which `http-port` listens.',
+  'http-bind': 'The address on which the HTTP server (see `http-port`) listens.',
   'http-tls': 'Serve HTTPS on `http-port`, using `tls-cert-file` and `tls-key-file`.',
   'http-console': 'Serve the [web console](../operations/console.md) on `http-port`.',
   'http-names':
-    'Host names under which browsers may open the console, separated by spaces. IP addresses and `localhost` are always allowed.',
+    'A space-separated list of the host names that browsers are allowed to use in the URL of the web console. IP addresses and `localhost` are always allowed.',
   'http-rest-tokens':
-    'Tokens for the [Upstash-compatible REST API](../testing/upstash.md), each `TOKEN` or `USER:TOKEN`, separated by spaces. The API is served if this directive or `http-rest-readonly-tokens` has a token.',
-  'http-rest-readonly-tokens': 'Like `http-rest-tokens`, for tokens that may only read.',
+    'A space-separated list of tokens for the [Upstash-compatible REST API](../testing/upstash.md). Each has the form `TOKEN` or `USER:TOKEN`. The API is enabled if this directive or `http-rest-readonly-tokens` has a token.',
+  'http-rest-readonly-tokens':
+    'Tokens that give read-only access to the REST API, in the same format as `http-rest-tokens`.',
   'http-rest-origins':
-    'The origins of web pages that may use the REST API (CORS), separated by spaces, or `*` for all.',
+    'A space-separated list of the origins whose web pages are allowed to use the REST API (CORS). `*` allows all origins.',
   'http-rest-max-request-size': 'The largest request body that the REST API accepts.',
   'repl-sync-replicas':
-    'Semi-synchronous writes: the number of replicas that must acknowledge a write before the client gets its reply. 0 disables this.',
+    'The number of replicas that must acknowledge a write before the client gets its reply. Such a write is called semi-synchronous. 0 disables semi-synchronous writes.',
   'repl-sync-timeout-ms':
-    'How long a semi-synchronous write waits for the replicas, in milliseconds. 0 means no limit.',
+    'How long a semi-synchronous write (see `repl-sync-replicas`) waits for the replicas, in milliseconds. 0 means no limit.',
   'repl-sync-on-timeout':
-    'What happens when a semi-synchronous write times out. `error` replies with `UNCONFIRMED`. `fallback` sends the normal reply, and replicates asynchronously until the replicas have caught up. In both cases the primary has applied the write.',
+    'Selects what happens when a semi-synchronous write (see `repl-sync-replicas`) times out. With `error`, the primary replies with an `UNCONFIRMED` error. With `fallback`, the primary sends the normal reply and then replicates asynchronously until the replicas have caught up. In both cases the primary has applied the write.',
   'cluster-announce-views':
-    'The address that this node announces to a client, chosen by the network that the client is in. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use it behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
+    'Lets this node announce different addresses to clients in different networks. Each entry is `NETWORK/BITS=HOST[:PORT]`; separate entries with spaces. Use this directive behind NAT or Docker port mappings; see [Cluster](../operations/cluster.md).',
   'io-threads-by-load':
-    'With `yes`, the I/O threads set by `io-threads` are used only under load. With `no`, they serve all clients from start-up.',
+    'With `yes`, the I/O threads set by `io-threads` are used only under load. With `no`, the threads serve all clients from start-up.',
   'network-backend':
-    'How sockets are read and written. `io_uring` and `aio` need Linux and Node.js 26. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the one set here. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
+    'Selects the mechanism that reads from and writes to sockets. `io_uring` and `aio` need Linux and Node.js 26. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the backend that this directive names. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
   'rdb-version':
-    'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format, as hash field TTLs do.',
+    'The RDB format to write. `10` produces files that Redis 7.0 can load, unless the data needs a newer format. For example, hash fields with a TTL need a newer format.',
   'reported-redis-version':
     'The Redis version that `INFO` and `HELLO` report. It does not enable or disable any feature.',
-  'warm-up-ms': '**No effect.** It is accepted because earlier releases had it.',
+  'warm-up-ms':
+    '**No effect.** This directive is accepted for compatibility with earlier releases of Starling.',
 };
 
-/** Directives of Redis whose row would mislead a reader who knows them from Redis. */
+/** Notes on Redis directives whose entry in the reference would otherwise mislead a Redis user. */
 export const differences: Descriptions = {
   'io-threads':
-    'If it is not set, threads start automatically under load on machines with four or more cores.',
+    'If this directive is not set, I/O threads start automatically under load on machines with four or more cores.',
   'propagation-error-behavior':
-    'Only Starling has `stop`: a replica or an AOF load stops at a command that fails. Redis defaults to `ignore`.',
+    'Only Starling has the value `stop`, which halts replication or the loading of the AOF at the first command that fails. Redis defaults to `ignore`.',
   replicaof: 'Use the `REPLICAOF` command at run time.',
 };

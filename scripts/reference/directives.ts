@@ -1,5 +1,6 @@
 /**
- * The configuration reference, from the directive tables and the defaults that CONFIG GET shows.
+ * Generates the configuration reference from the directive tables and from the defaults that CONFIG
+ * GET shows.
  */
 import { Config } from '../../src/engine/config/config.ts';
 import { type DirectiveRow, type IntegerRow, int32Max } from '../../src/engine/config/directive.ts';
@@ -36,7 +37,7 @@ const sections: Readonly<Record<string, object>> = {
 };
 const lastSection = 'Other directives of Redis 8 and Valkey';
 
-/** Redis and Valkey have no directives with these prefixes, so each needs a description. */
+/** A directive with one of these prefixes exists only in Starling, so it needs a description. */
 const ownPrefix = /^(?:backup|restore|http|repl-sync)-/;
 
 const introduction = [
@@ -48,8 +49,14 @@ const introduction = [
     [
       ['CONFIG SET: no', 'The directive can be set only at start-up'],
       ['CONFIG SET: protected', '`CONFIG SET` works only if `enable-protected-configs` allows it'],
-      ['No effect', 'The value is accepted, so that existing files load, and is ignored'],
-      ['Hidden', '`CONFIG GET` returns the directive for its exact name, but not for a pattern'],
+      [
+        'No effect',
+        'Starling ignores the value, but accepts it so that existing configuration files load',
+      ],
+      [
+        'Hidden',
+        '`CONFIG GET` returns the directive only if you give its exact name; patterns do not match it',
+      ],
       ['size', 'A number of bytes, optionally with a unit such as `kb`, `mb` or `gb`'],
     ],
   ),
@@ -72,7 +79,7 @@ export function directivesPage(): string {
     '## Directives that only Starling has',
     ...all.filter(({ name }) => name in ownDirectives).flatMap(ownEntry),
     '## Directives shared with Redis and Valkey',
-    'These have the same meaning as in Redis or Valkey, unless a note or ' +
+    'These directives have the same meaning as in Redis or Valkey, unless a note or ' +
       '[Compatibility](compatibility.md) says otherwise.',
     ...[...Object.keys(sections), lastSection].flatMap((title) => {
       const members = shared.filter(({ section }) => section === title);
@@ -122,7 +129,10 @@ function sizeOf(bytes: number): string {
   return bytes === 0 ? '0' : `${bytes / 1024 ** power}${units[power]}`;
 }
 
-/** Empty if the default says enough, as it does for `yes` and `no`. */
+/**
+ * Describes the allowed values. Returns an empty string if the default value makes them obvious, as
+ * with a `yes`/`no` directive.
+ */
 function valuesOf(row: DirectiveRow): string {
   if (row.kind === 'enum') return row.choices.map(code).join(', ');
   if (row.kind === 'flags') return `any of ${row.choices.map(code).join(', ')}`;

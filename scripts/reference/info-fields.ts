@@ -23,17 +23,17 @@ const server: Field[] = [
 const backups: Field[] = [
   [
     'backup_health',
-    '`ok` if backups work and are recent, and `err` if not. `pending` until the first backup exists. `unknown` on a primary that leaves backups to a replica and cannot check them',
+    '`ok` if backups are working and are recent, and `err` if not. The value is `pending` until the first backup exists. It is `unknown` on a primary that delegates backups to a replica and cannot check those backups',
   ],
   ['backup_error', 'The reason why `backup_health` is `err`'],
   [
     'backup_role',
-    '`active` if this server makes the backups, `delegated` on a primary that leaves them to a replica, and `standby` if another server makes them',
+    '`active` if this server makes the backups. `delegated` if this server is a primary and one of its replicas makes the backups. `standby` if another server with the same `backup-name` makes the backups',
   ],
   ['backup_safe_time', 'Unix time of the newest data that can be restored; 0 if there is none'],
   [
     'backup_safe_age_seconds',
-    'The age of the newest data that can be restored; -1 if unknown. If there is no backup yet, the time since backups were enabled',
+    'The age of the newest data that can be restored; -1 if unknown. If there is no backup yet, this field is the time since backups were enabled',
   ],
   [
     'backup_safe_age_limit_seconds',
@@ -42,52 +42,55 @@ const backups: Field[] = [
   ['backup_in_progress', '1 while a snapshot is being written or uploaded'],
   [
     'backup_last_status',
-    '`err` if the last snapshot failed, or if a snapshot is due and this server is a replica that has lost its primary; otherwise `ok`',
+    '`ok` or `err`. The value is `err` if the last snapshot failed. It is also `err` if a snapshot is due on a replica that has lost the link to its primary',
   ],
   ['backup_last_time', 'Unix time at which the latest stored snapshot was started'],
-  ['backup_last_time_sec', 'The duration of the latest stored snapshot, in seconds'],
+  ['backup_last_time_sec', 'The time that it took to make the latest stored snapshot, in seconds'],
   ['backup_last_size', 'The size of the latest stored snapshot, in bytes'],
   [
     'backup_last_verify_status',
-    '`ok` or `err` for the latest attempt to read a snapshot back; otherwise `skipped`',
+    'The result of the latest attempt to verify a snapshot by reading it back: `ok` or `err`. The value is `skipped` before the first attempt, and while verification is disabled or impossible',
   ],
   ['backup_last_verified_time', 'Unix time at which the latest verified snapshot was started'],
   ['backup_last_prune_status', '`err` if old backups could not be removed; otherwise `ok`'],
   ['backup_request_status', 'The result of the latest BGBACKUP: `none`, `pending`, `ok` or `err`'],
   [
     'backup_changes_status',
-    'The state of the change log: `off`, `waiting`, `ok` or `err`. It is `waiting` until there is a snapshot, and while another server makes the backups. It is `err` if uploads fail or the link to the primary is down',
+    'The state of the change log, which records the writes between snapshots: `off`, `waiting`, `ok` or `err`. It is `waiting` until there is a snapshot, and while another server makes the backups. It is `err` if uploads fail or the link to the primary is down',
   ],
   [
     'backup_changes_unsent_ms',
-    'The age of the newest restorable data if the change log is behind; otherwise 0. The log is behind if, for example, changes are waiting for upload or the link to the primary is down',
+    '0 if the uploaded change log is up to date. Otherwise, the age of the newest data that can be restored. The log is out of date if, for example, changes are waiting for upload or the link to the primary is down',
   ],
   ['backup_changes_unsent_bytes', 'Bytes of the change log that are not yet uploaded'],
   [
     'backup_changes_kept_bytes',
-    'Size of the buffer of recent changes, which this server keeps in case the uploading server fails',
+    'Bytes of recent changes that this server keeps in a buffer, in case the server that uploads the change log fails',
   ],
 ];
 
 const stats: Field[] = [
   ['sync_reasons', `The number of resynchronizations for each reason: ${reasons}`],
   ['sync_writes_confirmed', 'Semi-synchronous writes that enough replicas acknowledged'],
-  ['sync_writes_failed', 'Semi-synchronous writes that were answered with `UNCONFIRMED`'],
+  [
+    'sync_writes_failed',
+    'Semi-synchronous writes that got an `UNCONFIRMED` error because too few replicas acknowledged them',
+  ],
   [
     'sync_writes_unconfirmed',
-    'Semi-synchronous writes that got their normal reply without being acknowledged, as in fallback mode',
+    'Semi-synchronous writes that got their normal reply although too few replicas acknowledged them, for example because of `repl-sync-on-timeout fallback`',
   ],
   [
     'lost_writes_commands',
-    'Writes that were discarded because the new primary did not have them. REPLICATION LEDGER lists them',
+    'Writes that this server discarded after a failover because the new primary did not have them. These lost writes are saved in a file called the ledger, which REPLICATION LEDGER shows',
   ],
   [
     'lost_writes_missing_bytes',
-    'Bytes of discarded writes that could not be recovered and are missing from the ledger',
+    'Bytes of lost writes that could not be recovered and are missing from the ledger',
   ],
   [
     'lost_writes_unsaved',
-    'Lost writes that cannot be saved to the ledger, for example because the disk is full. The server keeps its data and refuses a full sync until they are saved',
+    'Lost writes that cannot be saved to the ledger, for example because the disk is full. The server keeps its data and refuses a full sync until these writes are saved',
   ],
 ];
 
@@ -99,7 +102,7 @@ const replication: Field[] = [
   ['last_full_sync_time', 'Unix time of the latest full sync'],
   [
     'former_replids',
-    'Earlier replication IDs of this data set, as `ID:OFFSET` pairs. A former primary that rejoins as a replica uses them to find its lost writes',
+    'Earlier replication IDs of this data set, as `ID:OFFSET` pairs. A former primary that rejoins as a replica uses these IDs to find out which of its writes the new primary never received',
   ],
   ['master_link_setback', 'On a replica: the error that has delayed or stopped replication'],
   [
@@ -109,17 +112,17 @@ const replication: Field[] = [
   ['slave_stalled', '1 if the replica has stopped at a command that it cannot apply'],
   [
     'slave_priority_configured',
-    'The value of `replica-priority`. It is present only while the replica reports a `slave_priority` of 0 so that Sentinels do not promote it',
+    'The configured `replica-priority`. It is reported only while the replica is unfit for promotion, for example because it has no data. During that time `slave_priority` is 0, so that Sentinels do not promote the replica',
   ],
-  ['sync_writes_replicas', 'The value of `repl-sync-replicas`, if it is not 0'],
+  ['sync_writes_replicas', 'The value of `repl-sync-replicas`. It is omitted if the value is 0'],
   [
     'sync_writes_state',
-    'On a primary with semi-synchronous writes: `on`, or `fallback` while replies do not wait for replicas',
+    'The state of semi-synchronous writes on a primary. The value is `on` while replies wait for replicas, and `fallback` while the primary replicates asynchronously after a timeout',
   ],
   ['sync_writes_waiting_clients', 'Clients whose replies are waiting for replicas'],
   [
     'sync_writes_fenced_offset',
-    'On a replica: its offset when a failover told it to stop acknowledging writes (REPLICATION FENCE)',
+    'The replication offset that this replica had when it stopped acknowledging writes for a failover (see REPLICATION FENCE)',
   ],
 ];
 
@@ -130,7 +133,12 @@ export const ownFields: readonly Section[] = [
     introduction: 'These fields are present if [backups](../operations/backups.md) are enabled.',
     fields: backups,
   },
-  { title: 'INFO stats', introduction: '', fields: stats },
+  {
+    title: 'INFO stats',
+    introduction:
+      'A [semi-synchronous write](../operations/replication.md#semi-synchronous-writes) is a write whose reply waits until replicas have acknowledged the write.',
+    fields: stats,
+  },
   {
     title: 'INFO replication',
     introduction: 'Except for `former_replids`, a field is present only while it applies.',
@@ -138,7 +146,10 @@ export const ownFields: readonly Section[] = [
   },
 ];
 
-/** These are never a number or a status, so there is no metric of the same name. */
+/**
+ * Fields whose value is neither a number nor an `ok`/`err` status. They have no metric of the same
+ * name.
+ */
 export const textFields: readonly string[] = [
   'starling_version',
   'node_version',

@@ -1,13 +1,14 @@
 /**
- * The reference of the INFO fields that only Starling has. Many appear only in certain states, such
- * as a stalled replica, so the names are checked against the source and not against a live server.
+ * Generates the reference page for the INFO fields that only Starling has. Many fields appear only
+ * in certain states, such as on a stalled replica, so their names are checked against the source
+ * code and not against a live server.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Field, ownFields } from './info-fields.ts';
 import { code, page, table } from './markdown.ts';
 
-/** Redis and Valkey have no fields with these prefixes, so each needs a description. */
+/** A field with one of these prefixes exists only in Starling, so it needs a description. */
 const ownPrefix = /^(?:backup|lost_writes|sync_writes|starling)_/;
 
 export function infoPage(root: string): string {
@@ -15,7 +16,7 @@ export function infoPage(root: string): string {
   const row = ([name, meaning]: Field): string[] => [code(name), meaning];
   return page('INFO fields', 'scripts/reference/info-fields.ts', [
     '`INFO` has the sections and fields of Redis. This page describes the fields that Starling adds. ' +
-      'The numeric ones are also exported as [Prometheus metrics](metrics.md).',
+      'The numeric fields are also exported as [Prometheus metrics](metrics.md).',
     ...ownFields.flatMap(({ fields, introduction, title }) => [
       `## ${title}`,
       introduction,

@@ -20,7 +20,7 @@ export function fence(language: string, text: string): string {
   return `\`\`\`${language}\n${text}\n\`\`\``;
 }
 
-/** Plain text as a sentence: with a full stop, and with Markdown's markup escaped. */
+/** Turns plain text into a Markdown sentence: escapes markup characters and adds a full stop. */
 export function sentence(text: string): string {
   return `${text.replace(/[*<[\\]/g, '\\$&').replace(/\.$/, '')}.`;
 }

@@ -16,7 +16,8 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
     complexity: 'O(1)',
   },
   shardscope: {
-    summary: 'Run the next query only on the keys of this shard. Used between cluster nodes',
+    summary:
+      'Run the next query only on the keys of this shard. Cluster nodes send this command to each other',
     complexity: 'O(N), N = size of the request',
     arguments: [
       { name: 'version', type: 'integer' },
@@ -194,7 +195,8 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
         ],
       },
       migration: {
-        summary: 'Atomically import slots and their keys from their owner',
+        summary:
+          'Atomically import slots and their keys from another node, or inspect or cancel an import',
         complexity: 'O(N), N = slots in the ranges',
         arguments: [
           {
@@ -307,7 +309,7 @@ export const clusterDocs: DocsOf<typeof clusterRows> = {
         ],
       },
       shards: {
-        summary: 'List the shards: their slots and nodes',
+        summary: 'List the shards, with the slots and nodes of each',
         complexity: 'O(N), N = nodes',
       },
       slaves: {

@@ -1,4 +1,7 @@
-/** The command table row and COMMAND DOCS entry of MIGRATE. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for
+ * MIGRATE.
+ */
 import type { CommandRows } from '../engine/command.ts';
 import type { DocsOf } from '../engine/command-doc.ts';
 import { keyAt, keysAfter } from '../engine/registry/key-specs.ts';

@@ -1,4 +1,4 @@
-/** Command table rows of the cluster commands. */
+/** Command table rows for the cluster commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../engine/command.ts';
 import { keyAt } from '../engine/registry/key-specs.ts';
 

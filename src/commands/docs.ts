@@ -1,4 +1,4 @@
-/** The documentation of all commands in this layer, by command name. */
+/** Collects the COMMAND DOCS entries of all commands in src/commands, by command name. */
 import type { CommandDoc } from '../engine/command-doc.ts';
 import { aclDocs } from './acl/docs.ts';
 import { bitmapDocs } from './bitmap/docs.ts';

@@ -1,4 +1,7 @@
-/** The rows of all commands in this layer, by command name. */
+/**
+ * Collects the command table rows of all commands in src/commands, by command name. A row holds the
+ * arity, flags, key specs and ACL categories of one command.
+ */
 import type { CommandRows } from '../engine/command.ts';
 import { aclRows } from './acl/rows.ts';
 import { bitmapRows } from './bitmap/rows.ts';

@@ -1,4 +1,7 @@
-/** Command table rows and COMMAND DOCS entries for DUMP and RESTORE. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for DUMP
+ * and RESTORE.
+ */
 import type { CommandRow, CommandRows } from '../engine/command.ts';
 import type { CommandDoc, DocsOf } from '../engine/command-doc.ts';
 import { keyAt } from '../engine/registry/key-specs.ts';
@@ -34,7 +37,7 @@ export const dumpRows = {
 
 const restoreDoc: CommandDoc = {
   summary: 'Create a key from a value serialized by DUMP',
-  complexity: 'O(N*M), N = elements and M = their size; sorted sets O(N*M*log(N))',
+  complexity: 'O(N*M), N = elements, M = average size of an element; O(N*M*log(N)) for sorted sets',
   history: [
     ['3.0.0', 'option REPLACE'],
     ['5.0.0', 'option ABSTTL'],
@@ -54,7 +57,7 @@ const restoreDoc: CommandDoc = {
 export const dumpDocs: DocsOf<typeof dumpRows> = {
   dump: {
     summary: 'Serialize the value of a key for RESTORE',
-    complexity: 'O(N*M), N = elements and M = their size',
+    complexity: 'O(N*M), N = elements, M = average size of an element',
     arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
   },
   restore: restoreDoc,

@@ -1,4 +1,7 @@
-/** The command table rows and docs of REPLICATION, a container command that Redis lacks. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for
+ * REPLICATION and its subcommands. Redis does not have this command.
+ */
 import type { CommandRows } from '../engine/command.ts';
 import type { DocsOf } from '../engine/command-doc.ts';
 
@@ -40,29 +43,31 @@ export const ownReplicationDocs: DocsOf<typeof ownRows> = {
     complexity: 'Depends on the subcommand',
     subcommands: {
       fence: {
-        summary: "Temporarily stop acknowledging the primary's writes",
+        summary: "Make this replica stop acknowledging its primary's writes for the given time",
         complexity: 'O(1)',
         arguments: [{ name: 'milliseconds', type: 'integer' }],
       },
       help: { summary: 'List the subcommands', complexity: 'O(1)' },
       journal: {
-        summary: 'List recent resynchronizations and why each was partial or full',
+        summary: 'List recent resynchronizations, with the reason why each was partial or full',
         complexity: 'O(N), N = entries returned',
         arguments: [{ name: 'count', type: 'integer', optional: true }],
       },
       ledger: {
-        summary: 'List the files of writes lost in failovers, or the commands in one',
+        summary:
+          'List the files in which this server saved writes that were lost in failovers, or list the commands in the given file',
         complexity: 'O(N), N = files, or commands in the file',
         arguments: [{ name: 'file', type: 'string', optional: true }],
       },
       preview: {
-        summary: 'Preview the effect of replaying lost writes, including conflicts',
+        summary:
+          'Show what REPLICATION REPLAY would do with a file of lost writes, including conflicts with newer data',
         complexity: 'O(N), N = commands in the file',
         arguments: [{ name: 'file', type: 'string' }],
       },
       replay: {
         summary:
-          'Replay lost writes, skipping keys that have changed since the failover unless ALL is given',
+          'Replay a file of writes that were lost in a failover. Keys that have changed since the failover are skipped unless ALL is given',
         complexity: 'O(N), N = commands in the file',
         arguments: [
           { name: 'all', type: 'pure-token', token: 'ALL', optional: true },

@@ -1,4 +1,7 @@
-/** The command table rows and COMMAND DOCS entries of the replication commands. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for the
+ * replication commands.
+ */
 import type { CommandRow, CommandRows } from '../engine/command.ts';
 import type { CommandDoc, DocsOf } from '../engine/command-doc.ts';
 
@@ -144,7 +147,7 @@ export const replicationDocs: DocsOf<typeof replicationRows> = {
   },
   sync: { summary: 'Start a full sync; the predecessor of PSYNC' },
   wait: {
-    summary: "Block until a number of replicas have acknowledged this client's writes",
+    summary: "Block until the given number of replicas have acknowledged this client's writes",
     complexity: 'O(1)',
     arguments: [
       { name: 'numreplicas', type: 'integer' },

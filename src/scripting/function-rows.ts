@@ -1,4 +1,7 @@
-/** Command table rows and COMMAND DOCS entries for FCALL and FUNCTION. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for FCALL
+ * and FUNCTION.
+ */
 import type { CommandRows } from '../engine/command.ts';
 import type { DocsOf } from '../engine/command-doc.ts';
 import { countedKeys, noted } from '../engine/registry/key-specs.ts';

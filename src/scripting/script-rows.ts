@@ -1,4 +1,7 @@
-/** Command table rows and COMMAND DOCS entries for the EVAL commands and SCRIPT. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for the
+ * EVAL commands and SCRIPT.
+ */
 import type { CommandRows } from '../engine/command.ts';
 import type { ArgumentDoc, CommandDoc, DocsOf } from '../engine/command-doc.ts';
 import { countedKeys, noted } from '../engine/registry/key-specs.ts';

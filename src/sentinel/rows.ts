@@ -1,4 +1,7 @@
-/** Command table rows and COMMAND DOCS entries of the Sentinel commands. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for the
+ * Sentinel commands.
+ */
 import type { CommandRow, CommandRows, SubcommandRow } from '../engine/command.ts';
 import type { ArgumentDoc, DocsOf } from '../engine/command-doc.ts';
 
@@ -51,7 +54,7 @@ export const sentinelRows = {
   },
 } as const satisfies CommandRows;
 
-/** ROLE in Sentinel mode. */
+/** The metadata of the ROLE command in Sentinel mode. */
 export const sentinelRoleRow = {
   arity: 1,
   flags: 'noscript loading stale fast sentinel',
@@ -175,7 +178,10 @@ export const sentinelDocs: DocsOf<typeof sentinelRows> = {
         ],
       },
       myid: { summary: 'Return the ID of this Sentinel', complexity: 'O(1)' },
-      'pending-scripts': { summary: 'List running and queued scripts', complexity: 'O(1)' },
+      'pending-scripts': {
+        summary: 'List the notification and reconfiguration scripts that are running or queued',
+        complexity: 'O(1)',
+      },
       primaries: {
         summary: "Valkey's name for SENTINEL MASTERS",
         complexity: 'O(N), N = primaries',

@@ -1,4 +1,4 @@
-/** COMMAND DOCS entries for ACL. */
+/** COMMAND DOCS entries for ACL and its subcommands. */
 import type { DocsOf } from '../../engine/command-doc.ts';
 import type { aclRows } from './rows.ts';
 
@@ -20,7 +20,7 @@ export const aclDocs: DocsOf<typeof aclRows> = {
         arguments: [{ ...username, multiple: true }],
       },
       dryrun: {
-        summary: 'Check whether a user may run a command, without running it',
+        summary: 'Check whether a user is allowed to run a command, without running the command',
         complexity: 'O(1)',
         arguments: [
           username,

@@ -1,4 +1,4 @@
-/** The rows of ACL. */
+/** Command table rows for ACL and its subcommands: arity, flags and ACL categories. */
 import type { CommandRows, SubcommandRow } from '../../engine/command.ts';
 
 function subcommand(arity: number, flags: string, since = '6.0.0'): SubcommandRow {

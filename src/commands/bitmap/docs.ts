@@ -41,7 +41,7 @@ export const bitmapDocs: DocsOf<typeof bitmapRows> = {
     ],
   },
   bitfield: {
-    summary: 'Read, set and increment integers of any width inside a string',
+    summary: 'Read, set and increment integer bit fields in a string',
     complexity: 'O(1) per operation',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -108,7 +108,7 @@ export const bitmapDocs: DocsOf<typeof bitmapRows> = {
     ],
   },
   bitfield_ro: {
-    summary: 'Read integers of any width inside a string',
+    summary: 'Read integer bit fields from a string',
     complexity: 'O(1) per operation',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -150,7 +150,7 @@ export const bitmapDocs: DocsOf<typeof bitmapRows> = {
     ],
   },
   bitpos: {
-    summary: 'Return the position of the first set or clear bit',
+    summary: 'Return the position of the first 1 bit or the first 0 bit in a string',
     complexity: 'O(N), N = bytes examined',
     history: [['7.0.0', 'unit BYTE or BIT']],
     arguments: [

@@ -1,4 +1,4 @@
-/** Metadata of the bitmap commands. */
+/** Command table rows for the bitmap commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom, noted } from '../../engine/registry/key-specs.ts';
 

@@ -9,7 +9,8 @@ export const clientDocs: DocsOf<typeof clientRows> = {
     complexity: 'Depends on the subcommand',
     subcommands: {
       caching: {
-        summary: 'Enable or disable tracking for the keys of the next command',
+        summary:
+          'Choose whether the keys that the next command reads are tracked for client-side caching',
         complexity: 'O(1)',
         arguments: [
           {
@@ -305,7 +306,8 @@ export const clientDocs: DocsOf<typeof clientRows> = {
         ],
       },
       'import-source': {
-        summary: 'Mark this connection as an import source, which can access expired keys',
+        summary:
+          'Mark this connection as a source of imported data, which lets the connection access expired keys',
         complexity: 'O(1)',
         arguments: [
           {

@@ -15,7 +15,10 @@ export const clientFilters: readonly ArgumentDoc[] = [
   { name: 'ip', type: 'string', token: 'IP', since, optional },
 ];
 
-/** Excludes NOT-TYPE, because the two commands document different client types. */
+/**
+ * The negated filters (NOT-ID and so on). NOT-TYPE is left out, because CLIENT KILL and CLIENT LIST
+ * document different client types for that filter.
+ */
 export const clientExceptions: readonly ArgumentDoc[] = [
   { name: 'not-client-id', type: 'integer', token: 'NOT-ID', since, optional, multiple: true },
   { name: 'not-username', type: 'string', token: 'NOT-USER', since, optional },

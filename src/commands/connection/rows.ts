@@ -1,4 +1,4 @@
-/** Metadata of the connection commands and CLIENT. */
+/** Command table rows for the connection commands and CLIENT: arity, flags and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 
 export const clientRows = {

@@ -1,4 +1,4 @@
-/** COMMAND DOCS entries for the commands on keys of any type. */
+/** COMMAND DOCS entries for the commands that work on keys of any type. */
 import type { DocsOf } from '../../engine/command-doc.ts';
 import type { genericRows } from './rows.ts';
 
@@ -15,7 +15,8 @@ export const genericDocs: DocsOf<typeof genericRows> = {
   },
   del: {
     summary: 'Delete keys',
-    complexity: 'O(N), N = keys; plus O(M) per collection, M = its elements',
+    complexity:
+      'O(N), N = keys; plus O(M) for each key that holds a collection, M = elements of the collection',
     arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   },
   exists: {
@@ -301,7 +302,8 @@ export const genericDocs: DocsOf<typeof genericRows> = {
     arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   },
   trimslots: {
-    summary: 'Delete the keys of hash slots that this node does not serve',
+    summary:
+      'Delete all keys in the given hash slots, which must be slots that this node does not serve',
     complexity: 'O(N), N = keys in those slots',
     arguments: [
       {
@@ -336,7 +338,7 @@ export const genericDocs: DocsOf<typeof genericRows> = {
   },
   unlink: {
     summary: 'Delete keys and free their memory in the background',
-    complexity: 'O(1) per key; the memory is freed in O(N) afterwards, N = allocations',
+    complexity: 'O(1) per key; freeing the memory afterwards takes O(N), N = allocations',
     arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   },
 };

@@ -1,4 +1,7 @@
-/** Metadata of the commands on keys of any type. */
+/**
+ * Command table rows for the commands that work on keys of any type: arity, flags, key specs and
+ * ACL categories.
+ */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom, noted, unknownKeys } from '../../engine/registry/key-specs.ts';
 

@@ -84,7 +84,7 @@ export const geoDocs: DocsOf<typeof geoRows> = {
     ],
   },
   georadius: {
-    summary: 'Find or store members within a radius of a point',
+    summary: 'Find the members within a radius of a point, and optionally store the result',
     complexity: 'O(N+log(M)), N = members near the circle, M = all members',
     history: [
       ['6.2.0', 'option ANY'],
@@ -162,7 +162,7 @@ export const geoDocs: DocsOf<typeof geoRows> = {
     ],
   },
   georadiusbymember: {
-    summary: 'Find or store members within a radius of another member',
+    summary: 'Find the members within a radius of another member, and optionally store the result',
     complexity: 'O(N+log(M)), N = members near the circle, M = all members',
     history: [['7.0.0', 'units in upper case']],
     arguments: [
@@ -234,7 +234,7 @@ export const geoDocs: DocsOf<typeof geoRows> = {
     ],
   },
   geosearch: {
-    summary: 'Find members within a circle or a box',
+    summary: 'Find the members within a circle, a box or a polygon',
     complexity: 'O(N+log(M)), N = members near the shape, M = all members',
     history: [
       ['7.0.0', 'units in upper case'],
@@ -307,7 +307,7 @@ export const geoDocs: DocsOf<typeof geoRows> = {
     ],
   },
   geosearchstore: {
-    summary: 'Store the members within a circle or a box',
+    summary: 'Find the members within a circle, a box or a polygon, and store the result',
     complexity: 'O(N+log(M)), N = members near the shape, M = all members',
     history: [
       ['7.0.0', 'units in upper case'],

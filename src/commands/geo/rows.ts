@@ -1,4 +1,4 @@
-/** Metadata of the geo commands. */
+/** Command table rows for the geospatial commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysAfter } from '../../engine/registry/key-specs.ts';
 

@@ -4,7 +4,7 @@ import type { hashRows } from './rows.ts';
 
 export const hashDocs: DocsOf<typeof hashRows> = {
   hdel: {
-    summary: 'Delete fields from a hash; the key is deleted with its last field',
+    summary: 'Delete fields from a hash, and delete the key if no fields remain',
     complexity: 'O(N), N = fields',
     history: [['2.4.0', 'accepts several fields']],
     arguments: [
@@ -350,7 +350,8 @@ export const hashDocs: DocsOf<typeof hashRows> = {
     ],
   },
   hsetex: {
-    summary: 'Set hash fields and their expiration, optionally only if all or none of them exist',
+    summary:
+      'Set hash fields and their expiration. FXX requires that all of the fields exist, and FNX that none exists',
     complexity: 'O(N), N = fields',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

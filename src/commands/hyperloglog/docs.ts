@@ -13,7 +13,8 @@ export const hyperloglogDocs: DocsOf<typeof hyperloglogRows> = {
   },
   pfcount: {
     summary: 'Estimate the number of distinct elements in one or more HyperLogLogs',
-    complexity: 'O(1) for one unchanged key; otherwise O(N) with a large constant, N = keys',
+    complexity:
+      'O(1) for a single key that has not changed since it was last counted; otherwise O(N) with a large constant, N = keys',
     arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   },
   pfdebug: {

@@ -1,4 +1,4 @@
-/** Metadata of the HyperLogLog commands. */
+/** Command table rows for the HyperLogLog commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom, noted } from '../../engine/registry/key-specs.ts';
 

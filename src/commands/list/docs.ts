@@ -195,7 +195,7 @@ export const listDocs: DocsOf<typeof listRows> = {
     ],
   },
   lrem: {
-    summary: 'Remove elements equal to a value, from either end',
+    summary: 'Remove list elements that equal a value, searching from the head or the tail',
     complexity: 'O(N+M), N = length, M = elements removed',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

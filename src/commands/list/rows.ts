@@ -1,4 +1,4 @@
-/** Metadata of the list commands. */
+/** Command table rows for the list commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keyRange } from '../../engine/registry/key-specs.ts';
 

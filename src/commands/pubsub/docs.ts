@@ -51,7 +51,7 @@ export const pubsubDocs: DocsOf<typeof pubsubRows> = {
     },
   },
   punsubscribe: {
-    summary: 'Unsubscribe from the given patterns, or from all',
+    summary: 'Unsubscribe from the given patterns, or from all patterns if none is given',
     complexity: 'O(N), N = patterns',
     arguments: [{ name: 'pattern', type: 'pattern', optional: true, multiple: true }],
   },
@@ -74,12 +74,13 @@ export const pubsubDocs: DocsOf<typeof pubsubRows> = {
     arguments: [{ name: 'channel', type: 'string', multiple: true }],
   },
   sunsubscribe: {
-    summary: 'Unsubscribe from the given shard channels, or from all',
+    summary:
+      'Unsubscribe from the given shard channels, or from all shard channels if none is given',
     complexity: 'O(N), N = shard channels',
     arguments: [{ name: 'shardchannel', type: 'string', optional: true, multiple: true }],
   },
   unsubscribe: {
-    summary: 'Unsubscribe from the given channels, or from all',
+    summary: 'Unsubscribe from the given channels, or from all channels if none is given',
     complexity: 'O(N), N = channels',
     arguments: [{ name: 'channel', type: 'string', optional: true, multiple: true }],
   },

@@ -1,4 +1,8 @@
-/** Metadata of the Pub/Sub commands. Shard channels are routed like keys: `not_key` specs. */
+/**
+ * Command table rows for the Pub/Sub commands: arity, flags, key specs and ACL categories. Shard
+ * channels have key specs with the `not_key` flag, so that a cluster routes them like keys although
+ * they are not keys.
+ */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysFrom } from '../../engine/registry/key-specs.ts';
 

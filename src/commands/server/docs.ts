@@ -1,4 +1,7 @@
-/** COMMAND DOCS entries for the server commands: first each container, then the rest. */
+/**
+ * COMMAND DOCS entries for the server commands. Commands that have subcommands, such as CONFIG,
+ * come first.
+ */
 import type { DocsOf } from '../../engine/command-doc.ts';
 import type {
   commandlogRows,
@@ -210,7 +213,7 @@ export const latencyDocs: DocsOf<typeof latencyRows> = {
         complexity: 'O(1)',
       },
       reset: {
-        summary: 'Reset the latency samples of the given events, or of all',
+        summary: 'Reset the latency samples of the given events, or of all events if none is given',
         complexity: 'O(1)',
         arguments: [{ name: 'event', type: 'string', optional: true, multiple: true }],
       },
@@ -445,7 +448,7 @@ export const serverDocs: DocsOf<typeof serverRows> = {
     complexity: 'O(N), N = keys of all databases',
   },
   shutdown: {
-    summary: 'Stop the server, saving first when save points are set',
+    summary: 'Stop the server. If save points are configured, save the data set first',
     complexity: 'O(N) when saving, N = keys in all databases; otherwise O(1)',
     history: [
       ['7.0.0', 'options NOW, FORCE and ABORT'],

@@ -1,4 +1,7 @@
-/** Metadata of the server commands: first each container, then the rest. */
+/**
+ * Command table rows for the server commands: arity, flags, key specs and ACL categories. Commands
+ * that have subcommands, such as CONFIG, come first.
+ */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt } from '../../engine/registry/key-specs.ts';
 

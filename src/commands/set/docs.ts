@@ -84,7 +84,7 @@ export const setDocs: DocsOf<typeof setRows> = {
   },
   spop: {
     summary: 'Remove and return random members of a set',
-    complexity: 'O(1) for one, otherwise O(N), N = count',
+    complexity: 'O(1) for a single member, otherwise O(N), N = count',
     history: [['3.2.0', 'argument count']],
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -93,7 +93,7 @@ export const setDocs: DocsOf<typeof setRows> = {
   },
   srandmember: {
     summary: 'Return random members of a set without removing them',
-    complexity: 'O(1) for one, otherwise O(N), N = members returned',
+    complexity: 'O(1) for a single member, otherwise O(N), N = members returned',
     history: [['2.6.0', 'argument count']],
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -101,7 +101,7 @@ export const setDocs: DocsOf<typeof setRows> = {
     ],
   },
   srem: {
-    summary: 'Remove members from a set; the key is deleted with its last member',
+    summary: 'Remove members from a set, and delete the key if no members remain',
     complexity: 'O(N), N = members',
     history: [['2.4.0', 'accepts several members']],
     arguments: [

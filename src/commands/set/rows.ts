@@ -1,4 +1,4 @@
-/** Metadata of the set commands. */
+/** Command table rows for the set commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keysFrom } from '../../engine/registry/key-specs.ts';
 

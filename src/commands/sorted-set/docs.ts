@@ -371,7 +371,7 @@ export const sortedSetDocs: DocsOf<typeof sortedSetRows> = {
     ],
   },
   zrem: {
-    summary: 'Remove members from a sorted set; the key is deleted with its last member',
+    summary: 'Remove members from a sorted set, and delete the key if no members remain',
     complexity: 'O(M*log(N)), N = size of the sorted set, M = members removed',
     history: [['2.4.0', 'accepts several members']],
     arguments: [

@@ -139,7 +139,8 @@ export const streamDocs: DocsOf<typeof streamRows> = {
     ],
   },
   xcfgset: {
-    summary: 'Configure the idempotency window of a stream: its duration and size',
+    summary:
+      'Set how many idempotent IDs a stream remembers for detecting duplicate entries, and for how long',
     complexity: 'O(1), plus O(N), N = idempotent IDs discarded',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -173,7 +174,8 @@ export const streamDocs: DocsOf<typeof streamRows> = {
     ],
   },
   xdelex: {
-    summary: 'Delete entries, and choose what happens to their references in consumer groups',
+    summary:
+      'Delete entries, with a choice of how to handle references to those entries in consumer groups',
     complexity: 'O(1) for each entry',
     arguments: [{ name: 'key', type: 'key', keySpec: 0 }, references, listedIds],
   },

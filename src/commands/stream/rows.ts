@@ -1,4 +1,4 @@
-/** Metadata of the stream commands. */
+/** Command table rows for the stream commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keysAfter, noted } from '../../engine/registry/key-specs.ts';
 

@@ -25,7 +25,8 @@ export const stringDocs: DocsOf<typeof stringRows> = {
     ],
   },
   delex: {
-    summary: 'Delete a key, optionally only if its value or digest meets a condition',
+    summary:
+      'Delete a key. If a condition is given, the value of the key or the digest of that value must meet the condition',
     complexity: 'O(1), or O(N) when comparing a digest, N = length of the string',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
@@ -187,7 +188,8 @@ export const stringDocs: DocsOf<typeof stringRows> = {
     ],
   },
   msetex: {
-    summary: 'Atomically set multiple keys, with a shared condition and expiration',
+    summary:
+      'Atomically set multiple keys, with an optional condition and expiration that apply to all of the keys',
     complexity: 'O(N), N = keys written',
     arguments: [
       { name: 'numkeys', type: 'integer' },
@@ -249,7 +251,7 @@ export const stringDocs: DocsOf<typeof stringRows> = {
   },
   set: {
     summary:
-      'Set a key to a string, replacing a value of any type, with optional conditions and expiration',
+      'Set the string value of a key, with an optional condition and expiration. An existing value of any type is replaced',
     complexity: 'O(1)',
     history: [
       ['2.6.12', 'options EX, PX, NX and XX'],
@@ -322,7 +324,7 @@ export const stringDocs: DocsOf<typeof stringRows> = {
     arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
   },
   substr: {
-    summary: 'Return a substring by byte offsets (old name)',
+    summary: 'Return a substring by byte offsets',
     complexity: 'O(N), N = bytes returned',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

@@ -1,4 +1,4 @@
-/** Metadata of the string commands. */
+/** Command table rows for the string commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { countedKeys, keyAt, keyRange, keysFrom, noted } from '../../engine/registry/key-specs.ts';
 

@@ -20,7 +20,7 @@ export const transactionDocs: DocsOf<typeof transactionRows> = {
     complexity: 'O(1)',
   },
   watch: {
-    summary: 'Watch keys, so that the next transaction aborts if one of them changes',
+    summary: 'Watch keys, so that the next transaction aborts if any of the keys changes',
     complexity: 'O(1) per key',
     arguments: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   },

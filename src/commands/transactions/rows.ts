@@ -1,4 +1,4 @@
-/** Metadata of the transaction commands. */
+/** Command table rows for the transaction commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keysFrom } from '../../engine/registry/key-specs.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Row and documentation of BGBACKUP, which Redis does not have. It is not a subcommand of BACKUP,
- * because Redis 8.10 uses that name for a different mechanism.
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for
+ * BGBACKUP. Redis does not have this command. BGBACKUP is not a subcommand of BACKUP, because Redis
+ * 8.10 uses the name BACKUP for a different mechanism.
  */
 import type { CommandRows } from '../../engine/command.ts';
 import type { DocsOf } from '../../engine/command-doc.ts';

@@ -1,4 +1,7 @@
-/** The command table row and docs of JOURNAL, which Redis does not have. */
+/**
+ * Command table metadata (such as arity, flags and ACL categories) and COMMAND DOCS text for
+ * JOURNAL. Redis does not have this command.
+ */
 import type { CommandRows } from '../../engine/command.ts';
 import type { DocsOf } from '../../engine/command-doc.ts';
 
@@ -15,7 +18,7 @@ export const journalRows = {
 
 export const journalDocs: DocsOf<typeof journalRows> = {
   journal: {
-    summary: 'List recent events on this node and their causes',
+    summary: 'List recent events on this node, with the cause of each event',
     complexity: 'O(N), N = recorded events',
     arguments: [
       { name: 'count', type: 'integer', optional: true },

@@ -18,7 +18,8 @@ export const arrayDocs: DocsOf<typeof arrayRows> = {
   },
   ardelrange: {
     summary: 'Delete all elements in the given index ranges',
-    complexity: 'O(N), N = elements and slices visited, regardless of the size of the ranges',
+    complexity:
+      'O(N), N = elements and slices (blocks of 4096 indexes) visited, regardless of the size of the ranges',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       {
@@ -112,7 +113,7 @@ export const arrayDocs: DocsOf<typeof arrayRows> = {
   },
   arinfo: {
     summary: 'Return information about the memory layout of an array',
-    complexity: 'O(1), or O(N) with FULL, N = slices',
+    complexity: 'O(1), or O(N) with FULL, N = slices (blocks of 4096 indexes)',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },
       { name: 'full', type: 'pure-token', token: 'FULL', optional: true },
@@ -165,7 +166,7 @@ export const arrayDocs: DocsOf<typeof arrayRows> = {
     ],
   },
   arnext: {
-    summary: 'Return the next insertion index',
+    summary: 'Return the index at which ARINSERT will insert the next value',
     complexity: 'O(1)',
     arguments: [{ name: 'key', type: 'key', keySpec: 0 }],
   },
@@ -219,7 +220,7 @@ export const arrayDocs: DocsOf<typeof arrayRows> = {
     ],
   },
   arseek: {
-    summary: 'Set the next insertion index',
+    summary: 'Set the index at which ARINSERT will insert the next value',
     complexity: 'O(1)',
     arguments: [
       { name: 'key', type: 'key', keySpec: 0 },

@@ -1,4 +1,4 @@
-/** Command table rows for arrays. */
+/** Command table rows for the array commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt } from '../../engine/registry/key-specs.ts';
 

@@ -31,7 +31,7 @@ export const bloomDocs: DocsOf<typeof bloomRows> = {
     arguments: [key],
   },
   'bf.exists': {
-    summary: 'Check whether an item may be in a Bloom filter',
+    summary: 'Check whether an item is probably in a Bloom filter',
     complexity: perItem,
     arguments: keyAndItem,
   },
@@ -53,7 +53,7 @@ export const bloomDocs: DocsOf<typeof bloomRows> = {
     ],
   },
   'bf.insert': {
-    summary: 'Add items to a Bloom filter, creating it with the given options if necessary',
+    summary: 'Add items to a Bloom filter, creating the filter with the given options if necessary',
     complexity: perItem,
     arguments: [
       key,
@@ -76,7 +76,7 @@ export const bloomDocs: DocsOf<typeof bloomRows> = {
     arguments: [key, items],
   },
   'bf.mexists': {
-    summary: 'Check whether each of several items may be in a Bloom filter',
+    summary: 'Check whether each of several items is probably in a Bloom filter',
     complexity: perItem,
     arguments: [key, items],
   },
@@ -92,7 +92,7 @@ export const bloomDocs: DocsOf<typeof bloomRows> = {
     ],
   },
   'bf.scandump': {
-    summary: 'Return the next chunk of a Bloom filter',
+    summary: 'Serialize a Bloom filter for BF.LOADCHUNK, one chunk per call',
     complexity: 'O(N), N = bytes',
     arguments: scanDumpArguments,
   },

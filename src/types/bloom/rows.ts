@@ -1,4 +1,4 @@
-/** Command table rows for Bloom filters. */
+/** Command table rows for the Bloom filter commands: arity, flags, key specs and ACL categories. */
 import { rowMakers, uncached, writtenKey } from '../probabilistic/declarations.ts';
 
 const { fast, read, write } = rowMakers('bloom', '1.0.0');

@@ -29,7 +29,7 @@ export const countMinDocs: DocsOf<typeof countMinRows> = {
     arguments: [key, { name: 'error', type: 'double' }, { name: 'probability', type: 'double' }],
   },
   'cms.merge': {
-    summary: 'Replace a count-min sketch with the weighted sum of others',
+    summary: 'Replace a count-min sketch with the weighted sum of the source sketches',
     complexity: 'O(N), N = counters of all sources',
     arguments: [
       { ...key, name: 'destination' },

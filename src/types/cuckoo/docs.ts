@@ -26,7 +26,7 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     arguments: keyAndItem,
   },
   'cf.addnx': {
-    summary: 'Add an item to a cuckoo filter, unless the filter may already contain it',
+    summary: 'Add an item to a cuckoo filter, unless the item is probably in the filter already',
     complexity: insertion,
     arguments: keyAndItem,
   },
@@ -51,7 +51,7 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     arguments: keyAndItem,
   },
   'cf.exists': {
-    summary: 'Check whether an item may be in a cuckoo filter',
+    summary: 'Check whether an item is probably in a cuckoo filter',
     complexity: lookup,
     arguments: keyAndItem,
   },
@@ -61,12 +61,13 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     arguments: [key],
   },
   'cf.insert': {
-    summary: 'Add items to a cuckoo filter, creating it with the given capacity if necessary',
+    summary:
+      'Add items to a cuckoo filter, creating the filter with the given capacity if necessary',
     complexity: insertion,
     arguments: insertArguments,
   },
   'cf.insertnx': {
-    summary: 'Add items to a cuckoo filter, skipping those that it may already contain',
+    summary: 'Add items to a cuckoo filter, skipping items that are probably in the filter already',
     complexity: insertion,
     arguments: insertArguments,
   },
@@ -76,7 +77,7 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     arguments: loadChunkArguments,
   },
   'cf.mexists': {
-    summary: 'Check whether each of several items may be in a cuckoo filter',
+    summary: 'Check whether each of several items is probably in a cuckoo filter',
     complexity: lookup,
     arguments: [key, items],
   },
@@ -92,7 +93,7 @@ export const cuckooDocs: DocsOf<typeof cuckooRows> = {
     ],
   },
   'cf.scandump': {
-    summary: 'Return the next chunk of a cuckoo filter',
+    summary: 'Serialize a cuckoo filter for CF.LOADCHUNK, one chunk per call',
     complexity: 'O(N), N = bytes',
     arguments: scanDumpArguments,
   },

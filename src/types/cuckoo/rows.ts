@@ -1,4 +1,6 @@
-/** Command table rows for cuckoo filters. */
+/**
+ * Command table rows for the cuckoo filter commands: arity, flags, key specs and ACL categories.
+ */
 import { keyAt } from '../../engine/registry/key-specs.ts';
 import { rowMakers, uncached, writtenKey } from '../probabilistic/declarations.ts';
 
@@ -7,7 +9,7 @@ const { fast, read, write } = rowMakers('cuckoo', '1.0.0');
 export const cuckooRows = {
   'cf.add': write(3),
   'cf.addnx': write(3),
-  // Redis lists it under @read, although it changes the filter and is replicated.
+  // Redis lists CF.COMPACT under @read, although the command changes the filter and is replicated.
   'cf.compact': read(-1, { flags: 'readonly may_replicate', keys: [keyAt(1, 'RW access update')] }),
   'cf.count': read(3, { isConstant: true }),
   'cf.debug': read(2, { tips: uncached }),

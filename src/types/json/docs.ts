@@ -44,7 +44,7 @@ function choice(name: string, valueName: string, words: string[]): ArgumentDoc {
 export const jsonDocs: DocsOf<typeof jsonRows> = {
   'json.arrappend': doc('Append values to JSON arrays', perByte, path, { ...json, multiple: true }),
   'json.arrindex': doc(
-    'Return the index of the first occurrence of a value in JSON arrays',
+    'Return the index of the first occurrence of a value in each JSON array that matches a path',
     perByte,
     path,
     { name: 'json-value', type: 'string' },
@@ -56,13 +56,17 @@ export const jsonDocs: DocsOf<typeof jsonRows> = {
   }),
   'json.arrlen': doc('Return the length of JSON arrays', perMatch, anyPath),
   'json.arrpop': doc(
-    'Remove and return an element of JSON arrays',
+    'Remove and return one element from each JSON array that matches a path',
     perByte,
     choice('format', 'format-token', ['STRINGS', 'EXPAND1', 'EXPAND']),
     block('path_index', path, { ...index, optional: true }),
   ),
   'json.arrtrim': doc('Trim JSON arrays to a range of elements', perByte, path, start, stop),
-  'json.clear': doc('Empty JSON arrays and objects, and set numbers to 0', perByte, anyPath),
+  'json.clear': doc(
+    'Remove the contents of JSON arrays and objects, and set JSON numbers to 0',
+    perByte,
+    anyPath,
+  ),
   'json.debug': { summary: 'Report the memory usage of JSON values', complexity: perByte },
   'json.del': doc('Delete JSON values', perByte, anyPath),
   'json.forget': doc('Delete JSON values; an alias of JSON.DEL', perByte, anyPath),
@@ -77,7 +81,7 @@ export const jsonDocs: DocsOf<typeof jsonRows> = {
   ),
   'json.merge': doc('Apply a JSON merge patch to values', perByte, path, json, inputFormat),
   'json.mget': {
-    summary: 'Return the values at one path of several JSON documents',
+    summary: 'Return the values at the same path in several JSON documents',
     complexity: perByte,
     arguments: [{ ...key, multiple: true }, path],
   },
@@ -93,7 +97,7 @@ export const jsonDocs: DocsOf<typeof jsonRows> = {
   'json.objlen': doc('Return the number of members of JSON objects', perMatch, anyPath),
   'json.resp': doc('Return JSON values as nested RESP replies', perByte, anyPath),
   'json.set': doc(
-    'Create a JSON document, or set values in one',
+    'Create a JSON document, or set values in an existing document',
     perByte,
     path,
     json,

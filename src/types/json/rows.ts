@@ -1,4 +1,8 @@
-/** Command table rows for JSON. The key specs are Redis's; the handlers complete the ACL checks. */
+/**
+ * Command table rows for the JSON commands: arity, flags, key specs and ACL categories. The key
+ * specs match those of Redis and do not state all the access that a command needs, so the command
+ * handlers make the remaining ACL checks.
+ */
 import type { CommandRow, CommandRows } from '../../engine/command.ts';
 import { keyAt, keyRange } from '../../engine/registry/key-specs.ts';
 

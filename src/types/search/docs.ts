@@ -1,4 +1,4 @@
-/** COMMAND DOCS entries for search. */
+/** COMMAND DOCS entries for the search commands (FT.*). */
 import type { ArgumentDoc, ArgumentType, DocsOf } from '../../engine/command-doc.ts';
 import type { searchRows } from './rows.ts';
 
@@ -60,7 +60,9 @@ const pipeline = [
   option('FILTER', 'expression'),
   limit,
 ] as const;
-const replicated = { summary: 'Apply a replicated search command' };
+const replicated = {
+  summary: 'Apply a change to search indexes or dictionaries that a primary sends to its replicas',
+};
 
 export const searchDocs: DocsOf<typeof searchRows> = {
   'ft.create': {
@@ -94,7 +96,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [index, flag('DD')],
   },
   'ft.info': {
-    summary: 'Describe an index, or list the documents that it could not index',
+    summary: 'Describe an index, or list the documents that could not be indexed',
     complexity: 'O(1)',
     arguments: [index, flag('FAILURES')],
   },
@@ -114,7 +116,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [text('alias'), index],
   },
   'ft.aliasupdate': {
-    summary: 'Add an alias, or move it to another index',
+    summary: 'Add an alias for an index, or point an existing alias to another index',
     complexity: 'O(1)',
     arguments: [text('alias'), index],
   },
@@ -185,7 +187,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     ],
   },
   'ft.cursor': {
-    summary: 'Read from or delete a cursor of FT.AGGREGATE',
+    summary: 'Read more results from an FT.AGGREGATE cursor, or delete the cursor',
     complexity: 'O(N), N = rows read',
     arguments: [
       choice('action', 'READ', 'DEL'),
@@ -287,7 +289,7 @@ export const searchDocs: DocsOf<typeof searchRows> = {
     arguments: [key],
   },
   'ft.add': {
-    summary: 'Add a document to an index, and store it as a hash',
+    summary: 'Store a document as a hash and add the document to an index',
     complexity: 'O(N), N = fields',
     arguments: [
       index,

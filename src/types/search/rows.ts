@@ -1,4 +1,7 @@
-/** Command table rows for search. As in Redis, the handlers check the number of arguments. */
+/**
+ * Command table rows for the search commands (FT.*): arity, flags, key specs and ACL categories. As
+ * in Redis, every arity is -1, and each command handler checks the number of arguments.
+ */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt } from '../../engine/registry/key-specs.ts';
 
@@ -8,7 +11,7 @@ const adds = { ...common, flags: 'write denyoom' } as const;
 const removes = { ...common, flags: 'write' } as const;
 const drops = { ...removes, categories: 'dangerous search' } as const;
 const deprecated = { docFlags: 'deprecated', deprecatedSince: '8.0.0' } as const;
-/** Forms that a primary sends to its replicas. */
+/** Marks internal commands, such as those that a primary sends to its replicas. */
 const internal = { docFlags: 'syscmd' } as const;
 const internalAdds = { ...adds, ...internal } as const;
 const internalRemoves = { ...removes, ...internal } as const;

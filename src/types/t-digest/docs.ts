@@ -14,12 +14,12 @@ function query(summary: string, name: string, type: ArgumentType = 'double'): Co
 export const tDigestDocs: DocsOf<typeof tDigestRows> = {
   'tdigest.add': query('Add observations to a t-digest', 'value'),
   'tdigest.byrank': query(
-    'Estimate the values with the given ranks, counted from the smallest',
+    'Estimate the values at the given ranks, where rank 0 is the smallest observation',
     'rank',
     'integer',
   ),
   'tdigest.byrevrank': query(
-    'Estimate the values with the given ranks, counted from the largest',
+    'Estimate the values at the given ranks, where rank 0 is the largest observation',
     'reverse_rank',
     'integer',
   ),

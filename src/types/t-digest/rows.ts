@@ -1,4 +1,4 @@
-/** Command table rows for t-digests. */
+/** Command table rows for the t-digest commands: arity, flags, key specs and ACL categories. */
 import { countedKeys } from '../../engine/registry/key-specs.ts';
 import { rowMakers, uncached, writtenKey } from '../probabilistic/declarations.ts';
 

@@ -85,7 +85,8 @@ const range = {
   arguments: [key, ...selection, ...aggregation],
 };
 const multiRange = {
-  complexity: 'O(N), N = samples in the chunks of the matching series that overlap the range',
+  complexity:
+    'O(N), N = samples in the chunks that overlap the range, summed over all matching series',
   arguments: [
     ...selection,
     shownLabels,
@@ -166,17 +167,20 @@ export const timeSeriesDocs: DocsOf<typeof timeSeriesRows> = {
     arguments: [{ name: 'ktv', type: 'block', multiple: true, arguments: [key, timestamp, value] }],
   },
   'ts.mget': {
-    summary: 'Return the latest sample of each time series whose labels match',
+    summary: 'Return the latest sample of each time series whose labels match a filter',
     complexity: perCandidate,
     arguments: [flag('LATEST'), shownLabels, { ...filter, token: 'FILTER' }],
   },
-  'ts.mrange': { ...multiRange, summary: 'Query a range of each time series whose labels match' },
+  'ts.mrange': {
+    ...multiRange,
+    summary: 'Query a range of each time series whose labels match a filter',
+  },
   'ts.mrevrange': {
     ...multiRange,
-    summary: 'Query a range of each time series whose labels match, newest sample first',
+    summary: 'Query a range of each time series whose labels match a filter, newest sample first',
   },
   'ts.queryindex': {
-    summary: 'Return the keys of the time series whose labels match',
+    summary: 'Return the keys of the time series whose labels match a filter',
     complexity: perCandidate,
     arguments: [filter],
   },

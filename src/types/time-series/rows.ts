@@ -1,4 +1,4 @@
-/** Command table rows for time series. */
+/** Command table rows for the time series commands: arity, flags, key specs and ACL categories. */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt, keyRange } from '../../engine/registry/key-specs.ts';
 

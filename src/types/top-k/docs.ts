@@ -3,11 +3,11 @@ import type { DocsOf } from '../../engine/command-doc.ts';
 import { increments, items, key, option } from '../probabilistic/declarations.ts';
 import type { topKRows } from './rows.ts';
 
-const perItem = 'O(K + D) per item, K = length of the list, D = depth';
+const perItem = 'O(K + D) per item, K = length of the top-k list, D = depth';
 
 export const topKDocs: DocsOf<typeof topKRows> = {
   'topk.add': {
-    summary: 'Count items in a top-k sketch, and return the items evicted from the top-k list',
+    summary: 'Add items to a top-k sketch, and return the items evicted from the top-k list',
     complexity: perItem,
     arguments: [key, items],
   },
@@ -29,12 +29,12 @@ export const topKDocs: DocsOf<typeof topKRows> = {
   },
   'topk.list': {
     summary: 'Return the most frequent items of a top-k sketch',
-    complexity: 'O(K log(K)), K = length of the list',
+    complexity: 'O(K log(K)), K = length of the top-k list',
     arguments: [key, option('WITHCOUNT', 'pure-token')],
   },
   'topk.query': {
     summary: 'Check whether items are currently among the top k',
-    complexity: 'O(K) per item, K = length of the list',
+    complexity: 'O(K) per item, K = length of the top-k list',
     arguments: [key, items],
   },
   'topk.reserve': {

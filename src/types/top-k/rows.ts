@@ -1,4 +1,4 @@
-/** Command table rows for top-k sketches. */
+/** Command table rows for the top-k commands: arity, flags, key specs and ACL categories. */
 import { rowMakers } from '../probabilistic/declarations.ts';
 
 const { fast, read, write } = rowMakers('topk', '2.0.0');
