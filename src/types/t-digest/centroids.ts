@@ -1,13 +1,17 @@
 /**
- * A merging t-digest (Dunning and Ertl, 2019) outside the arena, for the duration of one command. A
- * centroid is the mean and number of some adjacent observations. Centroids are small near both ends
- * of the distribution, so extreme quantiles are the most accurate.
+ * A merging t-digest (Dunning and Ertl, 2019), as a working copy on the JavaScript heap that lasts
+ * for one command. A centroid summarizes adjacent observations by their mean and their count, which
+ * is called its weight. Weights are small near both ends of the distribution, so extreme quantiles
+ * are the most accurate.
  *
  * (1) The centroids are sorted by their means, which lie between `min` and `max`.
- * (2) Their number does not exceed the capacity, because no server could load the digest otherwise.
+ * (2) The number of centroids does not exceed `capacityOf(compression)`, because no server could
+ *     load the digest otherwise.
  */
 
-/** The number of centroids that Redis allocates, which the RDB encoding includes. */
+/**
+ * The number of centroids for which Redis allocates room. The RDB encoding includes this number.
+ */
 export function capacityOf(compression: number): number {
   return 6 * compression + 10;
 }
@@ -20,7 +24,7 @@ export class Centroids {
   total = 0;
   min = Number.MAX_VALUE;
   max = -Number.MAX_VALUE;
-  /** How often centroids were merged. */
+  /** The number of merge passes so far. TDIGEST.INFO reports it as `Total compressions`. */
   passes = 0;
 
   constructor(compression: number) {
@@ -44,12 +48,14 @@ export class Centroids {
     this.total = total;
     this.min = Math.min(this.min, other.min);
     this.max = Math.max(this.max, other.max);
-    // Stop at the largest count that the RDB reader accepts. A loaded digest may already be there.
+    // Stop counting at the largest value that the RDB reader accepts. A digest that was loaded from
+    // a file can already have that value.
     if (this.passes < Number.MAX_SAFE_INTEGER) this.passes++;
     let scale = this.compression / (2 * Math.PI * total * Math.log(total));
     this.#join(other, scale);
-    // A low compression with very many observations can break (2), so join again with larger
-    // centroids. Skip this if the total is not a safe integer, because the caller then fails.
+    // A low compression with very many observations can violate invariant (2), so join again with
+    // larger centroids. Skip this if the total is not a safe integer, because the command then
+    // fails with an overflow error.
     while (this.means.length >= capacityOf(this.compression) && Number.isSafeInteger(total)) {
       scale /= 2;
       this.#join({ means: [], weights: [] }, scale);

@@ -63,7 +63,7 @@ function readCompression({ args }: Context, index: number): number {
   return compression;
 }
 
-/** Stores the digest in the record, or in a new key if `ref` is 0, and ends the command. */
+/** Stores the digest in the existing key `ref`, or in a new key if `ref` is 0, and replies OK. */
 function finish(ctx: Context, ref: number, digest: Centroids): void {
   const store = storeOf(ctx);
   if (!Number.isSafeInteger(digest.total)) fail(overflow);

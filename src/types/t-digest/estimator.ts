@@ -1,14 +1,16 @@
 /**
- * Answers queries about a t-digest that is not empty. Half of a centroid's weight is taken to lie
- * on each side of its mean, spread evenly up to the next centroid. A centroid of weight 1 is an
- * exact observation and is not spread; neither are the minimum and the maximum.
+ * Answers queries about a t-digest that is not empty. The estimates assume that half of a
+ * centroid's observations lie on each side of its mean, spread evenly toward the neighboring
+ * centroid. A centroid of weight 1 is an exact observation and is not spread. The minimum and the
+ * maximum are also treated as exact observations.
  */
 import { between, type Centroids } from './centroids.ts';
 
 export class Estimator {
   readonly #digest: Centroids;
   /**
-   * The total weight of the centroids before each centroid. The last element is the overall total.
+   * Element i is the total weight of the centroids before centroid i. The last element is the total
+   * weight of all centroids.
    */
   readonly #before = [0];
 
@@ -56,7 +58,10 @@ export class Estimator {
     return from + (to - from) * fractionOf(value, means[left], means[right]);
   }
 
-  /** The mean of the observations between two quantiles, rounded outwards to whole observations. */
+  /**
+   * The mean of the observations between two quantiles. The range is widened to whole observations
+   * at both ends.
+   */
   trimmedMean(low: number, high: number): number {
     const { means, total } = this.#digest;
     const [from, to] = [Math.floor(total * low), Math.ceil(total * high)];
@@ -71,7 +76,10 @@ export class Estimator {
     return this.#before[index] + this.#digest.weights[index] / 2;
   }
 
-  /** The ranks over which values rise from this centroid's mean to the next one's. */
+  /**
+   * The range of ranks over which the estimated value rises from the mean of centroid `left` to the
+   * mean of the next centroid.
+   */
   #spread(left: number): [from: number, to: number] {
     const { weights } = this.#digest;
     const border = this.#before[left + 1];
@@ -93,7 +101,10 @@ export class Estimator {
   }
 }
 
-/** Where `value` lies between `low` and `high`, even if their difference overflows. */
+/**
+ * The position of `value` between `low` and `high`, as a fraction. The result is correct even if
+ * `high - low` overflows.
+ */
 function fractionOf(value: number, low: number, high: number): number {
   if (Number.isFinite(high - low)) return (value - low) / (high - low);
   return (value / 2 - low / 2) / (high / 2 - low / 2);

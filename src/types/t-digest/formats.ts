@@ -2,7 +2,7 @@
  * The RDB encoding of a t-digest. It has these items, in order:
  *
  *   3 doubles     the compression, the minimum and the maximum
- *   4 integers    the capacity, and the numbers of merged centroids, unmerged centroids and passes
+ *   4 integers    the capacity, and the counts of merged centroids, unmerged ones and merge passes
  *   2 doubles     the total merged weight and the total unmerged weight
  *   doubles       the means of all merged centroids, and then their weights
  */
@@ -34,7 +34,8 @@ export function* decode(reader: SketchReader<TDigestStore>): Decoding {
   const { means, weights } = digest;
   while (means.length < count) means.push(yield* reader.double());
   while (weights.length < count) weights.push(yield* reader.double());
-  // Redis does not merge a single observation, and saves it only as the minimum and maximum.
+  // If a digest has only one observation, Redis does not merge it into a centroid. The value is
+  // then saved only as the minimum and maximum.
   if (count === 0 && unmerged === 1) {
     means.push(min);
     weights.push(unmergedWeight);

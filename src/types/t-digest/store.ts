@@ -1,16 +1,17 @@
 /**
- * Keeps a t-digest in the arena. Its one part (see probabilistic/layout.ts) holds the mean and
- * weight of each centroid.
+ * Stores a t-digest in the arena, the memory that holds the keyspace. A digest has a root block
+ * with a few numbers, and one byte array with the mean and weight of each centroid.
+ * probabilistic/layout.ts calls such an array a part.
  *
- * (1) No unmerged observations are stored. Redis buffers them and merges on reads and saves, so its
- *     results depend on when those happen. Here they depend only on the write commands, which keeps
- *     replicas and restored copies identical.
+ * (1) No unmerged observations are stored. Redis buffers observations and merges them on reads and
+ *     saves, so its results depend on when those happen. Here the results depend only on the write
+ *     commands, which keeps replicas and restored backups identical to the primary.
  */
 import { firstPart, partLength } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';
 import { Centroids } from './centroids.ts';
 
-/** The fields of the root, as indexes of doubles. */
+/** The positions of the numbers in the root block, counted in doubles. */
 export const tDigestFields = { compression: 1, min: 2, max: 3, total: 4, passes: 5 } as const;
 export const centroidBytes = 16;
 /** The compression is limited because every write takes time proportional to it. */

@@ -1,4 +1,4 @@
-/** The type tag of t-digests in key records. */
+/** The type tag that identifies a key's value as a t-digest. */
 import { typeTag } from '../../values/type-registry.ts';
 import type { TDigestStore } from './store.ts';
 

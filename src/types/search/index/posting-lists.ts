@@ -1,13 +1,15 @@
 /**
- * The posting lists of a dictionary, by term number.
+ * The posting lists of a term dictionary, indexed by term number. A term's list has one entry for
+ * each document that contains the term. The entries are stored in blocks.
  *
  *   list       directory of sealed (full) blocks, and the tail block, which takes new entries
  *   directory  for each block: last ID, address, length
  *   entry      varint ID minus the previous ID in the block, varint payload length, payload
  *
- * A cursor skips blocks by searching the directory. Most terms are rare and have only a tail.
+ * A cursor skips blocks by searching the directory. Most terms are rare, so their lists have only a
+ * tail block.
  *
- * (1) IDs increase within a list.
+ * (1) Document IDs increase within a list.
  * (2) No sealed block is empty. If a list has no tail, the tail's address and length are 0.
  */
 import type { BytePool } from './byte-pool.ts';
@@ -28,7 +30,10 @@ export const sealedWord = 4;
 export const countWord = 5;
 export const listWords = 6;
 
-/** The lists are kept in pages, so that adding one never copies them all. */
+/**
+ * The words that describe the lists are stored in pages of this many lists, so that adding a list
+ * never copies the words of all the others.
+ */
 const pageLists = 4096;
 const pageListsMin = 4;
 
@@ -37,7 +42,7 @@ export function listAt(list: number): number {
   return (list % pageLists) * listWords;
 }
 
-/** A block is sealed at this length, which is about 30 entries. */
+/** A block is sealed when it reaches this length in bytes, which is about 30 entries. */
 const blockBytesMax = 192;
 const reclaimedBlocksMax = 32;
 
@@ -66,7 +71,10 @@ export class PostingLists {
     return this.pageOf(list)[listAt(list) + countWord];
   }
 
-  /** Creates the list if it is new. An ID that the list already ends with is ignored. */
+  /**
+   * Appends an entry, and creates the list if it is new. Does nothing if the last entry of the list
+   * already has this ID.
+   */
   append(list: number, id: number, payload: Payload): void {
     const at = listAt(list);
     const lists = this.#pageWithRoom(list);
@@ -111,7 +119,10 @@ export class PostingLists {
     return isLast ? -1 : first + kept.length / blockWords;
   }
 
-  /** New lists have consecutive numbers, so a page grows only at its end. */
+  /**
+   * Returns the page of `list`, after creating or enlarging the page if necessary. New lists have
+   * consecutive numbers, so a page grows only at its end.
+   */
   #pageWithRoom(list: number): Int32Array {
     const pages = this.#pages;
     const number = Math.floor(list / pageLists);
@@ -172,7 +183,7 @@ export class PostingLists {
     words[at + lengthWord] = newLength;
   }
 
-  /** Replaces `count` blocks of a list's directory, starting at `first`. */
+  /** Replaces `count` entries of a list's directory, starting at `first`, with `blocks`. */
   #spliceDirectory(list: number, first: number, count: number, blocks: ArrayLike<number>): void {
     const { pool } = this;
     const at = listAt(list);

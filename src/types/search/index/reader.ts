@@ -3,14 +3,15 @@
  *
  * A document has two numbers. Its ID is a positive 30-bit integer that orders the documents by
  * their last write: every write gives the document a new, higher ID. Its slot is a small integer
- * that stays the same while the key is indexed and is then reused, so it can index an array.
+ * that can serve as an array index, and is unrelated to cluster hash slots. The slot stays the same
+ * while the key is indexed, and is reused afterwards.
  *
  * (1) An index that `openIndex` returns is complete and current: it reflects every earlier write,
  *     and holds no expired key or hash field.
- * (2) Cursors, slots and stored documents are valid until the command returns. An ID may be kept:
- *     it stops being live when its document is changed or deleted.
- * (3) Posting lists keep the IDs of deleted documents until they are reclaimed. A query checks
- *     `slotOf` once for each of its results.
+ * (2) Cursors, slots and stored documents are valid until the command returns. An ID may be used in
+ *     later commands, but it stops being live when its document is changed or deleted.
+ * (3) Posting lists contain the IDs of deleted documents until those entries are reclaimed. A query
+ *     therefore calls `slotOf` once for each result, to check that the ID is live.
  */
 import type { ReplyWriter } from '../../../resp/reply-writer.ts';
 import type {
@@ -33,21 +34,25 @@ export interface IndexReader {
   readonly documents: Documents;
   /** The terms of all TEXT fields. With INDEXEMPTY, an empty value is the term ''. */
   readonly terms: Terms;
-  /** True after the index was dropped or is being rebuilt, which makes kept IDs meaningless. */
+  /**
+   * True if the index was dropped or is being rebuilt. IDs that were obtained earlier are then
+   * meaningless.
+   */
   readonly isClosed: boolean;
-  /** Finds a field by its name in queries. */
+  /** Finds a field by the name that queries use for it. */
   field(name: string): Field | undefined;
   /** The values of a TAG field, case-folded unless the field is case-sensitive. */
   tags(field: TagField): Terms;
   /** The live documents with a value in the range. */
   numericRange(field: NumericField, range: NumericRange): IdCursor;
-  /** The documents that lack the field, which must have INDEXMISSING. */
+  /** The documents that lack the field. The field must be declared with INDEXMISSING. */
   missing(field: Field): IdCursor;
   /** The index of a GEO, GEOSHAPE or VECTOR field; undefined with NOINDEX. */
   fieldIndex(field: Field): FieldIndex | undefined;
   /**
    * The value of a SORTABLE field, or the first value of any NUMERIC field. Strings are case-folded
-   * unless the field is UNF. Undefined if the document has none.
+   * unless the field is declared with UNF. Returns undefined if the document has no value for the
+   * field.
    */
   sortValue(field: Field, slot: number): string | number | undefined;
   /**
@@ -67,9 +72,9 @@ export interface Documents {
   readonly slotsEnd: number;
   /** The sum of `length` over the live documents. */
   readonly totalLength: number;
-  /** -1 if the document was changed or deleted. */
+  /** Returns the slot for an ID, or -1 if the document was changed or deleted. */
   slotOf(id: number): number;
-  /** 0 if the slot is free. */
+  /** Returns the ID of the document in a slot, or 0 if the slot is free. */
   idOf(slot: number): number;
   /** The slot of a key, or -1. */
   find(key: string): number;
@@ -86,7 +91,7 @@ export interface Documents {
 
 /** Iterates over IDs in increasing order. A new cursor is positioned before its first ID. */
 export interface IdCursor {
-  /** 0 before the first call, and `endId` after the last ID. */
+  /** The current ID. It is 0 until the cursor first advances, and `endId` after the last ID. */
   readonly id: number;
   /** An upper bound of the number of IDs. */
   readonly estimate: number;
@@ -97,11 +102,14 @@ export interface IdCursor {
 }
 
 /**
- * `estimate` is the term's document frequency over all fields. It includes deleted documents whose
- * postings have not been reclaimed yet.
+ * A cursor over the documents that contain a term. Its `estimate` is the term's document frequency
+ * over all fields, including deleted documents whose postings have not been reclaimed yet.
  */
 export interface PostingCursor extends IdCursor {
-  /** The occurrences in the current document, multiplied by field weights; 1 with NOFREQS. */
+  /**
+   * The number of times that the term occurs in the current document, with each occurrence
+   * multiplied by the weight of its field. It is 1 with NOFREQS.
+   */
   readonly frequency: number;
   /** After `readPositions`, the first elements are the term's positions in increasing order. */
   readonly positions: Int32Array;
@@ -114,13 +122,14 @@ export interface PostingCursor extends IdCursor {
 
 export interface Terms {
   /**
-   * Undefined if the term is unknown. With `fields`, the cursor yields only documents that have the
-   * term in one of those fields.
+   * Returns a cursor over the documents that contain the term, or undefined if the term is unknown.
+   * With `fields`, the cursor yields only documents that have the term in one of those fields.
    */
   postings(term: string, fields?: readonly TextField[]): PostingCursor | undefined;
   /**
-   * The first `limit` matching terms in byte order. Derived terms are not included. `spend` is
-   * called for each term that is tested, and may throw.
+   * Returns the first `limit` matching terms in byte order. Derived terms (stems, phonetic codes
+   * and synonym groups) are not included. `spend` is called with the cost of each term that is
+   * tested, and can throw to stop the expansion.
    */
   expand(pattern: TermPattern, limit: number, spend?: (units: number) => void): string[];
 }
@@ -141,7 +150,7 @@ export interface NumericRange {
 
 /** The current content of a hash or JSON key, without expired fields. */
 export interface StoredDocument {
-  /** From LANGUAGE_FIELD, or else the language of the index. */
+  /** The language that the document's LANGUAGE_FIELD names, or else the language of the index. */
   readonly language: Language;
   /** The value of PAYLOAD_FIELD. */
   readonly payload: string | undefined;
@@ -151,7 +160,7 @@ export interface StoredDocument {
   replyEntries(reply: ReplyWriter): void;
   /** A field of a hash. Undefined for a JSON document. */
   hashValue(name: string): string | undefined;
-  /** The matches of a path. Empty for a hash and for an invalid path. */
+  /** The values that a JSON path matches. Empty for a hash and for an invalid path. */
   jsonMatches(path: string): JsonMatch[];
   /** Like `jsonMatches`, but each match is JSON text. */
   jsonTexts(path: string): string[];

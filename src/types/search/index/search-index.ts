@@ -1,10 +1,10 @@
 /**
- * The content of one index. `update` brings it in sync with the current state of a key; queries
- * read it through `IndexReader`.
+ * The content of one index. `update` brings the index in sync with the current state of a key.
+ * Queries read the index through `IndexReader`.
  *
- * Changing or deleting a document removes its numbers, shapes and vectors immediately. Its postings
- * stay until `reclaim` reaches them. Until then they are recognized as stale because their ID is no
- * longer live.
+ * Changing or deleting a document immediately removes its numbers, shapes and vectors from the
+ * index. Its entries in the posting lists stay until the sweeper (sweeper.ts) reclaims them.
+ * Queries recognize those entries as stale because the document ID in them is no longer live.
  */
 import { assert } from '../../../base/assert.ts';
 import { latin1Bytes } from '../../../base/bytes.ts';
@@ -45,7 +45,8 @@ export class SearchIndex implements IndexReader {
   readonly #filter: IndexFilter | undefined;
   readonly #deadlines = new Deadlines();
   /**
-   * Lists the documents that lack each INDEXMISSING field. The field's number serves as the term.
+   * For each INDEXMISSING field, lists the documents that lack the field. The terms of this
+   * dictionary are the field numbers.
    */
   readonly #missing: Dictionary;
   readonly #fields = new Map<string, Field>();
@@ -77,7 +78,7 @@ export class SearchIndex implements IndexReader {
     return bytes + this.#missing.bytes + this.#deadlines.bytes + this.failures.bytes;
   }
 
-  /** Creates the stores of the fields that were added to the definition. */
+  /** Creates a `FieldStore` for each field of the definition that does not have one yet. */
   addFields(): void {
     const { fields, languageField, scoreField } = this.definition;
     const { documents, pool } = this;
@@ -120,7 +121,7 @@ export class SearchIndex implements IndexReader {
     return true;
   }
 
-  /** Afterwards, only the table of documents is still usable. */
+  /** Closes the index. Afterwards, only `documents` is still usable. */
   close(): void {
     // The server starts an incremental garbage collection if this counter is large.
     this.#keyspace.arena.droppedBytes += this.pool.usedBytes + this.documents.bytes;
@@ -153,7 +154,7 @@ export class SearchIndex implements IndexReader {
 
   load(slot: number): StoredDocument {
     const ref = this.#find(this.documents.key(slot));
-    // The script debugger changes keys without notifying observers.
+    // The key can be missing, because the script debugger changes keys without notifying the index.
     if (ref === 0 || !this.#document.open(ref)) throw new ReplyError('ERR a document has vanished');
     return this.#document;
   }
@@ -167,7 +168,8 @@ export class SearchIndex implements IndexReader {
   }
 
   /**
-   * Adds the open document. Returns false, and changes nothing, if one of its fields is invalid.
+   * Indexes the document that `#document` has open. If one of its fields is invalid, records the
+   * failure and returns false without changing the indexed data.
    */
   #add(key: string, settings: SearchSettings): boolean {
     const { documents, stores } = this;
@@ -204,7 +206,7 @@ export class SearchIndex implements IndexReader {
       const input = this.#document.input(field.path);
       parsed = input === undefined ? undefined : store.parse(input);
     } catch (error) {
-      // A JSON path can exceed its limits.
+      // Evaluating a JSON path throws if the evaluation exceeds a limit.
       if (error instanceof ReplyError) return new IndexingFailure(error.text);
       throw error;
     }

@@ -1,4 +1,4 @@
-/** A cursor over IDs that were collected in an array. */
+/** A cursor over document IDs that were collected in an array. */
 import { endId, type IdCursor } from './reader.ts';
 
 export class SortedIds implements IdCursor {

@@ -1,4 +1,7 @@
-/** An optional byte string for each slot. */
+/**
+ * Stores an optional byte string for each document of an index. A document is identified by its
+ * slot, a small integer that serves as an array index.
+ */
 import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
 
@@ -11,7 +14,7 @@ export class StringColumn {
     this.#pool = pool;
   }
 
-  /** Without the strings, which the pool counts. */
+  /** The memory used, excluding the strings themselves, which the pool accounts for. */
   get bytes(): number {
     return this.#blocks.bytes;
   }

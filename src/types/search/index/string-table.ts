@@ -1,7 +1,7 @@
 /**
- * Assigns small numbers to byte strings: slots to keys, and numbers to terms. The numbers of
- * removed strings are reused. It uses linear hashing, which grows one bucket at a time, so no
- * insertion rehashes the whole table.
+ * A hash table that assigns small numbers to byte strings. An index uses such tables to number its
+ * keys and its terms. The numbers of removed strings are reused. The table uses linear hashing,
+ * which adds one bucket at a time, so no insertion rehashes the whole table.
  */
 import { writeLatin1 } from '../../../base/bytes.ts';
 import type { Hasher } from '../../../structures/hasher.ts';
@@ -9,8 +9,8 @@ import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
 
 /**
- * The words of an entry. `nextWord` holds 1 plus the number of the next entry in the bucket or free
- * list.
+ * The 32-bit words of an entry. `nextWord` holds 1 plus the number of the next entry in the bucket
+ * or free list.
  */
 const addressWord = 0;
 const lengthWord = 1;
@@ -22,7 +22,7 @@ const scratch = new Uint8Array(1024);
 
 export class StringTable {
   count = 0;
-  /** All numbers are below this one. */
+  /** Every number that was assigned to a string is below `end`. */
   end = 0;
   readonly #pool: BytePool;
   readonly #hasher: Hasher;
@@ -38,7 +38,7 @@ export class StringTable {
     this.#hasher = hasher;
   }
 
-  /** Without the strings, which the pool counts. */
+  /** The memory used, excluding the strings themselves, which the pool accounts for. */
   get bytes(): number {
     return 4 * (entryWords + 1) * this.count;
   }
@@ -48,7 +48,7 @@ export class StringTable {
     return this.#find(text, this.#hash(text));
   }
 
-  /** The number of the string, which is added if it is new. */
+  /** Returns the number of the string. Adds the string first if it is new. */
   intern(text: string): number {
     const hash = this.#hash(text);
     const found = this.#find(text, hash);

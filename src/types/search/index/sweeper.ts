@@ -1,15 +1,20 @@
 /**
- * Reclaims the postings of changed and deleted documents by sweeping over all dictionaries of an
- * index in small steps. A sweep reads every posting, so it starts only when a fixed share of them
- * is garbage, or when garbage has waited for `search-fork-gc-run-interval`. That bounds both the
- * wasted memory and the work per write.
+ * Reclaims the postings of changed and deleted documents by sweeping over all term dictionaries of
+ * an index in small steps. Each such document counts as garbage.
+ *
+ * A sweep reads every posting, so it starts only when the garbage amounts to a fixed share of the
+ * live documents, or has waited for `search-fork-gc-run-interval`. This rule bounds both the wasted
+ * memory and the work per write.
  */
 import type { SearchSettings } from '../settings.ts';
 import type { Dictionary } from './dictionary.ts';
 import type { Documents } from './reader.ts';
 
 const garbageShareMax = 0.25;
-/** Below this share of garbage, a sweep is not worth its cost even after that interval. */
+/**
+ * Below this share of garbage, a sweep is not worth its cost even after
+ * `search-fork-gc-run-interval` has passed.
+ */
 const garbageShareMin = 0.01;
 
 export class Sweeper {
@@ -32,7 +37,7 @@ export class Sweeper {
     this.#dictionaries.push(dictionary);
   }
 
-  /** Does a small amount of work. Returns false if there is none. */
+  /** Does a small part of a sweep. Returns false if no sweep is in progress or due. */
   step(nowMs: number, settings: SearchSettings): boolean {
     if (this.#next < 0 && !this.#start(nowMs, settings)) return false;
     if (this.#dictionaries[this.#next].reclaim(this.#documents)) this.#next++;

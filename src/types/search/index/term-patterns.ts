@@ -8,7 +8,10 @@ const isNoMatch = 0;
 export interface TermMatcher {
   /** All matches start with this string. */
   readonly prefix: string;
-  /** A positive result n means that no term with the same first n bytes matches. */
+  /**
+   * Tests a term, and returns `isMatch`, `isNoMatch` or a positive number n. A positive n means
+   * that neither this term nor any other with the same first n bytes matches.
+   */
   test(bytes: Uint8Array, start: number, end: number): number;
 }
 
@@ -40,7 +43,7 @@ function isAt(literal: readonly number[], bytes: Uint8Array, at: number): boolea
   return true;
 }
 
-/** The parts of a wildcard pattern are bytes and these two values. */
+/** A parsed wildcard pattern consists of literal bytes and these two values, for `*` and `?`. */
 const anyText = -1;
 const anyCharacter = -2;
 
@@ -94,14 +97,17 @@ function afterCharacter(bytes: Uint8Array, start: number, end: number): number {
   return at;
 }
 
-/** Identifies a character by its UTF-8 bytes. */
+/** Packs the UTF-8 bytes of a character into a number that identifies the character. */
 function characterOf(bytes: Uint8Array, start: number, end: number): number {
   let character = 0;
   for (let at = start; at < end; at++) character = (character << 8) | bytes[at];
   return character;
 }
 
-/** Computes the band of the Levenshtein matrix that can stay within the distance. */
+/**
+ * Matches terms within a Levenshtein distance. It computes only the diagonal band of the matrix in
+ * which values can be within that distance.
+ */
 class FuzzyMatcher implements TermMatcher {
   readonly prefix = '';
   readonly #wanted: number[] = [];
@@ -146,12 +152,12 @@ class FuzzyMatcher implements TermMatcher {
       }
       if (best > distance) return at - start;
     }
-    // As in Redis, a term also matches if it is within the distance without its last character.
-    // Swapping the last two characters therefore counts as one edit.
+    // As in Redis, a term also matches if dropping its last character brings it within the
+    // distance. Swapping the last two characters therefore counts as one edit.
     return wasNear || this.#isNear(length) ? isMatch : isNoMatch;
   }
 
-  /** Whether the `length` characters that were read are within the distance. */
+  /** True if the first `length` characters of the term are within the distance of the pattern. */
   #isNear(length: number): boolean {
     const last = this.#wanted.length;
     return last <= length + this.#distance && this.#row[last] <= this.#distance;

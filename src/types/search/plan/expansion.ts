@@ -1,7 +1,8 @@
 /**
- * The first step of planning: folds the case of text, applies INFIELDS and the filter options, and
- * replaces each word by the union of itself, its synonym groups, its phonetic code and its stem.
- * The result depends on the definition of the index but not on its documents; FT.EXPLAIN prints it.
+ * The first step of planning a query. It folds the case of text and applies INFIELDS and the filter
+ * options. It also replaces each word by the union of the word, its synonym groups, its phonetic
+ * code and its stem. The result, which FT.EXPLAIN prints, depends on the definition of the index
+ * but not on its documents.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import type { Deadline } from '../execute/deadline.ts';
@@ -38,7 +39,7 @@ export function expandQuery(
   return withFilters(new Expander(index, options, deadline).expand(root), options.filters);
 }
 
-/** The indexed TEXT fields among `names`; all of them if `names` is undefined. */
+/** The indexed TEXT fields among `names`, or all indexed TEXT fields if `names` is undefined. */
 export function textFields(index: IndexReader, names?: readonly string[]): TextField[] {
   return index.definition.fields.filter(
     (field): field is TextField =>
@@ -135,8 +136,9 @@ class Expander {
   }
 
   /**
-   * Enforces `postingListsMax` early. The planner checks the same limit, but the expanded tree
-   * could fill the heap before planning starts.
+   * Returns the synonym groups of a word, and enforces `postingListsMax` on the query's total. The
+   * planner checks the same limit, but the expanded tree could fill the heap before the planner
+   * runs.
    */
   #synonymGroups(text: string): readonly string[] {
     const groups = this.#index.analyzer.synonymGroups(text);

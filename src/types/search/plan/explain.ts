@@ -1,4 +1,7 @@
-/** Prints an expanded query in the form of FT.EXPLAIN. */
+/**
+ * Prints a query in the format of FT.EXPLAIN, after its words have been expanded with stems,
+ * synonyms and phonetic codes.
+ */
 
 import { asciiUpper } from '../../../base/ascii.ts';
 import { formatGeneral } from '../../../base/decimal.ts';
@@ -41,7 +44,10 @@ export function explainLines(root: QueryNode, textFields: readonly string[]): st
   return lines;
 }
 
-/** The line of a node, or the lines before and after its children. */
+/**
+ * Returns the single line of a leaf node. For a node with children, returns the opening and closing
+ * lines.
+ */
 function frameOf(node: QueryNode): [string] | [string, string] {
   switch (node.kind) {
     case 'term':

@@ -1,9 +1,12 @@
 /**
- * The second step of planning: turns an expanded tree into matchers. It looks up posting lists and
- * the terms that match patterns, and drops what cannot match.
+ * The second step of planning a query: turns the expanded syntax tree (expansion.ts) into a tree of
+ * matchers. A matcher iterates over the IDs of the documents that match a part of the query. The
+ * planner looks up posting lists, finds the terms that match each pattern, and drops clauses that
+ * cannot match.
  *
  * A planner can build the matchers several times, to revisit documents for highlights and
- * explanations. Expansions and the results of geo and vector searches are computed only once.
+ * explanations. The terms of each pattern and the results of geo and vector searches are computed
+ * only once.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import { fail } from '../../../engine/reply-error.ts';
@@ -47,7 +50,10 @@ export interface PlanContext {
   readonly options: QueryOptions;
   readonly deadline: Deadline;
   readonly scoring: Scoring;
-  /** Whether the user may read a document. Undefined if the user may read all. */
+  /**
+   * Returns true if the user may read the document in `slot`. The function is undefined if the user
+   * may read all documents.
+   */
   readonly isReadable: ((slot: number) => boolean) | undefined;
 }
 
@@ -305,7 +311,10 @@ export class Planner {
     return ids;
   }
 
-  /** The slots of the documents that pass the filter of a KNN clause. */
+  /**
+   * Returns the documents that pass the filter of a KNN clause, as their slots in the index's
+   * document table.
+   */
   #candidates(filter: QueryNode): number[] {
     const { deadline, index } = this.#context;
     const { documents } = index;

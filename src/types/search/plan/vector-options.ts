@@ -1,4 +1,7 @@
-/** Validates the vector clauses of a query: their options and the names of their distances. */
+/**
+ * Validates the vector clauses of a query: their options, and the names of the properties under
+ * which they return distances.
+ */
 import { asciiUpper } from '../../../base/ascii.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import type { IndexReader } from '../index/reader.ts';
@@ -14,10 +17,13 @@ export interface VectorOptions {
   isExact?: boolean;
 }
 
-/** Options of SVS-VAMANA. They have no effect, because such fields use HNSW instead. */
+/**
+ * Query options for SVS-VAMANA fields. They have no effect, because such fields are indexed with
+ * HNSW instead.
+ */
 const ignoredOptions = new Set(['USE_SEARCH_HISTORY', 'SEARCH_BUFFER_CAPACITY']);
 
-/** The vector clauses that yield their distance, in the order of the query. */
+/** The vector clauses that return their distance as a property, in the order of the query. */
 export function yieldingNodes(index: IndexReader, root: QueryNode): VectorNode[] {
   const nodes = new Map<string, VectorNode>();
   walk(root, (node) => {
@@ -31,7 +37,10 @@ export function yieldingNodes(index: IndexReader, root: QueryNode): VectorNode[]
   return [...nodes.values()];
 }
 
-/** BATCH_SIZE and SHARD_K_RATIO are checked and ignored: the index chooses its own strategy. */
+/**
+ * Parses the options of a vector clause. BATCH_SIZE and SHARD_K_RATIO are validated but ignored,
+ * because the index chooses its own search strategy.
+ */
 export function vectorOptions(node: VectorNode, field: VectorField, isFiltered: boolean) {
   const options: VectorOptions = {};
   const seen = new Set<string>();

@@ -1,4 +1,6 @@
-/** Reads the arguments of a query's options, with the query engine's error texts. */
+/**
+ * Reads the arguments of a query's options. The error messages are those of the Redis Query Engine.
+ */
 import { asciiUpper } from '../../../base/ascii.ts';
 import type { Args } from '../../../engine/args.ts';
 import { fail } from '../../../engine/reply-error.ts';

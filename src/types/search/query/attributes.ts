@@ -1,4 +1,4 @@
-/** Attribute lists, such as `=>{$weight: 2; $slop: 1}`. */
+/** Parses the attribute lists in a query, such as `=>{$weight: 2; $slop: 1}`. */
 import { asciiLower } from '../../../base/ascii.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { integerOf, numberOf } from './numbers.ts';
@@ -7,7 +7,10 @@ import type { QueryNode, VectorNode } from './tree.ts';
 
 const form = 'attributes are written as =>{$name: value; $name: value}';
 
-/** Parses the list after `=>`. The node is undefined if it consisted of stop words. */
+/**
+ * Parses the list after `=>` and applies it to `node`. `node` is undefined if the expression before
+ * `=>` consisted only of stop words.
+ */
 export function parseAttributes(tokens: TokenStream, node: QueryNode | undefined): void {
   tokens.expect('{', form);
   while (tokens.kind === 'parameter') {

@@ -1,4 +1,7 @@
-/** The clauses on fields other than TEXT: tags, ranges, comparisons, shapes and vectors. */
+/**
+ * Parses the query clauses on fields other than TEXT: tags, ranges, comparisons, shapes and
+ * vectors.
+ */
 import { asciiLower } from '../../../base/ascii.ts';
 import { fail } from '../../../engine/reply-error.ts';
 import { parseAttributes, setAlias } from './attributes.ts';
@@ -25,7 +28,10 @@ const relations = ['within', 'contains', 'intersects', 'disjoint'];
 interface Bound {
   readonly value: number;
   readonly isExcluded: boolean;
-  /** If the bound comes from a parameter or a command argument, the text that was given. */
+  /**
+   * The original text of the bound. It is set only if the bound comes from a query parameter or a
+   * command argument.
+   */
   readonly given?: string;
 }
 
@@ -131,7 +137,7 @@ function parseBound(tokens: TokenStream): Bound {
   return { ...bound, value: sign * bound.value, isExcluded: isExcluded || bound.isExcluded };
 }
 
-/** A bound that is an argument of the command, such as `(5`. */
+/** Parses a bound that was given as a command argument, such as `(5`. */
 export function boundOf(given: string): Bound {
   const isExcluded = given.startsWith('(');
   return { value: numberOf(isExcluded ? given.slice(1) : given), isExcluded, given };

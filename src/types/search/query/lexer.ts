@@ -1,6 +1,6 @@
 /**
  * Splits a query into tokens. The longest match wins, and a number wins over a word of the same
- * length. Punctuation without a meaning separates words like a space.
+ * length. Punctuation that has no meaning in the query syntax separates words, as a space does.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { queryBytesMax, queryTokensMax } from './limits.ts';
@@ -27,10 +27,12 @@ export type TokenKind =
 
 export interface Token {
   readonly kind: TokenKind;
-  /** The content, without sigils and quotes but with its escapes. */
+  /**
+   * The token's text, without quotes and markers such as `@`, `$` and `*`. Escapes are preserved.
+   */
   readonly text: string;
   readonly at: number;
-  /** True if a pattern's text is the name of a parameter, as in `$name*`. */
+  /** True if `text` is the name of a parameter, as in `$name` or the pattern `$name*`. */
   readonly isParameter: boolean;
 }
 
@@ -100,8 +102,8 @@ class Lexer {
   }
 
   /**
-   * Like `#value` and `#operator`, adds the token at `at` and returns its end, or 0 if there is
-   * none.
+   * Adds the quoted token at `at` and returns its end, or returns 0 if no such token starts there.
+   * `#value` and `#operator` also add a token and return its end.
    */
   #quoted(at: number): number {
     const query = this.#query;
@@ -171,8 +173,8 @@ function matchEnd(pattern: RegExp, text: string, at: number): number {
 }
 
 /**
- * Uses a loop, because a regular expression with a repeated group would need a backtracking stack
- * that grows with the word.
+ * Returns the end of the word at `start`. It uses a loop, because a regular expression with a
+ * repeated group would need a backtracking stack that grows with the word.
  */
 function wordEnd(text: string, start: number): number {
   let end = start;

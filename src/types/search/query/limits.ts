@@ -3,10 +3,10 @@ import { fail } from '../../../engine/reply-error.ts';
 
 export const queryBytesMax = 1024 * 1024;
 
-/** The values of a query's parameters, counted once for each use. */
+/** The total size of the parameter values in a query. A value counts once for each use. */
 export const substitutedBytesMax = 16 * 1024 * 1024;
 
-/** Words, numbers and operators in one query. */
+/** The number of words, numbers and operators in one query. */
 export const queryTokensMax = 131_072;
 
 /** The nesting depth of parentheses, negations and field prefixes. It bounds every recursion. */
@@ -18,23 +18,28 @@ export const nestingMax = 256;
  */
 export const patternBytesMax = 512;
 
-/** Vector clauses that yield their distance. */
+/** The number of vector clauses in one query that return their distance as a property. */
 export const yieldsMax = 256;
 
-/** The arguments of one option such as PARAMS, RETURN or INKEYS, and their total size. */
+/** The number of arguments of one option such as PARAMS, RETURN or INKEYS, and their total size. */
 export const listItemsMax = 1024 * 1024;
 export const listBytesMax = 64 * 1024 * 1024;
 
-/** Posting lists that one query reads at the same time, after all expansions. */
+/**
+ * The number of posting lists that one query reads at the same time, after its words and patterns
+ * have been expanded.
+ */
 export const postingListsMax = 131_072;
 
 /** The total size of the keys, sort keys and fields in one result. */
 const resultBytesMax = 256 * 1024 * 1024;
 
-/** The longest time that a query may run, also with `TIMEOUT 0`. */
+/** The longest time that a query may run, even with `TIMEOUT 0`. */
 export const timeoutMsMax = 60_000;
 
-/** Document IDs that the numeric, geo and vector clauses of one query select in total. */
+/**
+ * The total number of document IDs that the numeric, geo and vector clauses of one query select.
+ */
 export const selectedIdsMax = 64 * 1024 * 1024;
 
 export function checkSize(resultBytes: number): void {

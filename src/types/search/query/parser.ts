@@ -1,8 +1,9 @@
 /**
- * Parses a query by precedence climbing. The dialects differ in how far an operator reaches, so
- * each has a table of binding powers; dialects 3 and 4 parse like dialect 2.
+ * Parses a query by precedence climbing. The dialects differ in operator precedence, so dialects 1
+ * and 2 each have a table of binding powers. Dialects 3 and 4 are parsed like dialect 2.
  *
- * An expression that consists only of stop words is undefined and drops out of its parent.
+ * An expression that consists only of stop words is parsed as `undefined` and omitted from its
+ * parent node.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import { parseAttributes } from './attributes.ts';
@@ -41,7 +42,10 @@ function bindingPowers(power: number, kinds: readonly TokenKind[]): Precedence['
 
 const patternStarts = ['prefix', 'suffix', 'infix', 'wildcard', '%'] as const;
 
-/** OR binds tighter than AND, and `-` and `~` extend over most of what follows. */
+/**
+ * In dialect 1, OR binds tighter than AND. The operand of `-` or `~` extends over most of the query
+ * that follows the operator.
+ */
 const dialect1Precedence: Precedence = {
   tokens: {
     '~': 1,
@@ -84,7 +88,7 @@ class Parser {
   readonly #precedence: Precedence;
   #depth = 0;
   #phraseWords = 0;
-  /** The TEXT fields of the enclosing field prefixes. */
+  /** The TEXT fields to which the enclosing field prefixes, such as `@title:`, limit the search. */
   #fields: readonly string[] | undefined;
 
   constructor(tokens: TokenStream) {
@@ -131,8 +135,8 @@ class Parser {
   }
 
   /**
-   * Parses a run of operands that bind tighter than AND. They group from the right. A loop is used
-   * so that a long run does not count as deep nesting.
+   * Parses a sequence of operands that bind tighter than AND. They group from the right. A loop is
+   * used so that a long sequence does not count as deep nesting.
    */
   #run(first: Expression): Expression {
     const tokens = this.#tokens;

@@ -1,6 +1,7 @@
 /**
- * The parser's position in the tokens, with what every part of the grammar needs: parameters, field
- * checks and syntax errors. An error begins with Redis's text and continues with its likely cause.
+ * The query parser's cursor over the tokens. It also provides what every part of the grammar needs:
+ * parameter substitution, field checks and syntax errors. A syntax error begins with Redis's
+ * message, followed by the likely cause of the error.
  */
 import { asciiLower } from '../../../base/ascii.ts';
 import { fail } from '../../../engine/reply-error.ts';
@@ -34,7 +35,6 @@ const namedKinds: ReadonlySet<TokenKind> = new Set([
 
 export class TokenStream {
   readonly context: ParseContext;
-  /** True in dialect 1. */
   readonly isDialect1: boolean;
   readonly #tokens: readonly Token[];
   #index = 0;
@@ -99,8 +99,8 @@ export class TokenStream {
   }
 
   /**
-   * Checks that a field has the given type. If it does not, dialect 1 returns false, so that the
-   * clause matches nothing, and later dialects fail.
+   * Returns true if a field has the given type. Otherwise, in dialect 1 it returns false, so that
+   * the clause matches nothing. In later dialects it throws an error.
    */
   checkField(token: Token, type: FieldType): boolean {
     const field = this.context.field(token.text);
@@ -122,7 +122,7 @@ export function failAt(problem: string, { at, text }: Token): never {
   return fail(`${problem} at offset ${at} near ${shown(text)}`);
 }
 
-/** A part of the request as an error message may quote it: short and on one line. */
+/** Shortens a part of the request and puts it on one line, for quoting in an error message. */
 export function shown(text: string): string {
   return text.slice(0, nearBytesMax).replace(/[\r\n]/g, ' ');
 }

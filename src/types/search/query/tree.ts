@@ -1,6 +1,7 @@
 /**
- * The syntax tree of a query. Strings hold bytes, one character each. Escapes are removed and
- * parameters are substituted, but case is preserved: folding depends on the field.
+ * The syntax tree of a query. Its strings are byte strings, with one character per byte. Escapes
+ * are removed and parameters are substituted. Case is preserved, because case folding depends on
+ * the field.
  */
 
 export type QueryNode =
@@ -18,7 +19,9 @@ export type QueryNode =
   | MissingNode
   | ConstantNode;
 
-/** What a field prefix (`@title:`) and an attribute list (`=>{...}`) set on a node. */
+/**
+ * The properties that a field prefix (`@title:`) or an attribute list (`=>{...}`) sets on a node.
+ */
 export interface Modifiers {
   /** The TEXT fields to search; all of them if undefined. */
   fields?: readonly string[];
@@ -99,20 +102,20 @@ export interface ShapeNode extends Modifiers {
   readonly kind: 'shape';
   readonly field: string;
   readonly relation: 'within' | 'contains' | 'intersects' | 'disjoint';
-  /** The shape as well-known text. */
+  /** The shape in WKT (well-known text) format. */
   readonly shape: string;
 }
 
 export interface VectorNode extends Modifiers {
   readonly kind: 'knn' | 'vectorRange';
   readonly field: string;
-  /** K, or the radius. */
+  /** K for a KNN clause, or the radius for a range clause. */
   readonly limit: number;
   readonly blob: string;
   readonly blobName: string;
   /** Options of the vector index such as EF_RUNTIME, as they were written. */
   readonly options: [name: string, value: string][];
-  /** The property that receives the distance. */
+  /** The name of the result property that receives the distance. */
   alias?: string;
   /** KNN only: the documents among which to search. */
   readonly filter?: QueryNode;

@@ -30,14 +30,17 @@ export interface IndexDefinition {
   readonly hasFieldMasks: boolean;
   /** False with NOFREQS. */
   readonly hasFrequencies: boolean;
-  /** MAXTEXTFIELDS, or more than 32 text fields. */
+  /** True with MAXTEXTFIELDS, or if the index has more than 32 TEXT fields. */
   readonly isWide: boolean;
   readonly skipsInitialScan: boolean;
-  /** INDEXALL ENABLE. It is stored for Redis and has no effect. */
+  /**
+   * True with INDEXALL ENABLE. The option has no effect, and is stored only for compatibility with
+   * Redis.
+   */
   readonly indexesAll: boolean;
   /** The idle time after which a TEMPORARY index is dropped; undefined for other indexes. */
   readonly idleSecondsMax: number | undefined;
-  /** Undefined for the default list. */
+  /** Undefined if the index uses the default stop words. */
   readonly stopWords: readonly string[] | undefined;
   readonly fields: readonly Field[];
 }
@@ -58,13 +61,19 @@ export interface FieldBase {
   readonly isIndexed: boolean;
   readonly indexesEmpty: boolean;
   readonly indexesMissing: boolean;
-  /** WITHSUFFIXTRIE. It is stored for Redis; suffix queries work without it. */
+  /**
+   * True with WITHSUFFIXTRIE. The option is stored only for compatibility with Redis, because
+   * suffix queries work without it.
+   */
   readonly hasSuffixTrie: boolean;
 }
 
 export interface TextField extends FieldBase {
   readonly type: 'TEXT';
-  /** The field's bit in the field masks of postings, from 0 to 127; -1 with NOINDEX. */
+  /**
+   * The number of the field's bit, from 0 to 127, in the masks that record which fields of a
+   * document contain a term. It is -1 with NOINDEX.
+   */
   readonly textNumber: number;
   readonly weight: number;
   /** False with NOSTEM. */
@@ -92,7 +101,7 @@ export interface ShapeField extends FieldBase {
   readonly coordinates: 'FLAT' | 'SPHERICAL';
 }
 
-/** These two lists are in the order of their numbers in RDB files. */
+/** In these two lists, the position of a name is the number that represents it in RDB files. */
 export const elementTypes = ['FLOAT32', 'FLOAT64', 'BFLOAT16', 'FLOAT16', 'INT8', 'UINT8'] as const;
 export const distanceMetrics = ['L2', 'IP', 'COSINE'] as const;
 export type ElementType = (typeof elementTypes)[number];
@@ -106,9 +115,9 @@ export interface VectorField extends FieldBase {
   readonly elementType: ElementType;
   readonly dimensions: number;
   readonly metric: DistanceMetric;
-  /** The JSON path can match several vectors. */
+  /** True if the JSON path can match several vectors. */
   readonly isMulti: boolean;
-  /** The HNSW parameters. A FLAT field has their defaults. */
+  /** The HNSW parameters. In a FLAT field, they have their default values. */
   readonly m: number;
   readonly efConstruction: number;
   readonly efRuntime: number;

@@ -14,7 +14,7 @@ import { badArgument, doubleOf, type Words } from './words.ts';
 
 type Common = { -readonly [Name in keyof FieldBase]: FieldBase[Name] };
 
-/** Returns the definition with the remaining words added as fields. */
+/** Parses the remaining arguments as fields, and returns the definition with those fields added. */
 export function withFields(definition: IndexDefinition, words: Words): IndexDefinition {
   const fields = [...definition.fields];
   while (!words.isAtEnd) {
@@ -130,7 +130,7 @@ function parseTag(words: Words, common: Common, isJson: boolean) {
   }
 }
 
-/** The options that TEXT and TAG fields share. */
+/** Consumes one of the options that TEXT and TAG fields share. Returns false if none is next. */
 function takeTermOption(words: Words, common: Common): boolean {
   if (words.take('WITHSUFFIXTRIE')) common.hasSuffixTrie = true;
   else if (words.take('INDEXEMPTY')) common.indexesEmpty = true;

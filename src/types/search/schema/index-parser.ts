@@ -48,7 +48,10 @@ export function parseDefinition(name: string, words: Words): IndexDefinition {
   return withFields(draft, words);
 }
 
-/** The options that select keys and describe documents. */
+/**
+ * Consumes one of the options that select the keys to index or give a document's language, score or
+ * payload. Returns false if none is next.
+ */
 function takeRule(words: Words, draft: Draft): boolean {
   if (words.take('ON')) draft.keyType = keyTypeOf(words.text('ON'));
   else if (words.take('PREFIX')) draft.prefixes = words.list('PREFIX');

@@ -1,6 +1,7 @@
 /**
- * Parses the algorithm and the parameters of a VECTOR field. SVS-VAMANA becomes HNSW with the
- * corresponding parameters, and its compression options have no effect.
+ * Parses the algorithm and the parameters of a VECTOR field. A field that is declared as SVS-VAMANA
+ * becomes an HNSW field with the corresponding parameters. The compression options of SVS-VAMANA
+ * have no effect.
  */
 import { fail } from '../../../engine/reply-error.ts';
 import {

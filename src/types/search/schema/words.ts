@@ -31,7 +31,7 @@ export class Words {
     return this.#at >= this.#words.length;
   }
 
-  /** Consumes the next word if it is `keyword` in any case. */
+  /** Consumes the next argument if it equals `keyword`, ignoring case. */
   take(keyword: string): boolean {
     const word = this.#words[this.#at];
     if (word?.length !== keyword.length || asciiUpper(word) !== keyword) return false;
@@ -58,7 +58,7 @@ export class Words {
     return choices.find((choice) => this.take(choice)) ?? badArgument(what, 'unknown');
   }
 
-  /** Reads a count and that many words. */
+  /** Reads a count and that many arguments. */
   list(what: string): string[] {
     const count = this.integer(what);
     if (this.#at + count > this.#words.length) badArgument(what, 'missing');

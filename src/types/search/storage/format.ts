@@ -5,7 +5,7 @@ export const versions = {
   paths: 18,
   vectorSizes: 20,
   multiVectors: 21,
-  /** Redis 8.0, and the version that is written. */
+  /** The format version that Redis 8.0 uses. Starling writes this version. */
   indexAll: 24,
   epsilon: 25,
   vamana: 25,
@@ -55,5 +55,8 @@ export const tagFlags = { caseSensitive: 0x1, defaults: 0x6 } as const;
 
 export const elementBytes = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 };
 
-/** A tiered index is a buffer in front of another algorithm. */
+/**
+ * The numbers of the vector algorithms. In Redis, a tiered index buffers vectors for an index that
+ * uses another algorithm.
+ */
 export const algorithms = { flat: 0, hnsw: 1, tiered: 2, vamana: 3 } as const;

@@ -1,6 +1,6 @@
 /**
- * Reads index definitions from the auxiliary data of `ft_index0` (docs/formats/search.md). Whatever
- * it accepts is a definition that FT.CREATE could have made.
+ * Reads index definitions from the RDB auxiliary data of the module type `ft_index0`
+ * (docs/formats/search.md). It accepts only definitions that FT.CREATE could have created.
  */
 import { latin1, textBytesMax } from '../../../base/bytes.ts';
 import { fail, ReplyError } from '../../../engine/reply-error.ts';
@@ -94,7 +94,7 @@ class Input {
   }
 }
 
-/** Returns the reason if the items are invalid. */
+/** Returns the indexes, or an error message if the items are invalid. */
 export function readIndexes(items: readonly ModuleItem[], version: number): StoredIndex[] | string {
   if (version < versions.oldest) return `indexes of version ${version} are not supported`;
   const input = new Input(items, version);
@@ -241,9 +241,9 @@ function readVector(input: Input, common: FieldBase): VectorField {
     isMulti: version >= versions.multiVectors && input.flag(),
   } as const;
   if (isVamana) {
-    // The layout of SVS-VAMANA is not documented. The vector size serves as a check that it starts
-    // like the layouts of the other algorithms. Its tuning parameters are then skipped up to the
-    // next string, which is a field name or the key type.
+    // The layout of SVS-VAMANA is not documented. We assume that it starts like the layouts of the
+    // other algorithms, and check that assumption against the stored vector size. The tuning
+    // parameters are then skipped up to the next string, which is a field name or the key type.
     if (bytes !== field.dimensions * elementBytes[field.elementType]) {
       fail(`field '${common.name}' has an unknown layout of SVS-VAMANA`);
     }

@@ -1,4 +1,7 @@
-/** Writes index definitions as the auxiliary data of `ft_index0` (docs/formats/search.md). */
+/**
+ * Writes index definitions as the RDB auxiliary data of the module type `ft_index0`
+ * (docs/formats/search.md).
+ */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { ModuleItem } from '../../../keyspace/auxiliary.ts';
 import {

@@ -1,7 +1,8 @@
 /**
- * The state of search that Redis's format cannot represent: indexes in databases other than 0, the
- * EPSILON of vector fields, HNSW graphs, and a cluster's version of the definitions. Each record is
- * an RDB aux field, which Redis ignores.
+ * Saves and loads the search state that Redis's RDB format cannot represent. That state consists of
+ * indexes in databases other than 0, the EPSILON of vector fields, HNSW graphs, and the version
+ * number by which cluster nodes compare their definitions. It is saved as records, each in an RDB
+ * aux field that Redis ignores.
  *
  *   record = header as a JSON array, line feed, bytes
  */
@@ -18,7 +19,10 @@ import { writeIndexes } from './index-writer.ts';
 interface VectorState {
   readonly address: FieldAddress;
   readonly epsilon: number;
-  /** The graph that was loaded. Until the index is built, it is saved instead of the new graph. */
+  /**
+   * The graph that was loaded from the RDB file. Until the index has been built, snapshots save
+   * this graph instead of the incomplete new one.
+   */
   readonly saved: readonly Uint8Array[] | undefined;
   readonly index: FieldIndex | undefined;
 }
@@ -90,7 +94,9 @@ export class OwnState implements AuxiliaryState {
     return undefined;
   }
 
-  /** The catalog's commands recreate everything but the graphs. */
+  /**
+   * Returns no commands, because those of `Catalog.commands` recreate everything but the graphs.
+   */
   commands(): string[][] {
     return [];
   }
@@ -117,14 +123,15 @@ export class OwnState implements AuxiliaryState {
       this.#catalog.version = version;
       return undefined;
     }
-    // Records of unknown kinds and fields are ignored, because Redis ignores them too.
+    // A record of an unknown kind or for an unknown field is ignored, as it would be by Redis.
     const [name, number, epsilon] = rest;
     const entry = this.#catalog.named(database, name as string);
     const field = entry?.definition.fields.find((one) => one.number === number);
     if (entry === undefined || field?.type !== 'VECTOR' || entry.content !== undefined)
       return undefined;
     if (kind === 'field') {
-      // Keep the piece in shared memory, so that the snapshot thread can read it without a copy.
+      // Store this piece of the graph in shared memory, so that the snapshot thread can read it
+      // without a copy.
       const piece = new Uint8Array(new SharedArrayBuffer(record.length - end - 1));
       piece.set(record.subarray(end + 1));
       entry.saved.set(field.number, [...(entry.saved.get(field.number) ?? []), piece]);
@@ -147,13 +154,13 @@ function parseHeader(text: string): unknown[] {
   }
 }
 
-/** The first character gives the type: integer, double or string. */
+/** Encodes an item as text. The first character gives the type: integer, double or string. */
 function itemText(item: ModuleItem): string {
   if (item instanceof Uint8Array) return `s${latin1(item, 0, item.length)}`;
   return `${typeof item === 'bigint' ? 'i' : 'd'}${item}`;
 }
 
-/** Returns NaN, which no definition contains, if the text is invalid. */
+/** Reverses `itemText`. Invalid text gives NaN, which no valid index definition contains. */
 function itemOf(text: unknown): ModuleItem {
   if (typeof text !== 'string') return Number.NaN;
   if (/^i\d{1,20}$/.test(text)) return BigInt(text.slice(1));

@@ -1,6 +1,7 @@
 /**
- * Decodes the arguments of FT._RESTOREIFNX. Redis serializes one index as its items of `ft_index0`
- * (docs/formats/search.md), without a module ID, a count or an end tag.
+ * Decodes the arguments of FT._RESTOREIFNX. For this command, Redis serializes one index as it does
+ * in the RDB auxiliary data of `ft_index0` (docs/formats/search.md), but without a module ID, a
+ * count or an end tag.
  */
 import type { Args } from '../../../engine/args.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';
@@ -29,7 +30,7 @@ export function parseSchemaDump(args: Args): StoredIndex {
   return typeof indexes === 'string' ? fail(`ERR Invalid schema: ${indexes}`) : indexes[0];
 }
 
-/** Returns the reason if the bytes are invalid. */
+/** Returns the decoded items, or an error message if the bytes are invalid. */
 function itemsOf(bytes: Uint8Array): ModuleItem[] | string {
   const input = new RdbInput();
   input.begin(bytes, 0, bytes.length);

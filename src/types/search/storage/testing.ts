@@ -1,4 +1,4 @@
-/** Builds the argument of FT._RESTOREIFNX, as Redis does. */
+/** Builds the schema argument of FT._RESTOREIFNX for tests, in the format that Redis uses. */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import { ModuleOutput } from '../../../persistence/rdb/module-codec.ts';
 import { RdbOutput } from '../../../persistence/rdb/rdb-output.ts';
@@ -8,7 +8,8 @@ import { Synonyms } from '../text/synonyms.ts';
 import { writeIndexes } from './index-writer.ts';
 
 /**
- * A schema of version 24. `text` has the arguments of FT.CREATE. `torch` and `lamp` are synonyms.
+ * Returns a serialized schema of version 24. `text` has the arguments of FT.CREATE. The schema
+ * always defines `torch` and `lamp` as synonyms.
  */
 export function schemaDump(text: string, aliases: readonly string[] = []): Uint8Array {
   const [name, ...words] = text.split(' ');

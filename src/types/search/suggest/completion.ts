@@ -1,7 +1,7 @@
 /**
- * Finds the best completions of a prefix. The candidates are ranges of the sorted entries. There is
- * one range for the prefix itself. With FUZZY, there is also one for each single-character edit of
- * the prefix that some entry starts with.
+ * Finds the best completions of a prefix, for FT.SUGGET. Suggestions are sorted, so those that
+ * start with the prefix form one range of candidates. With FUZZY, each single-character edit of the
+ * prefix adds another range, if any suggestion starts with the edited prefix.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { View } from '../../../memory/view.ts';
@@ -70,7 +70,10 @@ function rangeOf(view: View, root: number, prefix: string): Range {
   return [from, rankOfKey(view, root, bytes, 0, length, false)];
 }
 
-/** The ranges of the prefixes that differ by one deleted, replaced or inserted character. */
+/**
+ * The ranges of the prefixes that differ from `prefix` by one deleted, replaced or inserted
+ * character.
+ */
 function editedRanges(view: View, root: number, prefix: string): Range[] {
   const cursor = new TreeCursor(view);
   const ranges: Range[] = [];
@@ -82,7 +85,8 @@ function editedRanges(view: View, root: number, prefix: string): Range[] {
     const head = prefix.slice(0, at);
     const tail = prefix.slice(characterEnd(prefix, at));
     add(head + tail);
-    // Deleting the last character already covers every way to replace it.
+    // The range for the prefix without its last character already includes every replacement of
+    // that character.
     if (tail === '') break;
     const [from, end] = rangeOf(view, root, head);
     for (let rank = from; rank < end; rank++) {

@@ -1,12 +1,16 @@
 /**
- * The dictionaries of FT.DICTADD and FT.SPELLCHECK. They belong to no database, and are stored as
- * the auxiliary data `scdtype00`: a count, then each dictionary's name, its number of terms, and
- * each term with a score that is always 1. Strings end in NUL.
+ * The dictionaries of FT.DICTADD and FT.SPELLCHECK. They belong to no database, and are saved as
+ * the RDB auxiliary data of the module type `scdtype00`. That data starts with the number of
+ * dictionaries. Each dictionary follows as its name, its number of terms, and each term with a
+ * score that is always 1. Strings end in NUL.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import type { AuxiliaryState, ModuleItem } from '../../../keyspace/auxiliary.ts';
 
-/** Dictionaries are on the JavaScript heap and are saved in one step, which limits their size. */
+/**
+ * The total size of the dictionaries is limited, because they are on the JavaScript heap and are
+ * saved in one step.
+ */
 export const dictionaryBytesMax = 64 * 1024 * 1024;
 export const termOverheadBytes = 56;
 export const dictionaryOverheadBytes = 256;

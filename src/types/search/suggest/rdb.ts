@@ -1,6 +1,7 @@
 /**
- * The RDB encoding of `trietype0` (docs/formats/rdb.md): a count, then each entry's text, score and
- * payload, and from version 2 a document count that suggestions do not use. Strings end in NUL.
+ * The RDB encoding of suggestion dictionaries, whose module type is `trietype0`
+ * (docs/formats/rdb.md). A count is followed by each entry's text, score and payload. From version
+ * 2, each entry also has a document count, which suggestions do not use. Strings end in NUL.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import type { View } from '../../../memory/view.ts';
@@ -64,7 +65,10 @@ export class SuggestionReader implements TypeReader {
     return more;
   }
 
-  /** Returns a string without its terminator, or a negative outcome. */
+  /**
+   * Reads a string and returns it without its terminator. Returns a negative status code if the
+   * input is incomplete or invalid.
+   */
   #text(bytesMax: number): string | number {
     const outcome = this.#input.string(this.#string);
     if (outcome < 0) return outcome;

@@ -1,4 +1,7 @@
-/** Stores the suggestions of FT.SUGADD in the arena. The tree owns its records (entry.ts). */
+/**
+ * Stores the suggestions of FT.SUGADD in the arena, the memory that holds the keyspace. Each
+ * suggestion is a record (entry.ts) in a B+tree, and the records are freed with their tree.
+ */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { Digest } from '../../../base/digest.ts';
 import type { Arena } from '../../../memory/arena.ts';

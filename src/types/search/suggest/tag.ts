@@ -1,4 +1,4 @@
-/** The type tag of suggestion dictionaries in key records. */
+/** The type tag that identifies a key's value as a suggestion dictionary. */
 import { typeTag } from '../../../values/type-registry.ts';
 import type { SuggestionStore } from './store.ts';
 

@@ -1,9 +1,10 @@
 /**
  * The text analysis that indexing and queries share.
  *
- * A word is indexed under its case-folded form and under derived terms, which have the word's
- * position and start with a marker: `+` and the stem, `<` and a phonetic code, `~` and the ID of a
- * synonym group. A query finds related words by looking up the same derived terms.
+ * A word is indexed under its case-folded form and under derived terms, which have the same
+ * position as the word. A derived term starts with a marker character: `+` before a stem, `<`
+ * before a phonetic code, and `~` before the ID of a synonym group. A query finds related words by
+ * looking up the same derived terms.
  */
 import type { Language } from './languages.ts';
 
@@ -14,12 +15,12 @@ export const synonymMarker = '~';
 export interface Token {
   /** Unescaped and case-folded. */
   readonly term: string;
-  /** The token's bytes in the text. */
+  /** The byte offsets of the token in the text. */
   readonly start: number;
   readonly end: number;
 }
 
-/** The analysis of one index. All arguments but `text` must be case-folded. */
+/** The text analysis of one index. All `term` arguments must be case-folded. */
 export interface Analyzer {
   /** Splits text as indexing does, omitting stop words. */
   tokens(text: string, language: Language): Token[];

@@ -16,8 +16,8 @@ const defaultStopWords: ReadonlySet<string> = new Set(
 
 const phoneticCodeLengthMax = 4;
 /**
- * Only this many bytes of a word are encoded, because its first letters determine its phonetic
- * code.
+ * The phonetic code is computed from at most this many bytes of a word, because only the first
+ * letters determine the code.
  */
 const phoneticWordBytesMax = 64;
 

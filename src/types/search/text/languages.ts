@@ -1,7 +1,7 @@
 /** The languages of documents and queries. */
 import { asciiLower } from '../../../base/ascii.ts';
 
-/** In the order of their numbers in RDB files. */
+/** The position of a language in this list is the number that represents it in RDB files. */
 export const languages = [
   'english',
   'arabic',

@@ -1,4 +1,4 @@
-/** Chooses the stemmer of a language. A word in a language without one is its own stem. */
+/** Chooses the stemmer of a language. If a language has no stemmer, each word is its own stem. */
 import { stem as english } from 'porter2';
 import { byteText, isUnicode, unicodeText } from '../../../base/byte-text.ts';
 import type { Language } from './languages.ts';

@@ -10,7 +10,10 @@ export class Synonyms {
   /** The group IDs of each case-folded term. */
   readonly groups = new Map<string, string[]>();
   bytes = 0;
-  /** The same IDs as sets, for terms with many groups, so that loading them takes linear time. */
+  /**
+   * For terms with many groups, the group IDs are also stored in a set. This speeds up the check
+   * for duplicates, so that loading the groups takes linear time.
+   */
   readonly #sets = new Map<string, Set<string>>();
 
   groupsOf(term: string): readonly string[] {

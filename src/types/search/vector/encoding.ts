@@ -1,8 +1,10 @@
 /**
- * Converts the vectors of documents and queries to the form in which nodes store them.
+ * Converts the vectors of documents and queries to the format in which a vector index stores them.
+ * The index stores each vector in a node, together with a scale factor.
  *
- * (1) For COSINE, FLOAT32 and FLOAT64 vectors are normalized. The other types would lose precision,
- *     so they keep their components and store the reciprocal of their norm as the node's scale.
+ * (1) With the COSINE metric, FLOAT32 and FLOAT64 vectors are normalized. Vectors of the other
+ *     types would lose precision, so their components are left unchanged, and the node's scale
+ *     factor is set to the reciprocal of the norm.
  * (2) A zero vector has no direction, and its cosine distance from any vector is 1.
  */
 import { asciiLower } from '../../../base/ascii.ts';
@@ -45,7 +47,10 @@ export class VectorEncoding {
     this.blobBytes = vectorBytes(this.format.element, field.dimensions);
   }
 
-  /** Returns the vectors of a field, which are valid until the next call, or undefined if none. */
+  /**
+   * Returns the vectors of a field, or undefined if it has none. The vectors are valid until the
+   * next call.
+   */
   parse(input: FieldInput): NodeImage[] | IndexingFailure | undefined {
     if (input.kind === 'json') return this.#parseMatches(input.matches);
     const { length } = input.bytes;

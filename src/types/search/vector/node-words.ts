@@ -1,15 +1,17 @@
 /**
- * The words that a vector field keeps in each node (structures/vectors/layout.ts). They are counted
- * backwards from the node's links. The node's owner is the slot of its document.
+ * The extra 32-bit words that the index of a VECTOR field stores in the node of each vector
+ * (structures/vectors/layout.ts). Their offsets are negative, because they are relative to the
+ * start of the node's links. In addition, the node's standard `owner` word holds the slot of its
+ * document in the index's document table.
  */
 
 export const ownWords = {
-  /** The document's next node, or 0. A FLAT index has only this word. */
+  /** The node of the document's next vector, or 0. In a FLAT index, this is the only extra word. */
   next: -1,
-  /** A 64-bit hash of the vector, which identifies the node in a stored graph. */
+  /** A 64-bit hash of the vector, which identifies the node in a graph that was saved to disk. */
   hashLow: -2,
   hashHigh: -3,
-  /** While a stored graph is being restored: the node's record in it, or -1. */
+  /** Used while a saved graph is being restored: the number of the node's record in it, or -1. */
   record: -4,
 } as const;
 

@@ -1,6 +1,7 @@
 /**
- * KNN and range queries on a vector field. They choose between a graph search and a scan, and map
- * the nodes that were found to their documents.
+ * KNN and range queries on a vector field. They choose between an HNSW graph search and a
+ * brute-force scan. Both find nodes, each of which holds one vector, and the nodes are then mapped
+ * to their documents. A document is identified by its slot in the index's document table.
  *
  * (1) A scan is used whenever it is expected to cost less, so small indexes and selective filters
  *     give exact results.
@@ -11,7 +12,10 @@ import type { Nearest } from '../../../structures/vectors/distance-heap.ts';
 import type { Accepts, GraphSearch } from '../../../structures/vectors/graph-search.ts';
 import { nodeWords } from '../../../structures/vectors/layout.ts';
 
-/** Documents, nearest first. A document with several vectors has the distance of the nearest. */
+/**
+ * The documents found, nearest first. For a document with several vectors, the distance is that of
+ * its nearest vector.
+ */
 export interface Neighbors {
   readonly slots: number[];
   readonly distances: number[];
@@ -20,7 +24,9 @@ export interface Neighbors {
 export interface NearestOptions {
   /** The documents that may be returned, without duplicates. The default is all. */
   readonly slots?: ArrayLike<number> | undefined;
-  /** A further condition. It may throw, but must not call a vector index. */
+  /**
+   * An additional filter on documents. It is allowed to throw, but must not call a vector index.
+   */
   readonly accepts?: ((slot: number) => boolean) | undefined;
   readonly efRuntime?: number | undefined;
   /** Forces a scan, so that the result is exact. */
@@ -41,7 +47,7 @@ export interface QueryTarget {
 
 /** Up to this many nodes, a scan is about as fast as any graph search. */
 const scannedMax = 512;
-/** Expanding one node of the graph costs as much as scanning this many. */
+/** Following the links of one node in the graph costs as much as scanning this many nodes. */
 const expansionCost = 20;
 /** The minimum `ef` that a range query uses to find its first result. */
 const rangeEfMin = 32;
@@ -58,8 +64,8 @@ export function nearest(target: QueryTarget, k: number, options: NearestOptions)
     const scanCost = candidates * nodesPerDocument;
     const effort = scanCost / expansionCost;
     const first = Math.max(least, options.efRuntime ?? target.efRuntime);
-    // With a filter, the search visits `documentCount / candidates` nodes for each one it keeps.
-    // `efMax` is the largest `ef` at which it is still cheaper than a scan.
+    // With a filter, the graph search visits `documentCount / candidates` nodes for each node that
+    // passes. `efMax` is the largest `ef` at which the search is still cheaper than a scan.
     const efMax = scanCost > scannedMax ? (effort * candidates) / documentCount : 0;
     const accepts = first <= efMax ? nodeFilter(target, options) : undefined;
     for (let ef = first; ef <= efMax; ef *= 4) {
@@ -82,7 +88,10 @@ export function nearest(target: QueryTarget, k: number, options: NearestOptions)
   }
 }
 
-/** `epsilon` widens the region in which the graph is explored, relative to the radius. */
+/**
+ * Finds the documents within `radius`. The graph is explored up to a distance of
+ * `radius * (1 + epsilon)`.
+ */
 export function within(target: QueryTarget, radius: number, epsilon: number): Neighbors {
   const { nodeCount, search } = target;
   const usesGraph = target.hasGraph && nodeCount > scannedMax;

@@ -1,14 +1,17 @@
 /**
- * Restores the links of an HNSW graph from its stored form (stored-graph.ts).
+ * Restores the links of an HNSW graph from its stored form (stored-graph.ts). The stored form has
+ * one record for each node, with a hash of the node's vector and the node's links. The phases are:
  *
  *   reading     the stored form is checked, and its records are entered into hash tables
  *   matching    the documents are indexed; each node claims the record with the hash of its vector
- *   linking     links between claimed records are copied
- *   entering    the highest linked node is found, and becomes the entry point
+ *   linking     the nodes of claimed records are linked as those records specify
+ *   entering    the linked node that reaches the highest layer becomes the entry point
  *   repairing   nodes that lost many links, or had no record, are inserted as usual
  *
- * (1) The graph is incomplete until the last step has ended, so queries must scan the nodes.
- * (2) Whatever the records say, links are bidirectional, distinct and within capacity.
+ * (1) The graph is incomplete until the last phase has ended. Until then, queries must scan the
+ *     nodes.
+ * (2) Even if the records are invalid, the restored links are bidirectional, have no duplicates and
+ *     do not exceed the capacity of a node.
  */
 import { graphWords, nodeAt } from '../../../structures/vectors/layout.ts';
 import { ownWords } from './node-words.ts';
@@ -35,11 +38,17 @@ export class Restoration {
   readonly #memory: VectorMemory;
   readonly #root: number;
   readonly #efConstruction: number;
-  /** For each record: its node or 0, and the number of links that it has lost. */
+  /**
+   * Both arrays are indexed by record. They hold the node that claimed the record (0 if none), and
+   * the number of links that the record has lost.
+   */
   #nodes = new Int32Array(0);
   #lostLinks = new Uint16Array(0);
   #claimed = 0;
-  /** The offered pieces and the steps that read them, until they have been read. */
+  /**
+   * The byte arrays of the stored form, and the generator that reads them in steps. Undefined once
+   * reading has finished.
+   */
   #input:
     | { readonly pieces: readonly Uint8Array[]; steps: Generator<void, StoredGraph> }
     | undefined;
@@ -65,7 +74,10 @@ export class Restoration {
     return this.#phase === 'repairing';
   }
 
-  /** Returns the stored form that was loaded, which is better to save than the incomplete graph. */
+  /**
+   * Returns the stored form that was loaded. A snapshot saves it instead of the graph, which is
+   * still incomplete.
+   */
   save(): readonly Uint8Array[] {
     return this.#input?.pieces ?? this.stored.pieces();
   }
@@ -82,7 +94,7 @@ export class Restoration {
     return false;
   }
 
-  /** Returns the record for a new node, or -1. */
+  /** Claims a record with this vector hash for a new node. Returns the record, or -1. */
   claim(hash: Int32Array): number {
     return this.#phase === 'matching' ? this.stored.claim(hash) : -1;
   }
@@ -121,7 +133,7 @@ export class Restoration {
     this.#left = this.#claimed >= claimedShareMin * records ? records : 0;
   }
 
-  /** Does a slice of the work, and returns the state afterwards. */
+  /** Does a limited amount of the work, and returns the state afterwards. */
   step(): 'waiting' | 'working' | 'done' {
     if (this.#phase === 'reading' || this.#phase === 'matching') return 'waiting';
     if (this.#phase === 'repairing') return this.#repairSlice() ? 'done' : 'working';

@@ -1,7 +1,9 @@
 /**
- * The stored form of an HNSW graph (docs/formats/vector-graph.md). It holds only links. A node is
- * identified by a hash of its vector, because the links depend only on the vectors. The stored form
- * therefore stays useful when keys have been renamed, added or deleted.
+ * The stored form of an HNSW graph (docs/formats/vector-graph.md). It holds the links but not the
+ * vectors. A node is identified by a hash of its vector, because the links depend only on the
+ * vectors. The stored form therefore stays useful when keys have been renamed, added or deleted.
+ *
+ * It is written as a sequence of byte arrays, called pieces, and has one record for each node:
  *
  *   first piece   version | format | dimension | M
  *   other pieces  records: ID | hash (2 words) | highest layer | for each layer: count | IDs
@@ -16,8 +18,8 @@ import type { NodeImage } from '../../../structures/vectors/node-image.ts';
 import { ownWords } from './node-words.ts';
 
 /**
- * A graph as it was at the start of a snapshot, in shared memory. It is either in the arena or
- * still in its stored form.
+ * A graph as it was at the start of a snapshot, in shared memory. It is either a view of the nodes
+ * in memory, or the pieces of a stored form that has not been restored yet.
  */
 export type FrozenGraph =
   | { readonly memory: SnapshotMemory; readonly root: number }
@@ -26,8 +28,8 @@ export type FrozenGraph =
 const version = 1;
 const pieceWords = 1 << 16;
 /**
- * Steps are small, because the hash tables start as untouched memory, and adding each of the first
- * records causes two page faults.
+ * Each step of reading handles only a few records. The hash tables start as untouched memory, so
+ * adding each of the first records causes two page faults.
  */
 const recordsPerStep = 64;
 export const recordWords = { id: 0, hashLow: 1, hashHigh: 2, top: 3, layers: 4 } as const;
@@ -71,7 +73,7 @@ export function headerOf(view: View, root: number): Int32Array {
   return Int32Array.of(version, ...[format, dimension, degree].map((at) => view.i32(root, at)));
 }
 
-/** Computes the hash of a vector. It is part of the stored format. */
+/** Computes the hash of a vector. The hash function is part of the stored format. */
 export function hashVector({ words }: NodeImage, hash: Int32Array): void {
   let low = 0x243f6a88;
   let high = 0x13198a2e;
@@ -85,7 +87,9 @@ export function hashVector({ words }: NodeImage, hash: Int32Array): void {
   hash[1] = high;
 }
 
-/** A stored graph whose records are known to be complete. Their links may be invalid. */
+/**
+ * A stored graph that has been checked for truncated records. Its links have not been validated.
+ */
 export class StoredGraph {
   readonly words: Int32Array;
   /** The position of each record in `words`. */
@@ -104,7 +108,10 @@ export class StoredGraph {
     return new StoredGraph(new Int32Array(0), new Int32Array(0));
   }
 
-  /** Reads a graph in steps. It is empty if the pieces are malformed or have another header. */
+  /**
+   * Reads a graph in steps. The result is empty if the pieces are malformed or do not start with
+   * `header`.
+   */
   static *read(pieces: readonly Uint8Array[], header: Int32Array): Generator<void, StoredGraph> {
     if (pieces.some(({ length }) => length % 4 > 0)) return StoredGraph.empty();
     const words = yield* joined(pieces);
@@ -167,7 +174,10 @@ function recordEnd(words: Int32Array, start: number): number {
   return at;
 }
 
-/** The result is in shared memory, so that a snapshot's thread can save it without a copy. */
+/**
+ * Concatenates the pieces in shared memory, so that the snapshot thread can save the result without
+ * a copy.
+ */
 function* joined(pieces: readonly Uint8Array[]): Generator<void, Int32Array> {
   const buffer = new SharedArrayBuffer(pieces.reduce((sum, { length }) => sum + length, 0));
   let end = 0;
@@ -180,12 +190,13 @@ function* joined(pieces: readonly Uint8Array[]): Generator<void, Int32Array> {
   return new Int32Array(buffer);
 }
 
-/** A hash table from keys to positions. Keys may be equal. */
+/** A hash table from keys to positions. Several positions can have the same key. */
 class Chains {
   readonly #keys: Int32Array;
   /**
-   * For each position, the next position in its chain. After those comes the first position of each
-   * bucket. All are stored plus 1, so that the array needs no initialization.
+   * This array has two parts. The first gives, for each position, the next position in its chain.
+   * The second gives the first position of each bucket. Each value is stored as the position plus
+   * 1, so that 0 means none and the array needs no initialization.
    */
   readonly #next: Int32Array;
   readonly #shift: number;

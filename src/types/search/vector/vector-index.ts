@@ -1,10 +1,11 @@
 /**
- * The index of a VECTOR field. Each vector is a node (structures/vectors/). The nodes of an HNSW
- * field form a graph; those of a FLAT field have no links.
+ * The index of a VECTOR field. Each vector is stored in a node (structures/vectors/). The nodes of
+ * an HNSW field form a graph; those of a FLAT field have no graph links. The nodes of a document
+ * form a list, which is found by the document's slot in the index's document table:
  *
  *   slot ──▶ the document's first node ──▶ its next node ──▶ ...
  *
- * (1) A vector that a write leaves unchanged keeps its node, so updating other fields is cheap.
+ * (1) If a write leaves a vector unchanged, its node is reused, so updating other fields is cheap.
  */
 import { formatGeneral } from '../../../base/decimal.ts';
 import { fail } from '../../../engine/reply-error.ts';
@@ -45,7 +46,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   readonly #memory: VectorMemory;
   /** HNSW's `M`, or 0 for a FLAT field. */
   readonly #m: number;
-  /** The word of a node from which `ownWords` are counted. */
+  /** The position within a node, in words, to which the offsets in `ownWords` are relative. */
   readonly #ownAt: number;
   #query: NodeImage | undefined;
   readonly #firstNodes = new IntColumn();
@@ -115,7 +116,9 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
     return within(target, isDouble ? radius : Math.fround(radius), epsilon);
   }
 
-  /** Returns undefined if the document has no vector. */
+  /**
+   * Returns the distance from `blob` to the document, or undefined if the document has no vector.
+   */
   distance(blob: Uint8Array, slot: number): number | undefined {
     return this.nearest(blob, 1, { slots: [slot], isExact: true }).distances[0];
   }

@@ -1,12 +1,15 @@
 /**
- * The memory of all vector fields of one keyspace. It is a separate arena, because `fork()` copies
- * the keyspace's arena but recreates indexes. The fields share this arena, because each chunk of
- * WebAssembly memory reserves a lot of address space (memory/kernel-memory.ts).
+ * The memory of all vector fields of one keyspace. Each vector is stored in a node, and the nodes
+ * are allocated from an arena, an allocator that obtains memory in large chunks.
  *
- * (1) The nodes of a closed field are freed in slices. When the last field is closed, the whole
+ * This arena is separate from the keyspace's arena, because the `fork()` of the server API copies
+ * the keyspace's arena but rebuilds the indexes. All fields share one arena, because each chunk is
+ * WebAssembly memory, which reserves a lot of address space (memory/kernel-memory.ts).
+ *
+ * (1) The nodes of a closed field are freed incrementally. When the last field is closed, the whole
  *     arena is dropped.
- * (2) Freed nodes are reused by new ones. If much memory stays unused, the nodes of sparse chunks
- *     are moved, in slices, so that those chunks can be released.
+ * (2) The memory of freed nodes is reused for new nodes. If much memory stays unused, nodes are
+ *     moved incrementally out of sparse chunks, so that those chunks can be released.
  * (3) During a snapshot, no nodes are moved and the nodes of closed fields are not freed, because
  *     either would only cause pages to be copied on write.
  */
@@ -18,8 +21,8 @@ import { graphWords, nodeAt } from '../../../structures/vectors/layout.ts';
 import { Nodes } from '../../../structures/vectors/nodes.ts';
 
 /**
- * The keyspace. Released memory is added to its arena's `droppedBytes`, which the server uses to
- * schedule garbage collection.
+ * The keyspace. The size of released memory is added to its `arena.droppedBytes`, which the server
+ * uses to schedule garbage collection.
  */
 export interface VectorHost {
   readonly arena: { droppedBytes: number };
@@ -50,7 +53,7 @@ export class VectorMemory {
   readonly editor = new GraphEditor(this.arena, this.search);
   readonly #host: VectorHost;
   readonly #owners = new Set<NodeOwner>();
-  /** The roots of closed fields. */
+  /** The root blocks of the graphs of closed fields, whose nodes remain to be freed. */
   readonly #closed: number[] = [];
   readonly #copies = new PageCopies(this.arena);
   #frozen: SnapshotMemory | undefined;
@@ -92,7 +95,7 @@ export class VectorMemory {
     this.#frozen = undefined;
   }
 
-  /** Does a slice of deferred work. Returns true if there is more. */
+  /** Does a limited amount of freeing or compaction. Returns true if more work can remain. */
   maintain(): boolean {
     const { arena } = this;
     this.#host.arena.droppedBytes += arena.droppedBytes;
@@ -108,7 +111,7 @@ export class VectorMemory {
     return true;
   }
 
-  /** Returns true when the graph is gone. */
+  /** Frees some nodes of a graph. Returns true once the whole graph has been freed. */
   #freeSlice(root: number): boolean {
     const { arena } = this;
     let count = arena.i32(root, graphWords.count);
