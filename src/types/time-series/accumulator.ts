@@ -1,6 +1,7 @@
 /**
- * Aggregates the samples of one bucket, for range queries, compaction rules and GROUPBY. The state
- * is what Redis stores for a rule in an RDB file:
+ * Aggregates the samples of one bucket, for range queries, compaction rules and GROUPBY. An
+ * accumulator has the same state that Redis stores for a rule in an RDB file. The meaning of the
+ * fields `primary` and `secondary` depends on the aggregator:
  *
  *   aggregator               primary                 secondary
  *   min, max, range          maximum                 minimum
@@ -10,7 +11,7 @@
  *   count*                   the result
  *   twa                      area under the curve    latest value
  *
- * (1) NaN samples count only for `countnan` and `countall`.
+ * (1) Every aggregator except `countnan` and `countall` ignores NaN samples.
  * (2) "First" and "last" refer to the order in which the samples are added, as in Redis.
  * (3) Once the sum has overflowed, `primary` holds the running mean instead.
  */
@@ -28,10 +29,11 @@ export class Accumulator {
   aggregator: Aggregator;
   primary = 0;
   secondary = 0;
-  /** The number of samples that counted. */
+  /** The number of samples in the bucket, excluding those that the aggregator ignored. */
   count = 0;
-  // For `twa`: `firstTime` and `lastTime` bound the interval that the area covers. While `count` is
-  // 0, `hasPrevious` says whether (lastTime, secondary) is a sample before the bucket.
+  // For `twa` (time-weighted average): the area computed so far extends from `firstTime` to
+  // `lastTime`. While `count` is 0, `hasPrevious` is true if a sample precedes the bucket. That
+  // sample's timestamp is in `lastTime`, and its value is in `secondary`.
   firstTime: Time = 0;
   lastTime: Time = 0;
   hasPrevious = false;
@@ -43,7 +45,7 @@ export class Accumulator {
     this.reset(0);
   }
 
-  /** Starts a bucket. `last` and `twa` remember the latest sample. */
+  /** Starts a new bucket. The `last` and `twa` aggregators still remember the latest sample. */
   reset(entry: Time): void {
     const { aggregator } = this;
     this.hasPrevious = this.count > 0;
@@ -95,8 +97,8 @@ export class Accumulator {
   }
 
   /**
-   * Returns the result. For `twa`, if a sample `next` follows the bucket, the area is extended to
-   * `exit`, the boundary at which the bucket ends.
+   * Returns the bucket's result. The arguments are used only by `twa`. If `next`, the sample after
+   * the bucket, is given, the area is extended to `exit`, the time at which the bucket ends.
    */
   result(next?: Sample, exit: Time = 0): number {
     const { aggregator, count, primary, secondary } = this;

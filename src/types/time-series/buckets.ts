@@ -1,10 +1,13 @@
 /**
- * Divides the samples of a range query into buckets and aggregates them, in either direction.
+ * Divides the samples of a range query into buckets and aggregates them, in ascending or descending
+ * order of time.
  *
- * (1) EMPTY reports the buckets between the first and the last sample of the range. For `twa` it
- *     reports every bucket of the range that lies between two samples of the series.
- * (2) If the sample next to a bucket is not NaN, `twa` interpolates up to the bucket's boundary, or
- *     up to the range's boundary if the range ends inside the bucket.
+ * (1) With the EMPTY option, the result includes the empty buckets between the first and the last
+ *     sample of the range. For `twa` (time-weighted average), it includes every empty bucket in the
+ *     range that has a sample of the series somewhere before it and another after it.
+ * (2) If the nearest sample outside a bucket is not NaN, `twa` interpolates up to the bucket's
+ *     boundary. If the range ends inside the bucket, it interpolates only up to the range's
+ *     boundary.
  */
 import { Accumulator, interpolate } from './accumulator.ts';
 import type { Neighbors } from './neighbors.ts';
@@ -21,7 +24,10 @@ export interface BucketsOptions {
   readonly result: Samples;
 }
 
-/** The usable samples on both sides of a gap. */
+/**
+ * The nearest samples before and after an empty bucket. Samples that are NaN or that
+ * FILTER_BY_VALUE rejects are skipped.
+ */
 interface Gap {
   readonly left: Sample | undefined;
   readonly right: Sample | undefined;
@@ -36,7 +42,7 @@ export class Buckets {
   readonly #states: Accumulator[];
   readonly #isWeighted: boolean;
   #isOpen = false;
-  /** The open bucket is [start, end). */
+  /** The open bucket, which is the one being aggregated, covers the times [start, end). */
   #start: Time = 0;
   #end: Time = 0;
   /** For `twa`: the latest sample that was added. */
@@ -156,7 +162,10 @@ export class Buckets {
     return this.#result.extend(typeof time === 'number' ? time : earlier(time, timeMax));
   }
 
-  /** The value of a bucket in which no sample counted for this aggregator. */
+  /**
+   * Returns the value to report for a bucket that is empty, or whose samples were all ignored by
+   * this aggregator.
+   */
   #empty({ aggregator, primary }: Accumulator, start: Time): number {
     if (aggregator === 'last') return primary;
     if (aggregator === 'sum' || aggregator.startsWith('count')) return 0;
@@ -187,7 +196,10 @@ export class Buckets {
     return isLater ? this.#neighbors.from(plus(time, 1)) : this.#neighbors.before(time);
   }
 
-  /** The lower or upper boundary of the part of a bucket that is within the range. */
+  /**
+   * Clips the bucket that begins at `start` to the query's range, and returns its lower or upper
+   * boundary.
+   */
   #boundary(start: Time, isUpper: boolean): Time {
     const { from, to } = this.#query;
     return isUpper ? earlier(plus(start, this.#aggregation.duration), to) : later(start, from);

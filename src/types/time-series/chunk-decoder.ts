@@ -1,9 +1,12 @@
-/** Decodes the chunks that `chunk-encoder.ts` describes, from the arena or from a file. */
+/**
+ * Decodes chunks of samples, in the format described in `chunk-encoder.ts`. A chunk is either in
+ * the arena (the off-heap memory that holds the data) or has just been read from a file.
+ */
 import { deltaWidths } from './chunk-encoder.ts';
 import { chunkWords } from './layout.ts';
 import type { Samples } from './samples.ts';
 
-/** Decoding may read this far past the last bit of a corrupt chunk. */
+/** If a chunk is corrupt, the decoder can read up to this many bytes past the chunk's last bit. */
 export const overreadBytes = 32;
 
 const double = new Float64Array(1);
@@ -30,7 +33,9 @@ export function decodeChunk(words: Int32Array, head: number, out: Samples): bool
   return true;
 }
 
-/** The 32 bits from position `bit` of the data that starts at word `data`. */
+/**
+ * Returns the 32 bits at bit offset `bit` in the chunk's data. The data starts at `words[data]`.
+ */
 function peek(words: Int32Array, data: number, bit: number): number {
   const at = data + (bit >>> 5);
   return (words[at] >>> bit) | ((words[at + 1] << 1) << ~bit);

@@ -6,25 +6,32 @@
 import type { Arena } from '../../memory/arena.ts';
 import { chunkHeadBytes, chunkWords } from './layout.ts';
 
-/** The widths of a delta of deltas, by the number of ones in its prefix. */
+/**
+ * The number of bits that store a timestamp's delta of deltas, indexed by the number of 1 bits in
+ * the prefix that precedes it.
+ */
 export const deltaWidths = Int32Array.of(0, 5, 8, 11, 15, 32, 64);
 export const plainSampleBytes = 16;
 
 /**
- * Spare room after a chunk's data. It is needed because a sample is encoded before it is known to
- * fit, and because the decoder reads one word ahead.
+ * Spare room after a chunk's data. The encoder needs it because it writes a sample before it checks
+ * that the sample fits. The decoder needs it because it reads one 32-bit word ahead.
  */
 const slackBytes = 32;
 const firstRoomBytes = 64;
-/** The most bits that a value can take: 2 control bits, 11 for its XOR window, and 64 of data. */
+/**
+ * The most bits that an encoded value can take: 2 control bits, 11 bits that describe its window
+ * (see `noWindow`), and 64 bits of data.
+ */
 const valueBitsMax = 77;
-/** The size of the words that writing one value can touch. */
+/** Writing one value modifies at most this many bytes, because whole 32-bit words are written. */
 const valueBytesMax = 16;
 const windowBits = 11;
 const leadingZerosMax = 31;
 /**
- * A window is the range of bits in which a value's XOR with the previous value is stored. This one
- * has 32 leading and 32 trailing zeros, so no value fits it.
+ * A value is stored as its XOR with the previous value, and only one range of the XOR's bits, the
+ * window, is written. The bits outside the window must be zeros. `noWindow` requires 32 leading and
+ * 32 trailing zeros, so no nonzero XOR fits it.
  */
 const noWindow = 32 | (32 << 8);
 const nanHigh = 0x7ff80000;
@@ -34,7 +41,8 @@ const doubleHalves = new Int32Array(double.buffer);
 
 export class ChunkEncoder {
   readonly #arena: Arena;
-  // The chunk that is being written: its memory, its first word, and the next bit of its data.
+  // The chunk that is being written: the array that contains it, the index of its header in that
+  // array, and the bit offset in its data at which writing continues.
   #words: Int32Array = new Int32Array(0);
   #head = 0;
   #bit = 0;
@@ -43,7 +51,7 @@ export class ChunkEncoder {
     this.#arena = arena;
   }
 
-  /** Allocates an empty chunk that is full at `size` bytes. */
+  /** Allocates an empty chunk whose data can grow to `size` bytes. */
   create(size: number, isCompressed: boolean): number {
     const arena = this.#arena;
     const chunk = arena.alloc(chunkHeadBytes + firstRoomBytes);
@@ -117,7 +125,10 @@ export class ChunkEncoder {
     return true;
   }
 
-  /** Replaces the value of the last sample. Returns false, with no change, if it may not fit. */
+  /**
+   * Replaces the value of the last sample. Returns false and changes nothing if the new value might
+   * not fit in the chunk.
+   */
   replaceLast(chunk: number, value: number): boolean {
     const arena = this.#arena;
     const valueBit = arena.i32(chunk, chunkWords.lastValueBit);
@@ -183,8 +194,8 @@ export class ChunkEncoder {
   }
 
   /**
-   * Writes the XOR of the value in `doubleHalves` and the double at word `at`. Returns the new
-   * window.
+   * Writes the XOR of two values: the new value in `doubleHalves`, and the previous value at index
+   * `at` of `#words`. Returns the new window.
    */
   #writeValue(at: number, window: number): number {
     const low = doubleHalves[0] ^ this.#words[at];
@@ -226,7 +237,10 @@ export class ChunkEncoder {
   }
 }
 
-/** The bits of a NaN depend on the CPU, so every NaN is stored with the same bit pattern. */
+/**
+ * Stores `value` in `double`, so that its halves can be read from `doubleHalves`. Every NaN is
+ * given the same bit pattern, because the bits would otherwise depend on the CPU.
+ */
 function splitDouble(value: number): void {
   double[0] = value;
   if (!Number.isNaN(value)) return;

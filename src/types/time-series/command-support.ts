@@ -1,4 +1,4 @@
-/** What the time series commands share: errors, key lookup and the parsing of simple arguments. */
+/** Helpers for the time series commands: errors, key lookup and the parsing of simple arguments. */
 import { parseDouble, parseInt64 } from '../../base/number.ts';
 import { access } from '../../engine/acl/selector.ts';
 import type { Args } from '../../engine/args.ts';
@@ -24,8 +24,8 @@ export function refuseArity(ctx: Context): never {
 }
 
 /**
- * The part of a `Context` that a query uses. A query cannot rely on the rest, because in a cluster
- * it may run after its command handler has returned.
+ * The fields of a `Context` that a query uses. A query cannot rely on the other fields, because in
+ * a cluster the query may run after its command handler has returned.
  */
 export type QueryContext = Pick<Context, 'db' | 'keyspace'>;
 
@@ -33,7 +33,10 @@ export function storeOf({ keyspace }: QueryContext): TimeSeriesStore {
   return keyspace.values.store(timeSeriesTag);
 }
 
-/** The record of the series that argument `index` names, which must exist. */
+/**
+ * Looks up the key in argument `index` and returns its record, the block of memory that holds the
+ * key. The command fails unless the key exists and holds a time series.
+ */
 export function seriesToRead(ctx: Context, index: number): number {
   checkAccess(ctx, index, access.read);
   return existing(ctx, ctx.read(index));
@@ -51,8 +54,8 @@ export function existing(ctx: Context, ref: number): number {
 }
 
 /**
- * The index of the first argument in [from, end) that is `word`, or -1. Redis looks for each option
- * in this way and ignores arguments that it does not know.
+ * Returns the index of the first argument in [from, end) that equals `word`, or -1. Redis also
+ * finds each time series option by searching the arguments, and ignores unknown arguments.
  */
 export function findWord(args: Args, word: string, from: number, end = args.count): number {
   for (let i = from; i < end; i++) if (args.is(i, word)) return i;
@@ -79,7 +82,7 @@ export function doubleAt(args: Args, index: number): number | undefined {
   return parseDouble(args.bytes, args.start(index), args.end(index));
 }
 
-/** Parses the two bounds that start at argument `index`. */
+/** Parses a time range: its start is argument `index`, and its end is the next argument. */
 export function timeRangeAt(args: Args, index: number): TimeRange {
   const from = args.is(index, '-') ? 0 : timeArgument(args, index);
   const to = args.is(index + 1, '+') ? endless : timeArgument(args, index + 1);

@@ -1,10 +1,11 @@
 /**
- * Applies the compaction rules of a series after its samples changed.
+ * Applies the compaction rules of a series after its samples have changed. A series is identified
+ * by its root, the block of memory that holds its settings and refers to its samples and rules.
  *
- * A rule accumulates the samples of its open bucket, and writes the result to the destination when
- * a sample of a later bucket arrives. A late sample or a deletion recomputes the affected buckets
- * from the source. Writes to a destination are not propagated, because replicas have the same
- * rules.
+ * Each rule accumulates the samples of its open bucket, which is the bucket of the newest sample.
+ * When a sample of a later bucket arrives, the rule writes the result to its destination series.
+ * After an out-of-order sample or a deletion, the affected buckets are recomputed from the source
+ * series. Writes to a destination are not propagated, because replicas apply the same rules.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';
@@ -28,7 +29,7 @@ import { type Sample, Samples } from './samples.ts';
 import type { Series, TimeRange } from './series.ts';
 import { bucketStart, earlier, later, minus, plus, type Time, timeAt } from './time.ts';
 
-/** A rule together with the roots of its source and its destination. */
+/** A rule, with the root of its source series (`root`) and the root of its destination series. */
 interface LinkedRule {
   readonly root: number;
   readonly rule: number;
@@ -36,8 +37,9 @@ interface LinkedRule {
 }
 
 /**
- * Returns the links for a write command. Looking up an expired source or destination deletes it, so
- * that replicas see the same links.
+ * Returns a `Links` object, which finds the source and destinations of a series, for use in a write
+ * command. If one of those keys has expired, the lookup deletes it, so that replicas find the same
+ * series as the primary.
  */
 export function linksToWrite({ db, keyspace }: Context): Links {
   return new Links(keyspace.arena, (key, start, end) => keyspace.write(db, key, start, end));
@@ -62,8 +64,8 @@ export class Compactor {
   }
 
   /**
-   * For the LATEST option: finds the rule that writes into this series, and returns the result so
-   * far of that rule's open bucket.
+   * For the LATEST option: finds the rule that writes into this series, and returns the partial
+   * result of that rule's open bucket.
    */
   latest(ctx: QueryContext, root: number): Sample | undefined {
     const rule = linksToRead(ctx).incomingRule(root);
@@ -73,7 +75,7 @@ export class Compactor {
     return { time, value: loadState(this.#arena, rule, this.#state).result() };
   }
 
-  /** A sample was appended to the series. */
+  /** Applies the rules after a sample was appended to the series. */
   appended(ctx: Context, root: number, time: Time, value: number): void {
     const arena = this.#arena;
     const added = this.#added;
@@ -95,7 +97,7 @@ export class Compactor {
     }
   }
 
-  /** The sample at `time` was replaced, or inserted before the last one. */
+  /** Applies the rules after the sample at `time` was replaced or was inserted out of order. */
   updated(ctx: Context, root: number, time: Time): void {
     for (const linked of this.#linkedRules(ctx, root)) {
       const grid = gridOf(this.#arena, linked.rule);
@@ -106,7 +108,10 @@ export class Compactor {
     }
   }
 
-  /** Returns true if deleting from `time` on would affect a bucket that has expired samples. */
+  /**
+   * Returns true if a deletion that starts at `time` would affect a bucket that begins before the
+   * retention period.
+   */
   reachesExpired(ctx: Context, root: number, time: Time): boolean {
     const oldest = this.#series.oldestVisible(root);
     return this.#linkedRules(ctx, root).some(
@@ -114,7 +119,10 @@ export class Compactor {
     );
   }
 
-  /** The samples in a range were deleted. `lastTime` was the last timestamp before that. */
+  /**
+   * Applies the rules after the samples in a range were deleted. `lastTime` is the series' last
+   * timestamp before the deletion.
+   */
   deleted(ctx: Context, root: number, { from, to }: TimeRange, lastTime: Time): void {
     const series = this.#series;
     for (const linked of this.#linkedRules(ctx, root)) {
@@ -145,7 +153,7 @@ export class Compactor {
       .filter(({ destination }) => destination !== 0);
   }
 
-  /** Writes the result of the open bucket, whose state is loaded, to the destination. */
+  /** Writes the open bucket's result to the destination. `#state` must hold the rule's state. */
   #close(ctx: Context, root: number, rule: number): void {
     const arena = this.#arena;
     const destination = linksToWrite(ctx).destination(root, rule);

@@ -2,8 +2,8 @@
  * Creates series: parses their options, fills in the configured defaults and applies
  * `ts-compaction-policy`.
  *
- * (1) A new series is propagated as TS.CREATE with all settings, because a replica or a restarted
- *     server may have other `ts-*` directives.
+ * (1) A new series is propagated as a TS.CREATE that lists every setting. The defaults come from
+ *     the `ts-*` configuration directives, which may differ on a replica or after a restart.
  */
 import { asciiUpper } from '../../base/ascii.ts';
 import { latin1Bytes, textBytesMax } from '../../base/bytes.ts';
@@ -29,7 +29,7 @@ import { createRoot, type Policy, policyNamed, type Settings } from './settings.
 import { timeSeriesTag } from './tag.ts';
 import { timeOf } from './time.ts';
 
-/** Parses the options from argument `from` onward. Those that are absent come from `base`. */
+/** Parses the options from argument `from` onward. Omitted settings are taken from `base`. */
 export function parseSettings(ctx: Context, from: number, base: Settings): Settings {
   const { args } = ctx;
   const labels = parseLabels(args, from) ?? base.labels;
@@ -77,7 +77,7 @@ function parseLabels(args: Args, from: number): Label[] | undefined {
   const labels: Label[] = [];
   for (let i = at + 1, bytes = 0; i + 1 < args.count; i += 2) {
     const label = [args.text(i), args.text(i + 1)] as const;
-    // Filters could not express a value with these characters.
+    // Parentheses and commas are part of the filter syntax, so values must not contain them.
     if (label.includes('') || /[(),]/.test(label[1])) refuse("Couldn't parse LABELS");
     bytes += labelBytes(label);
     if (bytes > labelBytesMax) refuse('the labels of a series cannot be larger than 4 MiB');
@@ -102,7 +102,10 @@ export function defaultSettings(config: Config): Settings {
   };
 }
 
-/** Creates the series that argument 1 names, and returns its root. The key must not exist. */
+/**
+ * Creates a series under the key in argument 1, which must not exist. Returns the series' root: the
+ * block of memory that holds its settings and refers to its samples.
+ */
 export function createSeries(ctx: Context, settings: Settings): number {
   const name = ctx.args.text(1);
   const ref = addSeries(ctx, name, settings);
@@ -127,7 +130,10 @@ function addSeries(ctx: Context, name: string, settings: Settings): number {
   return db.addCollection(key, 0, key.length, timeSeriesTag, encodings.registered, root);
 }
 
-/** Gives a series that was created implicitly the rules of `ts-compaction-policy`. */
+/**
+ * Adds the rules of `ts-compaction-policy`, and creates their destinations, for a series that
+ * TS.ADD, TS.INCRBY or TS.DECRBY has just created.
+ */
 export function applyCompactionPolicy(ctx: Context, root: number, labels: readonly Label[]): void {
   const { args, db, engine, keyspace } = ctx;
   for (const rule of parseCompactionPolicy(engine.config.text('ts-compaction-policy'))!) {
@@ -137,7 +143,7 @@ export function applyCompactionPolicy(ctx: Context, root: number, labels: readon
     const destination = `${source}_${asciiUpper(aggregator)}_${suffix}`;
     const key = latin1Bytes(destination);
     const slot = keySlot(args.bytes, args.start(1), args.end(1));
-    // Without a hash tag, the destination would belong to a slot that may be on another node.
+    // Unless the source has a hash tag, the destination can hash to a slot on another node.
     if (engine.cluster !== undefined && keySlot(key, 0, key.length) !== slot) continue;
     if (key.length > textBytesMax || keyspace.write(db, key, 0, key.length) !== 0) continue;
     const settings = destinationSettings(engine.config, rule, labels);
@@ -146,7 +152,8 @@ export function applyCompactionPolicy(ctx: Context, root: number, labels: readon
     const ref = addSeries(ctx, destination, settings);
     engine.changed(db.index, key, 0, key.length);
     if (ctx.isFed) {
-      // TS.CREATE cannot create a series that has no duplicate policy.
+      // Propagate the destination as RESTORE, because it has no duplicate policy and TS.CREATE
+      // always sets one.
       const payload = new PayloadWriter(keyspace);
       payload.write(ref);
       ctx.propagateAs('RESTORE', key, 0, payload.bytes.slice(0, payload.length), 'REPLACE');

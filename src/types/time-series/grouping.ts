@@ -1,4 +1,7 @@
-/** GROUPBY: reduces the samples that several series have at each timestamp to one. */
+/**
+ * Implements GROUPBY: merges several series into one by reducing all the samples that have the same
+ * timestamp to a single sample.
+ */
 import { Accumulator, type Aggregator } from './accumulator.ts';
 import { Samples } from './samples.ts';
 
@@ -25,7 +28,10 @@ export function reduce(
   return result;
 }
 
-/** A stable merge sort, so that values are summed in the order of their keys. */
+/**
+ * Merges the series by timestamp. The merge is stable, so values with equal timestamps are summed
+ * in the order of their series' key names.
+ */
 function mergeAll(parts: readonly Samples[], isReverse: boolean): Samples {
   if (parts.length === 1) return parts[0];
   const middle = parts.length >>> 1;

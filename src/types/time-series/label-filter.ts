@@ -12,12 +12,12 @@ import type { Label } from './labels.ts';
 
 export interface Matcher {
   readonly name: string;
-  /** Undefined stands for any value. */
+  /** The values to match, or undefined to match any value. */
   readonly values: ReadonlySet<string> | undefined;
   readonly isNegated: boolean;
 }
 
-/** A matcher that the index can look up. */
+/** A matcher of the form `name=value` or `name=(a,b)`, which the label index can look up. */
 export interface PositiveMatcher extends Matcher {
   readonly values: ReadonlySet<string>;
 }

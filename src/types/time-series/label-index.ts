@@ -1,10 +1,11 @@
 /**
- * For each database, the names of the series that have each label. The index of a database is built
- * by its first query, so a server that is never queried by labels has no index and no key observer.
- * A flush or a load discards it.
+ * The label index, which maps each label to the names of the series that have it. The index of a
+ * database is built by the first label query on that database. A server that gets no such query
+ * therefore has no index, and does not observe key changes to maintain one. Flushing a database or
+ * loading data discards the index.
  *
- * (1) The index may list more series than match, so a query checks the labels of each candidate.
- *     It never lists fewer.
+ * (1) A lookup returns every series that matches, but may also return series that do not. A query
+ *     must therefore check the labels of each candidate.
  * (2) The index is on the JavaScript heap and counts towards `maxmemory`. If it outgrows
  *     `heapBytesMax`, queries scan the database instead.
  */
@@ -18,13 +19,14 @@ import { labelsOf } from './labels.ts';
 import { rootWords, textAt } from './layout.ts';
 import { timeSeriesTag } from './tag.ts';
 
-/** The estimated size of an entry of a map or set, with the header of its string. */
+/** The estimated size of an entry in a Map or Set, including the header of the entry's string. */
 const entryBytes = 48;
 const setBytes = 200;
 
 /**
- * Maps each label of one database to the names of its series. Many labels belong to only one
- * series, whose name is then stored without a set.
+ * The index of one database. It maps each term (a label written as `name=value`) to the names of
+ * the series that have that label. Many labels belong to only one series, in which case the name is
+ * stored directly instead of in a Set.
  */
 class Postings {
   bytes = 0;
@@ -66,8 +68,9 @@ class Postings {
 }
 
 /**
- * The index is registered as auxiliary state only so that its memory is counted and a flush clears
- * it. Nothing is saved.
+ * The index is registered as auxiliary state, which is data that belongs to the data set but is not
+ * a key. This only serves to count the index's memory and to clear the index on a flush. The index
+ * is never saved.
  */
 const indexKind: AuxiliaryKind<LabelIndex> = {
   name: 'ts-labels',
@@ -81,10 +84,10 @@ export function labelIndexOf(keyspace: Keyspace): LabelIndex {
 
 export class LabelIndex implements KeyObserver, AuxiliaryState {
   heapBytes = 0;
-  /** Tests lower it. */
+  /** The size limit of the index. Tests lower it. */
   heapBytesMax = 512 * 1024 * 1024;
   readonly #keyspace: Keyspace;
-  /** The postings of each database, or null if they were too large. */
+  /** The index of each database, or null if that index was dropped for being too large. */
   readonly #postings = new Map<number, Postings | null>();
 
   constructor(keyspace: Keyspace) {
@@ -92,7 +95,7 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
     keyspace.values.store(timeSeriesTag).index = this;
   }
 
-  /** The names of the series that may match. */
+  /** Returns the names of the series that might match the filter (1). */
   candidates(db: Database, matchers: readonly Matcher[]): Set<string> {
     const { arena, observers } = this.#keyspace;
     if (!this.#postings.has(db.index)) {
@@ -129,7 +132,10 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
     this.#update(database, root, 'remove');
   }
 
-  /** Does nothing. New series and labels are reported through `add`, so writes need no lookup. */
+  /**
+   * Does nothing, which saves a key lookup on every write. The code that creates a series or
+   * changes its labels calls `add` instead.
+   */
   changed(): void {}
 
   removing(database: number, ref: number): void {
@@ -195,8 +201,9 @@ export class LabelIndex implements KeyObserver, AuxiliaryState {
 }
 
 /**
- * Different labels may map to the same term, which (1) allows. `join` creates a flat string, which
- * does not keep its source strings alive.
+ * Returns the term under which a label is indexed. Different labels can have the same term, which
+ * is harmless because of (1). `join` is used because it creates a flat string, whereas
+ * concatenation could keep the source strings from being garbage collected.
  */
 function termOf(name: string, value: string): string {
   return [name, value].join('=');

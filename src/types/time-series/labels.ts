@@ -1,11 +1,14 @@
-/** The labels of a series. They are stored as one text in which each string follows its length. */
+/**
+ * The labels of a series. All their names and values are stored in a single string, each preceded
+ * by its length in 3 bytes.
+ */
 import type { Arena } from '../../memory/arena.ts';
 import type { View } from '../../memory/view.ts';
 import { rootWords, setTextAt, textAt } from './layout.ts';
 
 export type Label = readonly [name: string, value: string];
 
-/** The limit for all labels of a series, as measured by `labelBytes`. */
+/** The maximum total size of the labels of one series, as measured by `labelBytes`. */
 export const labelBytesMax = 4 * 1024 * 1024;
 const lengthBytes = 3;
 

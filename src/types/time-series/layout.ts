@@ -1,13 +1,15 @@
 /**
- * The blocks of a time series in the arena (docs/formats/time-series.md). The root owns them all.
+ * The layout of a time series in the arena, the off-heap memory that holds the data
+ * (docs/formats/time-series.md). A series consists of the blocks (allocations) below, all of which
+ * its root block owns. The directory is an array of slots that refer to the chunks of samples.
  *
  *   root ──▶ directory ──▶ chunks, in order of time
  *        ──▶ own name, name of the source, labels
  *        ──▶ rule ──▶ rule ──▶ ...
  *
  * (1) No chunk is empty, and the time ranges of the chunks do not overlap.
- * (2) A timestamp or duration takes two words. The positions in `rootDoubles` and `ruleDoubles`
- *     count doubles, not words.
+ * (2) Field positions are counted in 32-bit words, except in `rootDoubles` and `ruleDoubles`, where
+ *     they are counted in doubles. A timestamp or duration takes two words.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -15,18 +17,24 @@ import type { View } from '../../memory/view.ts';
 
 export const rootWords = {
   directory: 0,
-  /** The slot of the first chunk. Retention drops chunks without moving the others. */
+  /**
+   * The directory slot of the first chunk. Advancing it removes expired chunks from the directory
+   * without moving the remaining entries.
+   */
   firstSlot: 1,
   chunks: 2,
   slots: 3,
   chunkBytes: 4,
   isCompressed: 5,
-  /** An index of `policyNames`. */
+  /** The duplicate policy, as an index into `policyNames`. */
   policy: 6,
   labels: 7,
   rules: 8,
   source: 9,
-  /** The key, which the RDB format repeats inside the value. */
+  /**
+   * The name of the series' key. It is stored here because the RDB format repeats the key inside
+   * the value.
+   */
   name: 10,
   retention: 12,
   ignoredTime: 14,
@@ -38,7 +46,7 @@ export const chunkWords = {
   count: 0,
   /** The size in bytes at which the chunk is full. */
   size: 1,
-  /** The bytes allocated for data, which grow up to the size. */
+  /** The number of bytes allocated for data. The allocation grows as the chunk fills up. */
   room: 2,
   bits: 3,
   firstTime: 4,
@@ -46,9 +54,13 @@ export const chunkWords = {
   lastValue: 8,
   firstValue: 10,
   lastDelta: 12,
-  /** The leading zeros of the current XOR window, plus its trailing zeros times 256. */
+  /**
+   * The window, which is the range of bits stored for the XOR of two consecutive values. It is
+   * encoded as (number of leading zeros) + 256 * (number of trailing zeros).
+   */
   window: 14,
-  // The encoder's state before the last value. It allows replacing that value in constant time.
+  // The next three fields hold the encoder's state from before it wrote the last value, so that the
+  // last value can be replaced in constant time.
   previousWindow: 15,
   previousValue: 16,
   lastValueBit: 18,
@@ -61,13 +73,16 @@ export const ruleWords = {
   next: 0,
   destination: 1,
   aggregator: 2,
-  /** Whether a bucket is open. No bucket is open until the source gets a sample. */
+  /**
+   * 1 if a bucket is open, that is, accumulating samples. No bucket is open until the source series
+   * gets a sample.
+   */
   isOpen: 3,
   duration: 4,
   alignment: 6,
   /** The first timestamp after the open bucket. */
   end: 8,
-  // The rest is the state of the `Accumulator`.
+  // The remaining fields, and `ruleDoubles`, hold the state of the rule's `Accumulator`.
   firstTime: 10,
   lastTime: 12,
   hasPrevious: 14,
@@ -81,14 +96,17 @@ export function chunkAt(view: View, root: number, index: number): number {
 
 export function* rulesOf(view: View, root: number): Generator<number> {
   for (let rule = view.i32(root, rootWords.rules); rule !== 0; ) {
-    // Read first, because the caller may free the rule.
+    // Read the next reference before yielding, because the caller may free the rule.
     const next = view.i32(rule, ruleWords.next);
     yield rule;
     rule = next;
   }
 }
 
-/** Reads the text block that a word of `holder` refers to: its length, followed by its bytes. */
+/**
+ * Reads the string that field `word` of the block `holder` refers to. A string has its own block,
+ * which contains the length followed by the bytes.
+ */
 export function textAt(view: View, holder: number, word: number): string | undefined {
   const ref = view.i32(holder, word);
   if (ref === 0) return undefined;
@@ -108,7 +126,7 @@ export function setTextAt(arena: Arena, holder: number, word: number, text?: str
   arena.setI32(holder, word, ref);
 }
 
-/** Returns a copy of a block, or 0 for 0. */
+/** Returns a copy of a block, or 0 if `ref` is 0. */
 export function cloneBlock(arena: Arena, ref: number): number {
   if (ref === 0) return 0;
   const size = arena.sizeOf(ref);

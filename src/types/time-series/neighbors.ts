@@ -1,6 +1,7 @@
 /**
- * Finds the samples next to a point in time, between which the time-weighted average interpolates.
- * It caches the last chunk that it decoded, so the series must not change while it is in use.
+ * Finds the nearest samples before and after a point in time. The time-weighted average (`twa`)
+ * interpolates between these samples. A `Neighbors` object caches the last chunk that it decoded,
+ * so the series must not change while the object is in use.
  */
 import { type Sample, Samples } from './samples.ts';
 import type { Series } from './series.ts';
@@ -21,7 +22,7 @@ export class Neighbors {
     this.#oldest = series.oldestVisible(root);
   }
 
-  /** The last sample before `time` whose value is accepted. */
+  /** Returns the last sample before `time` whose value satisfies `accepts`. */
   before(time: Time, accepts: Accepts = () => true): Sample | undefined {
     const series = this.#series;
     const last = series.chunkCount(this.#root) - 1;
@@ -35,7 +36,7 @@ export class Neighbors {
     return undefined;
   }
 
-  /** The first sample at or after `time` whose value is accepted. */
+  /** Returns the first sample at or after `time` whose value satisfies `accepts`. */
   from(time: Time, accepts: Accepts = () => true): Sample | undefined {
     const start = later(time, this.#oldest);
     const count = this.#series.chunkCount(this.#root);

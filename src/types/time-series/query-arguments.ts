@@ -6,7 +6,7 @@ import { findWord, refuse, refuseArity } from './command-support.ts';
 import { type Matcher, parseFilter } from './label-filter.ts';
 import { parseRange, type RangeQuery } from './range-arguments.ts';
 
-/** All labels (WITHLABELS), or those with these names. */
+/** The labels to include in the reply: all (WITHLABELS), or the named ones (SELECTED_LABELS). */
 export type LabelChoice = 'all' | readonly string[];
 
 export interface MultiGetQuery {
@@ -28,7 +28,7 @@ export interface Grouping {
 }
 
 const selectedLabelsMax = 50;
-/** The options that end the list of SELECTED_LABELS. */
+/** Any of these options ends the list of label names that follows SELECTED_LABELS. */
 const keywords = [
   'aggregation',
   'align',

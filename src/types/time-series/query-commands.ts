@@ -1,6 +1,6 @@
 /**
- * The commands that select series by their labels. Each one collects the matching series on
- * every shard, and then sorts, groups and writes them.
+ * The commands that select series by their labels. Each command collects the matching series from
+ * every shard, sorts them, groups them if GROUPBY is given, and writes the reply.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -46,9 +46,9 @@ interface Found {
 interface Collection {
   readonly matchers: readonly Matcher[];
   readonly labels: LabelChoice;
-  /** With GROUPBY, the only label that is collected. */
+  /** The label named by GROUPBY. If it is set, no other label is collected. */
   readonly groupLabel?: string | undefined;
-  /** Undefined if only the names are wanted. */
+  /** Reads the samples of one matching series. Omitted if the reply needs only key names. */
   readonly read?: (ctx: QueryContext, root: number, budget: ResultBudget) => Samples;
 }
 
@@ -89,7 +89,8 @@ export function multiGet(ctx: Context): void {
 export function multiRange(ctx: Context, isReverse: boolean): void {
   const query = parseMultiRange(ctx, isReverse);
   const { grouping, labels: choice, matchers, range } = query;
-  // In a group, Redis takes `first` and `last` in order of time, even for TS.MREVRANGE.
+  // With GROUPBY, Redis computes `first` and `last` in ascending order of time, even for
+  // TS.MREVRANGE.
   const aggregator = range.aggregation?.aggregators[0];
   const isTurned = isReverse && grouping && (aggregator === 'first' || aggregator === 'last');
   const perSeries = isTurned ? { ...range, isReverse: false, count: endless } : range;
@@ -147,10 +148,11 @@ function collect(keyspace: Keyspace, scope: KeyScope, collection: Collection): F
     const root = rootOf(arena, ref);
     const labels = labelsOf(arena, root);
     if (!matches(labels, matchers)) continue;
-    // Fail instead of skipping an unreadable series, which would silently falsify a GROUPBY.
+    // Fail if the user lacks read permission, because skipping the series would silently give a
+    // wrong GROUPBY result.
     if (read !== undefined && user?.mayRead(key, db.index) === false) fail(notReadable);
     if (includes?.(key, 0, key.length) === false) continue;
-    // Counts as an access for eviction.
+    // Look the key up again so that the eviction policy sees an access.
     if (read !== undefined) keyspace.read(db, key, 0, key.length);
     let bytes = name.length;
     for (const shown of shownLabels(labels, choice))
@@ -190,8 +192,8 @@ function replyGroups(
 }
 
 /**
- * Starts the reply entry of a series. The caller then writes its labels, `lists` additional lists
- * (only in RESP3), and its samples.
+ * Starts the reply entry of a series. The caller must then write the labels, the additional lists
+ * (RESP3 only), and the samples. `lists` is the number of additional lists.
  */
 function replyHead(reply: ReplyWriter, name: string, lists: number): void {
   if (reply.resp === 2) reply.array(3);
@@ -207,7 +209,7 @@ function replyList(reply: ReplyWriter, title: string, items: readonly string[]):
   for (const item of items) reply.bulkText(item);
 }
 
-/** SELECTED_LABELS ignores case, unlike filters. */
+/** SELECTED_LABELS compares label names case-insensitively, unlike filters. */
 function isNamed([name]: Label, wanted: string): boolean {
   return name.length === wanted.length && asciiLower(name) === asciiLower(wanted);
 }

@@ -30,7 +30,10 @@ export interface Aggregation extends Grid {
   readonly reportsEmpty: boolean;
 }
 
-/** Where the range is among the arguments, and where its options end. */
+/**
+ * `at` is the index of the argument with the range's start time. The options end before the
+ * argument at index `end`.
+ */
 export interface RangeSyntax {
   readonly at: number;
   readonly end: number;
@@ -40,7 +43,7 @@ export interface RangeSyntax {
 type Find = (word: string) => number;
 
 const aggregatorsMax = 16;
-/** As in Redis, further timestamps of FILTER_BY_TS are ignored. */
+/** FILTER_BY_TS uses at most this many timestamps and ignores the rest, as in Redis. */
 const filterTimesMax = 128;
 
 export function parseRange(ctx: Context, { at, end, isReverse }: RangeSyntax): RangeQuery {
@@ -62,7 +65,7 @@ export function parseRange(ctx: Context, { at, end, isReverse }: RangeSyntax): R
   };
 }
 
-/** Parses the two arguments after the AGGREGATION at index `at`. */
+/** Parses the aggregators and the bucket duration. `at` is the index of the word AGGREGATION. */
 export function parseBuckets(
   args: Args,
   at: number,

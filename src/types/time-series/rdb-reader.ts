@@ -1,9 +1,12 @@
 /**
- * Reads a time series in versions 0 to 9 of Redis's format (docs/formats/time-series.md). The
- * parser is a generator that is given one tagged item at a time.
+ * Reads a time series in versions 0 to 9 of Redis's RDB encoding (docs/formats/time-series.md). The
+ * value is a sequence of items, each of which is an integer, a double or a string. The parser is a
+ * generator that is given one item at a time.
  *
- * (1) Chunks are decoded, checked and encoded again, so the arena never holds a corrupt one.
- * (2) The series is named after its key. The name inside the value is ignored.
+ * (1) Each chunk of samples is decoded, checked and encoded again, so a corrupt chunk never reaches
+ *     the arena (the off-heap memory that holds the data).
+ * (2) The encoded value contains the name of the series. The reader ignores that name and uses the
+ *     key instead.
  */
 import { latin1, textBytesMax } from '../../base/bytes.ts';
 import {
@@ -30,7 +33,7 @@ import { createRoot, policyNames } from './settings.ts';
 import { timeSeriesTag } from './tag.ts';
 import { bucketStart, highOf, lowOf, plus, type Time, timeMax, timeOf } from './time.ts';
 
-/** The first version with each part of the format. */
+/** The version in which each part of the format was introduced. */
 const since = {
   options: 1,
   chunks: 2,
@@ -42,7 +45,7 @@ const since = {
   hasSamples: 9,
 } as const;
 
-/** Redis lets a chunk outgrow the largest CHUNK_SIZE before it splits it. */
+/** Redis lets a chunk grow beyond the maximum CHUNK_SIZE before splitting the chunk. */
 const storedChunkBytesMax = 2 * chunkBytesMax;
 const noBucket = 2n ** 64n - 1n;
 
@@ -161,7 +164,9 @@ export class TimeSeriesReader implements TypeReader {
     return labels;
   }
 
-  /** Reads a rule and adds it after the rule `last`. */
+  /**
+   * Reads a compaction rule and appends it to the series' list. `last` is the previous rule, or 0.
+   */
   *#rule(last: number): Parser<number> {
     const version = this.#version;
     const destination = yield* this.#text();
@@ -208,7 +213,10 @@ export class TimeSeriesReader implements TypeReader {
     }
   }
 
-  /** In older versions, the minimum and maximum are followed by a flag, as a one-byte string. */
+  /**
+   * In older versions, the minimum and maximum may be followed by a flag, stored as a one-byte
+   * string. Skips the flag if it is present.
+   */
   *#skipResetByte(): Parser {
     const item = yield* this.#item();
     const isFlag = item instanceof Uint8Array && item.length === 1 && item[0] <= 1;
@@ -231,7 +239,8 @@ export class TimeSeriesReader implements TypeReader {
   *#sample(): Parser {
     const time = yield* this.#time();
     const value = yield* this.#double();
-    // The first releases could store a timestamp twice. The later sample replaces the earlier.
+    // Early releases of the Redis module could store two samples with the same timestamp. The
+    // second sample replaces the first.
     check(time >= this.#series.lastTime(this.#root), 'the samples are out of order');
     this.#series.upsert(this.#root, { time, value }, (_old, added) => added);
   }
@@ -252,7 +261,8 @@ export class TimeSeriesReader implements TypeReader {
     const bits = yield* this.#count();
     const firstValue = yield* this.#integer();
     const firstTime = yield* this.#integer();
-    // The encoder's state: last timestamp, delta and value, and the leading and trailing zeros.
+    // Skip the encoder's state: the last timestamp, delta and value, and the numbers of leading and
+    // trailing zeros.
     for (let i = 0; i < 5; i++) yield* this.#integer();
     const data = yield* this.#bytes();
     // Each sample after the first takes at least two bits.
@@ -320,7 +330,7 @@ export class TimeSeriesReader implements TypeReader {
     return item;
   }
 
-  /** The bytes are valid until the next item is read. */
+  /** Reads a string. The returned bytes are valid until the next item is read. */
   *#bytes(): Parser<Uint8Array> {
     const item = yield* this.#item();
     check(item instanceof Uint8Array, 'expected a string');
@@ -334,7 +344,7 @@ export class TimeSeriesReader implements TypeReader {
   }
 }
 
-/** Rounds a chunk size up to a valid one, because old releases allowed any size. */
+/** Rounds a chunk size up to a valid size. Old releases of the Redis module allowed any size. */
 function validSize(size: number): number {
   return Math.max(chunkBytesMin, 8 * Math.ceil(size / 8));
 }

@@ -1,5 +1,6 @@
 /**
- * Writes a time series from any View in version 9 of Redis's format (docs/formats/time-series.md).
+ * Writes a time series in version 9 of Redis's RDB encoding (docs/formats/time-series.md). The
+ * series is read through a `View`, which is either the live data or a snapshot.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { View } from '../../memory/view.ts';
@@ -20,12 +21,14 @@ import { destinationName, loadState, openBucket } from './rules.ts';
 import { settingsOf } from './settings.ts';
 import { highOf, lowOf, type Time } from './time.ts';
 
-/** The bits of a series' options. */
+/** The bits of the encoded series' options field. */
 export const encodingFlags = { uncompressed: 1, compressed: 2 } as const;
 
-/** Writing this many bytes of a chunk counts as one element. */
+/** `step` measures its work in elements. This many bytes of a chunk count as one element. */
 const bytesPerElement = 64;
-/** The leading and the trailing zeros that Redis gives an empty chunk. */
+/**
+ * For an empty chunk, Redis stores this value as the number of leading and of trailing zeros.
+ */
 const noWindowZeros = 32;
 
 export class TimeSeriesWriter implements TypeWriter {
@@ -87,7 +90,8 @@ export class TimeSeriesWriter implements TypeWriter {
     const view = this.#view;
     const output = this.#output;
     const state = loadState(view, rule, new Accumulator('sum'));
-    // A loaded count may have grown past the largest one that the reader accepts, so clamp it.
+    // A sample count that was loaded from a file can grow past the largest count that the RDB
+    // reader accepts. Clamp it so that the output can be loaded.
     state.count = Math.min(state.count, Number.MAX_SAFE_INTEGER);
     const { aggregator, count } = state;
     this.#text(destinationName(view, rule));
@@ -145,7 +149,8 @@ export class TimeSeriesWriter implements TypeWriter {
       output.unsigned(view.i32(chunk, chunkWords.window) & 0xff);
       output.unsigned(view.i32(chunk, chunkWords.window) >>> 8);
     }
-    // Redis appends to the buffer that it loads, and needs zeros after the last bit.
+    // Pad the data with zeros after the last bit. Redis needs them, because it appends new samples
+    // directly to the buffer that it loads.
     const data = this.#zeros(size);
     const used = (bits + 7) >>> 3;
     const bytes = view.bytes(chunk);

@@ -116,7 +116,10 @@ function replyLinks(ctx: Context, root: number): void {
   }
 }
 
-/** An empty series has no chunk, but is reported with an empty one as in Redis. */
+/**
+ * Writes the list of chunks for TS.INFO DEBUG. An empty series has no chunks, but the reply lists
+ * one empty chunk, to match Redis.
+ */
 function replyChunks({ keyspace: { arena }, reply }: Context, root: number): void {
   const chunks = arena.i32(root, rootWords.chunks);
   reply.array(Math.max(1, chunks));

@@ -3,10 +3,13 @@ import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import type { Sample, Samples } from './samples.ts';
 import type { Time } from './time.ts';
 
-/** A label whose value may be missing, as SELECTED_LABELS reports it. */
+/**
+ * A label in a reply. The value is undefined if SELECTED_LABELS names a label that the series
+ * lacks.
+ */
 export type ShownLabel = readonly [name: string, value: string | undefined];
 
-/** Values from 1 up to this one are written without an exponent. */
+/** A value whose magnitude is at least 1 and below this limit is written without an exponent. */
 const plainEnd = 1e16;
 
 export function replyTime(reply: ReplyWriter, time: Time): void {
@@ -14,7 +17,7 @@ export function replyTime(reply: ReplyWriter, time: Time): void {
   else reply.bigint(time);
 }
 
-/** An empty array if there is no sample. */
+/** Writes a sample as [timestamp, value], or an empty array if there is no sample. */
 export function replySample(reply: ReplyWriter, sample: Sample | undefined): void {
   reply.array(sample === undefined ? 0 : 2);
   if (sample === undefined) return;
@@ -32,7 +35,7 @@ export function replySamples(reply: ReplyWriter, samples: Samples): void {
   }
 }
 
-/** A map in RESP3, and an array of pairs in RESP2. */
+/** Writes labels as a map in RESP3, or as an array of pairs in RESP2. */
 export function replyLabels(reply: ReplyWriter, labels: readonly ShownLabel[]): void {
   replyEntries(reply, labels.length);
   for (const [name, value] of labels) {
@@ -43,7 +46,7 @@ export function replyLabels(reply: ReplyWriter, labels: readonly ShownLabel[]): 
   }
 }
 
-/** Starts a map in RESP3, and in RESP2 an array with one element for each entry. */
+/** Starts a collection of `count` entries: a map in RESP3, or an array in RESP2. */
 export function replyEntries(reply: ReplyWriter, count: number): void {
   if (reply.resp === 3) reply.map(count);
   else reply.array(count);

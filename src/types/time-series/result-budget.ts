@@ -1,13 +1,14 @@
 /**
- * Limits the result of one query. Compressed samples expand a hundredfold, and EMPTY can ask for
- * any number of buckets from two samples.
+ * Limits the size of one query's result, which can be far larger than the stored data. Compressed
+ * samples can take a hundred times more memory once decoded. With the EMPTY option, just two
+ * samples can produce any number of buckets.
  */
 import { refuse } from './command-support.ts';
 
 const valuesMax = 20_000_000;
 const emptyValuesMax = 2_000_000;
 const seriesBytesMax = 512 * 1024 * 1024;
-/** The heap that one series of a result takes besides its key and labels. */
+/** The heap memory that each series in a result uses, excluding its key and labels. */
 const seriesOverheadBytes = 512;
 
 export class ResultBudget {
@@ -27,7 +28,10 @@ export class ResultBudget {
     refuse('the result has more than 512 MiB of keys and labels; use a narrower filter');
   }
 
-  /** Call it before the buckets are produced, in addition to `spend`. */
+  /**
+   * Counts the values of empty buckets. Call this before producing the buckets. The same values
+   * must also be counted with `spend`.
+   */
   spendOnEmpty(values: number): void {
     this.#emptyValues += values;
     if (this.#emptyValues > emptyValuesMax) exceeded(`${emptyValuesMax} values of empty buckets`);

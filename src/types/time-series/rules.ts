@@ -1,10 +1,15 @@
 /**
- * Compaction rules as data: the list of rules in a source series, and the links between series.
+ * Stores compaction rules and resolves their links. Each source series has a list of rules, and
+ * each rule links the source to a destination series. A series is identified by its root, the block
+ * of memory that holds its settings and refers to its samples and rules.
  *
- * (1) A source names its destinations and a destination names its source. A link holds only if both
- *     ends are in one database and name each other. Deleting, expiring, overwriting or moving a key
- *     therefore needs no work here, and no RESTORE payload can write into an unrelated series.
- * (2) Only write commands remove the remains of broken links, so replicas remove the same ones.
+ * (1) A source stores the names of its destinations, and a destination stores the name of its
+ *     source. A link is valid only if both series are in the same database and name each other.
+ *     Links therefore need no update when a key is deleted, expires, is overwritten or is moved.
+ *     For the same reason, a crafted RESTORE payload cannot add a rule that writes into an
+ *     unrelated series.
+ * (2) The rule or source name that a broken link leaves behind is removed only by write commands,
+ *     so that replicas remove it at the same point as the primary.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../../base/bytes.ts';
 import { aggregatorNames } from '../../engine/config/compaction-policy.ts';
@@ -30,7 +35,9 @@ export interface RuleDefinition extends Grid {
   readonly aggregator: Aggregator;
 }
 
-/** Returns the record of a key, or 0. */
+/**
+ * Returns a key's record (the block of memory that holds the key), or 0 if there is no such key.
+ */
 export type Lookup = (key: Uint8Array, start: number, end: number) => number;
 
 /** Resolves the links of series in one database. */
@@ -59,7 +66,7 @@ export class Links {
     return source !== undefined && source === textAt(arena, root, rootWords.name) ? other : 0;
   }
 
-  /** The rules of a series whose links hold. */
+  /** Returns the rules of a series, omitting those whose link is broken. */
   rules(root: number): number[] {
     return [...rulesOf(this.#arena, root)].filter((rule) => this.destination(root, rule) !== 0);
   }
@@ -77,7 +84,10 @@ export class Links {
     return 0;
   }
 
-  /** Adds a rule to the series and makes it the source of the rule's destination. */
+  /**
+   * Adds a rule to the series `root`, and records that series as the source in the rule's
+   * destination.
+   */
   connect(root: number, definition: RuleDefinition): void {
     const arena = this.#arena;
     const kept = new Set(this.rules(root));
@@ -87,7 +97,7 @@ export class Links {
     setTextAt(arena, this.rootNamed(definition.destination), rootWords.source, name);
   }
 
-  /** Gives a series a new name, and updates the other ends of its links. */
+  /** Renames a series, and updates the name in its source and in its destinations. */
   rename(root: number, name: string | undefined): void {
     const arena = this.#arena;
     const incoming = name === undefined ? 0 : this.incomingRule(root);
@@ -108,8 +118,8 @@ export class Links {
 }
 
 /**
- * Returns a record's key, for use as the name of its series, or undefined if the key is too long. A
- * series without a name has no links and no index entry.
+ * Returns the key in the record `ref`, which serves as the name of the series. Returns undefined if
+ * the key is too long. A series without a name has no links and is not in the label index.
  */
 export function nameOfKey(view: View, ref: number): string | undefined {
   const start = view.base(ref) + keyAt(view, ref);
@@ -161,7 +171,10 @@ export function removeRules(arena: Arena, root: number, isGone: (rule: number) =
   }
 }
 
-/** The timestamp of the rule's open bucket, or undefined if there is none. */
+/**
+ * Returns the start time of the bucket that the rule is accumulating, or undefined if there is no
+ * such bucket.
+ */
 export function openBucket(view: View, rule: number): Time | undefined {
   if (view.i32(rule, ruleWords.isOpen) === 0) return undefined;
   return later(0, minus(timeAt(view, rule, ruleWords.end), timeAt(view, rule, ruleWords.duration)));

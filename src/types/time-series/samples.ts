@@ -1,4 +1,7 @@
-/** A growable list of decoded samples, outside the arena and the JavaScript heap. */
+/**
+ * A growable list of decoded samples. It is stored in typed arrays, so it uses neither the
+ * JavaScript heap nor the arena (the off-heap memory that holds the keys).
+ */
 import { highOf, joinTime, lowOf, type Time } from './time.ts';
 
 export interface Sample {
@@ -13,14 +16,20 @@ export interface PackedSamples {
 }
 
 const firstCapacity = 4;
-/** `clear` keeps buffers up to this size, which holds any chunk of the default size. */
+/**
+ * `clear` shrinks the buffers only if they have room for more than this many samples. That is
+ * enough for any chunk of the default size.
+ */
 const keptCapacityMax = 32_768;
 
 export class Samples {
   count = 0;
-  /** The number of values of each sample. The result of several aggregators has more than one. */
+  /**
+   * The number of values per sample. It is 1, except in the result of a query with several
+   * aggregators, which has one value per aggregator.
+   */
   readonly width: number;
-  /** The low and the high half of each timestamp. */
+  /** The timestamps. Each takes two elements: its low 32 bits, then its high 32 bits. */
   halves = new Int32Array(2 * firstCapacity);
   values: Float64Array;
 
@@ -59,13 +68,13 @@ export class Samples {
     if (this.halves.length > 2 * keptCapacityMax) this.#resize(firstCapacity);
   }
 
-  /** Makes room for `more` samples. */
+  /** Makes room for `more` additional samples. */
   reserve(more: number): void {
     const needed = this.count + more;
     if (2 * needed > this.halves.length) this.#resize(Math.max(needed, this.halves.length));
   }
 
-  /** Appends a sample and returns the index of its first value, which the caller sets. */
+  /** Appends a sample. Returns the index in `values` at which the caller must store its values. */
   extend(time: Time): number {
     this.reserve(1);
     const index = this.count++;

@@ -1,9 +1,12 @@
 /**
- * The samples of time series: their directory of chunks, and reading, inserting and deleting.
- * Appending takes constant time. Any other change re-encodes the chunks that it affects.
+ * Reads, inserts and deletes the samples of time series. Samples are stored in chunks, which are
+ * listed in order of time in an array called the directory. A series is identified by its root, the
+ * block of memory that holds its settings and refers to its directory.
  *
- * (1) Retention hides old samples at once (`oldestVisible`). Their memory is freed later, in whole
- *     chunks, when a new chunk is started.
+ * Appending a sample takes constant time. Any other change re-encodes the affected chunks.
+ *
+ * (1) Samples are hidden as soon as they fall outside the retention period (`oldestVisible`). Their
+ *     memory is freed later, in whole chunks, when a new chunk is started.
  */
 import type { Arena } from '../../memory/arena.ts';
 import { decodeChunk } from './chunk-decoder.ts';
@@ -22,7 +25,9 @@ export interface Scan extends TimeRange {
   readonly isReverse?: boolean;
 }
 
-/** Returns the value to keep when a timestamp is written again, or undefined to refuse it. */
+/**
+ * Returns the value to keep when a timestamp is written again, or undefined to reject the write.
+ */
 export type Resolver = (old: number, value: number) => number | undefined;
 
 const firstSlots = 4;
@@ -82,7 +87,10 @@ export class Series {
     return { count: count - hidden, firstTime: samples.time(hidden) };
   }
 
-  /** The index of the first chunk that ends at or after `time`, or the number of chunks. */
+  /**
+   * Returns the index of the first chunk that ends at or after `time`. If there is no such chunk,
+   * returns the number of chunks.
+   */
   chunkIndexOf(root: number, time: Time): number {
     const { arena } = this;
     let low = 0;
@@ -102,9 +110,9 @@ export class Series {
   }
 
   /**
-   * Passes the samples in a range to `visit`, one chunk at a time, until it returns false. `visit`
-   * may modify the batch, but must not change the series or start another scan. Retention is
-   * ignored.
+   * Calls `visit` with the samples in a range, in one batch per chunk, and stops if `visit` returns
+   * false. `visit` may modify the batch, but must not change the series or start another scan. The
+   * scan includes samples that are outside the retention period.
    */
   scan(root: number, { from, isReverse, to }: Scan, visit: (batch: Samples) => boolean): void {
     const first = this.chunkIndexOf(root, from);
@@ -121,8 +129,8 @@ export class Series {
 
   /**
    * The fast path for adding a sample. It applies if the sample is later than all others and fits
-   * the last chunk, and the series has no rule and no IGNORE setting. Otherwise returns false and
-   * changes nothing.
+   * in the last chunk, and the series has neither a compaction rule nor an IGNORE setting. If the
+   * fast path does not apply, returns false and changes nothing.
    *
    * @hot bench/time-series.ts
    */
@@ -157,7 +165,10 @@ export class Series {
     this.#count(root, samples.count);
   }
 
-  /** Stores a sample at any time. Returns false if `resolve` refuses it. */
+  /**
+   * Inserts or updates a sample. If the timestamp already exists, `resolve` chooses the value.
+   * Returns false if `resolve` rejects the write.
+   */
   upsert(root: number, { time, value }: Sample, resolve: Resolver): boolean {
     const lastTime = this.lastTime(root);
     if (time > lastTime || this.isEmpty(root)) {
@@ -183,14 +194,15 @@ export class Series {
     return true;
   }
 
-  /** Deletes the samples in a range and returns their number. */
+  /** Deletes the samples in a range and returns how many were deleted. */
   delete(root: number, { from, to }: TimeRange): number {
     if (from > to) return 0;
     const { arena } = this;
     const before = arena.f64(root, rootDoubles.samples);
     const first = this.chunkIndexOf(root, from);
     const last = this.#chunksThrough(root, to) - 1;
-    // From right to left, so that a change does not move the chunks that are still to be changed.
+    // Work from the last chunk to the first, so that the indexes of the chunks still to be
+    // processed stay valid.
     if (last > first) this.#deleteIn(root, last, { from, to });
     if (last > first + 1) this.#drop(root, first + 1, last - first - 1);
     if (last >= first) this.#deleteIn(root, first, { from, to });
@@ -267,8 +279,8 @@ export class Series {
   }
 
   /**
-   * If the samples do not fit in one chunk, they are split into two halves, which leaves room for
-   * further insertions.
+   * Encodes samples into new chunks. If the samples do not fit in one chunk, they are split into
+   * two halves, which leaves room for further insertions.
    */
   #encode(root: number, { count, halves, values }: Samples, size: number): number[] {
     const encoder = this.#encoder;
@@ -287,7 +299,10 @@ export class Series {
     return count === 0 ? [] : encodeRange(0, count);
   }
 
-  /** Replaces `removed` entries of the directory, from `index` onward, with `added`. */
+  /**
+   * Replaces directory entries like `Array.splice`: removes `removed` entries at `index`, and
+   * inserts the chunks in `added`.
+   */
   #splice(root: number, index: number, removed: number, added: readonly number[]): void {
     const { arena } = this;
     const count = this.chunkCount(root);

@@ -1,4 +1,7 @@
-/** The settings of a series: what TS.CREATE sets, TS.ALTER changes and TS.INFO reports. */
+/**
+ * The settings of a series, which are set by TS.CREATE, changed by TS.ALTER and reported by
+ * TS.INFO.
+ */
 import type { Arena } from '../../memory/arena.ts';
 import type { View } from '../../memory/view.ts';
 import { type Label, labelsOf, setLabels } from './labels.ts';
@@ -23,7 +26,10 @@ export interface Settings {
   readonly labels: readonly Label[];
 }
 
-/** A policy that combines two values refuses to combine NaN with a number. */
+/**
+ * Implements a duplicate policy that combines the old and the new value. The write is rejected if
+ * exactly one of the two values is NaN.
+ */
 function combining(combine: (old: number, value: number) => number): Resolver {
   return (old, value) =>
     Number.isNaN(old) === Number.isNaN(value) ? combine(old, value) : undefined;
@@ -42,7 +48,7 @@ export function policyNamed(word: string): Policy | undefined {
   return policyNames.find((name) => name === word);
 }
 
-/** Allocates the root of an empty series. */
+/** Allocates the root of an empty series: the block of memory that holds its settings. */
 export function createRoot(arena: Arena, settings: Settings): number {
   const root = arena.alloc(rootBytes);
   arena.fill(root, 0, rootBytes, 0);

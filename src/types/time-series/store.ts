@@ -1,4 +1,8 @@
-/** The time series implementation of the keyspace's generic value operations. */
+/**
+ * The time series version of the operations that every data type provides, such as copying, freeing
+ * and defragmenting a value. `layout.ts` describes the blocks of memory that make
+ * up a series, starting from its root block.
+ */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Digest } from '../../base/digest.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -29,13 +33,16 @@ import { Series } from './series.ts';
 import { settingsOf } from './settings.ts';
 import { endless } from './time.ts';
 
-/** The fields of the root block that each refer to one block, rather than to a linked list. */
+/**
+ * The fields of the root block that each refer to a single block. `rules` is omitted because it is
+ * a linked list.
+ */
 const blockWords = [rootWords.directory, rootWords.labels, rootWords.source, rootWords.name];
 
 export class TimeSeriesStore implements TypeStore {
   readonly series: Series;
   readonly compactor: Compactor;
-  /** Undefined until the first query by labels. */
+  /** The label index. It is undefined until the first query that filters by labels. */
   index: LabelIndex | undefined;
   readonly #arena: Arena;
 
@@ -67,7 +74,10 @@ export class TimeSeriesStore implements TypeStore {
     return bytes + (measured === 0 ? 0 : Math.round((chunkBytes / measured) * chunks));
   }
 
-  /** The copy has no compaction links. It gets its name when `attached` is called. */
+  /**
+   * Copies a series without its compaction rules, its source or its name. `attached` sets the name
+   * when the copy is added to a database.
+   */
   copy(ref: number): number {
     const arena = this.#arena;
     const original = rootOf(arena, ref);
@@ -91,7 +101,8 @@ export class TimeSeriesStore implements TypeStore {
     const root = rootOf(arena, ref);
     const name = nameOfKey(arena, ref);
     if (name !== textAt(arena, root, rootWords.name)) {
-      // Expiry is ignored, because a replica must update the same links as its primary.
+      // The lookup also finds expired keys, so that a replica updates the same compaction rules as
+      // its primary.
       new Links(arena, (key, start, end) => db.find(key, start, end)).rename(root, name);
     }
     this.index?.add(db.index, root);
@@ -113,7 +124,10 @@ export class TimeSeriesStore implements TypeStore {
     return true;
   }
 
-  /** Covers settings, labels, links and samples, but not the key or the division into chunks. */
+  /**
+   * The digest covers the settings, labels, source, compaction rules and samples. It does not
+   * depend on the key or on how the samples are divided into chunks.
+   */
   digest(ref: number, digest: Digest): void {
     const arena = this.#arena;
     const root = rootOf(arena, ref);

@@ -1,4 +1,4 @@
-/** The type tag of time series in key records. */
+/** The type tag that marks a stored key as holding a time series. */
 import { typeTag } from '../../values/type-registry.ts';
 import type { TimeSeriesStore } from './store.ts';
 

@@ -1,9 +1,9 @@
 /**
- * Exact arithmetic on timestamps and durations, which have 63 bits. Milliseconds fit a double, so
- * only larger values, such as nanoseconds, pay for a bigint.
+ * Exact arithmetic on timestamps and durations, which have 63 bits. Timestamps in milliseconds fit
+ * in a double, so the slower bigint is used only for larger values, such as nanoseconds.
  *
  * (1) A `Time` is a number if it is a safe integer, and a bigint otherwise. Therefore `===`, `<`
- *     and `>` compare any two of them exactly.
+ *     and `>` compare any two `Time` values exactly.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { View } from '../../memory/view.ts';
@@ -15,7 +15,7 @@ export const endless = Number.POSITIVE_INFINITY;
 export const timeMax = 2n ** 63n - 1n;
 
 const halfRange = 2 ** 32;
-/** A time is a safe integer if its high half is below this. */
+/** A time is a safe integer if the value of its high 32 bits is below this limit. */
 const safeHighEnd = 2 ** 21;
 
 export function timeOf(value: bigint): Time {
@@ -23,7 +23,7 @@ export function timeOf(value: bigint): Time {
   return Number.isSafeInteger(rounded) ? rounded : value;
 }
 
-/** The unsigned 64-bit integer with these halves. */
+/** Combines the low and the high 32 bits of an unsigned 64-bit integer into a `Time`. */
 export function joinTime(low: number, high: number): Time {
   if (high >>> 0 < safeHighEnd) return high * halfRange + (low >>> 0);
   return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);

@@ -1,9 +1,11 @@
 /**
  * The commands that create and change series and their samples.
  *
- * (1) A timestamp that comes from the server's clock is propagated as a number.
- *     The options of a new series are left out, because its TS.CREATE precedes the sample.
- * (2) A sample that IGNORE drops is not a change and is not propagated.
+ * (1) A timestamp that comes from the server's clock is propagated as an explicit number. If a
+ *     command creates a series implicitly, a TS.CREATE with all settings is propagated first, and
+ *     the command follows without its creation options.
+ * (2) A sample that is dropped because of the IGNORE setting does not count as a change and is not
+ *     propagated.
  */
 import { parseDouble } from '../../base/number.ts';
 import { access } from '../../engine/acl/selector.ts';
@@ -83,7 +85,8 @@ export function add(ctx: Context): void {
   if (ref !== 0 && typeOf(keyspace.arena, ref) !== timeSeriesTag) refuse(notSeries);
   const isUsual = ref !== 0 && given >= 0 && args.count === 4;
   if (isUsual && storeOf(ctx).series.appendPlainly(rootOf(keyspace.arena, ref), given, value)) {
-    // Like `ctx.changed`, without the lookup that updates the size histograms of core types.
+    // The next three calls do the work of `ctx.changed`, but skip the key lookup for INFO keysizes,
+    // which does not cover time series.
     ctx.engine.changed(ctx.db.index, args.bytes, args.start(1), args.end(1), true);
     ctx.notify(1, eventClasses.module, 'ts.add');
     ctx.dirty(1);
@@ -93,7 +96,7 @@ export function add(ctx: Context): void {
   }
 }
 
-/** The rest of TS.ADD. `ref` is the record of the series, or 0. */
+/** The slow path of TS.ADD. `ref` refers to the stored key, or is 0 if the key does not exist. */
 function addInGeneral(ctx: Context, ref: number, { time, value }: Sample): void {
   const { args, keyspace } = ctx;
   const policy = ref === 0 ? undefined : parsePolicy(args, 'on_duplicate', 4);
@@ -201,7 +204,8 @@ function createImplicitly(ctx: Context, optionsAt: number): number {
 }
 
 /**
- * Stores a sample and applies the rules. Returns undefined, `ignored` or an error message.
+ * Stores a sample and applies the compaction rules. Returns undefined on success, `ignored` if
+ * IGNORE dropped the sample, or an error message.
  *
  * @hot bench/time-series.ts
  */
@@ -243,7 +247,7 @@ function addSample(
   return undefined;
 }
 
-/** Returns the timestamp of a sample, or an error message. */
+/** Parses the timestamp in argument `index`. Returns an error message if it is invalid. */
 function timestampAt({ args, nowMs }: Context, index: number): Time | string {
   if (index < args.count && args.is(index, '*')) return nowMs;
   const time = integerAt(args, index);
@@ -251,7 +255,7 @@ function timestampAt({ args, nowMs }: Context, index: number): Time | string {
   return time < 0 ? 'invalid timestamp, must be a nonnegative integer' : time;
 }
 
-/** Parses the value of a sample, which is NaN or a number as in JSON. */
+/** Parses the value of a sample, which must be either NaN or a number in JSON syntax. */
 function valueAt(args: Args, index: number): number | undefined {
   const integer = args.safeInteger(index);
   if (!Number.isNaN(integer)) return integer;

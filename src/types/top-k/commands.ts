@@ -29,7 +29,7 @@ const defaults = { width: 8, depth: 7, decay: 0.9 } as const;
 const incrementMax = 100_000;
 const noKey = 'TopK: key does not exist';
 const badDecay = "TopK: invalid decay value. must be '<= 1' & '> 0'";
-/** The run of spaces is part of Redis's message. */
+/** Redis's message has 28 spaces in the middle, so this one does too. */
 const badIncrement = [
   'TopK: increment must be an integer greater or equal to 0',
   'and smaller or equal to 100,000',
@@ -72,7 +72,9 @@ function add(ctx: Context): void {
 }
 
 /**
- * TOPK.INCRBY key item increment ... As in Redis, nothing after an invalid increment is counted.
+ * TOPK.INCRBY key item increment ...
+ *
+ * As in Redis, an invalid increment causes its item and all later items to be skipped.
  */
 function incrementBy(ctx: Context): void {
   const { args, reply } = ctx;

@@ -1,9 +1,11 @@
 /**
- * The exponential decay of HeavyKeeper: each occurrence of another item lowers a bucket's count c
- * by one with probability decay^c.
+ * The exponential decay of HeavyKeeper, the algorithm behind top-k sketches. Each bucket counts one
+ * item. When a different item hashes to the bucket, the bucket's count c is decremented with
+ * probability decay^c.
  *
- * An increment of n stands for n such trials. Instead of running them, the number of trials until
- * the next success is drawn from its geometric distribution.
+ * An increment of n amounts to n such trials, where a success is a decrement. Instead of running
+ * each trial, the code draws the number of trials until the next success from a geometric
+ * distribution.
  */
 
 /**
@@ -13,9 +15,9 @@
 const drawsMax = 64;
 
 /**
- * Returns the bucket's new count. If the count reaches 0, the new item takes over the bucket, and
- * the result is negative: it is minus the new item's initial count. `random` returns a number in
- * (0, 1).
+ * Returns the bucket's count after `trials` trials. If the count reaches 0, the new item takes over
+ * the bucket. In that case the result is the new item's initial count, negated. `random` must
+ * return a number in (0, 1).
  */
 export function decayed(
   count: number,

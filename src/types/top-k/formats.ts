@@ -1,10 +1,11 @@
 /**
  * The RDB encoding of a top-k sketch: k, width, depth, decay, the buckets, the heap, and then the
- * item of each entry with a trailing NUL.
+ * item of each heap entry with a trailing NUL. The sizes below are in bytes.
  *
  *   heap entry   fingerprint (4) | item length (4) | unused (8) | count (4) | padding (4)
  *
- * The padding of the first entry, which Redis ignores, holds the state of the random generator.
+ * Starling stores the state of the sketch's random number generator in the padding of the first
+ * entry. Redis ignores the padding.
  */
 import type { View } from '../../memory/view.ts';
 import type { ModuleOutput } from '../../persistence/rdb/module-codec.ts';
@@ -39,7 +40,8 @@ const paddingAt = 20;
 const entriesPerStep = 256;
 const noBytes = new Uint8Array(0);
 /**
- * An unused entry and the empty item are both stored as a NUL; the fingerprint distinguishes them.
+ * The item of an unused heap entry is stored as a single NUL, and so is an item that is the empty
+ * string. An entry holds the empty string only if it has this fingerprint.
  */
 const emptyItemFingerprint = murmur32(noBytes, 0, 0, fingerprintSeed) | 0;
 

@@ -1,10 +1,12 @@
 /**
- * The two parts of a top-k sketch:
+ * The memory layout of a top-k sketch. A root block holds the numeric fields and refers to two byte
+ * arrays, called parts:
  *
  *   buckets   `depth` rows of `width` buckets: fingerprint | count
  *   heap      a min-heap of k entries: fingerprint | count | item reference | item length
  *
- * An entry owns the block of its item. The reference is 0 in an unused entry.
+ * Each item is stored in a separate block of memory, which its heap entry owns. The item reference
+ * of an unused entry is 0.
  */
 import type { View } from '../../memory/view.ts';
 import {
@@ -17,9 +19,9 @@ import {
 } from '../probabilistic/layout.ts';
 
 /**
- * The fields of the root, as indexes of doubles. `random` is the state of the sketch's own random
- * generator. Entries from index `owned` on hold no item. `owned` is below k only while the sketch
- * is being loaded or freed.
+ * The positions of the fields in the root block, counted in doubles. `random` is the state of the
+ * sketch's own random number generator. Only the first `owned` heap entries can hold an item.
+ * `owned` equals k, except while the sketch is being loaded or freed.
  */
 export const topKFields = { k: 1, width: 2, depth: 3, decay: 4, random: 5, owned: 6 } as const;
 export const bucketsPart = firstPart;
@@ -51,8 +53,8 @@ export function entryWord(view: View, root: number, entry: number, word: number)
 }
 
 /**
- * The bytes of an entry's item. They are valid until the sketch changes or, if `view` is a
- * snapshot, until the next read from it.
+ * Returns the bytes of an entry's item. They are valid until the sketch changes. If `view` is a
+ * snapshot, they are valid only until the next read from `view`.
  */
 export function itemOf(view: View, root: number, entry: number): Uint8Array | undefined {
   const itemRef = entryWord(view, root, entry, entryWords.item);

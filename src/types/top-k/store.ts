@@ -1,9 +1,10 @@
 /**
  * A top-k sketch: HeavyKeeper (Gong et al., 2018) estimates the counts, and a min-heap holds the k
- * items with the highest estimates. `layout.ts` has the layout.
+ * items with the highest estimates. `layout.ts` describes the memory layout.
  *
- * (1) The random generator's state is part of the value and is saved with it, so the same commands
- *     give the same sketch on replicas, from the AOF and in restored copies.
+ * (1) The random number generator's state is part of the value and is saved with it. The same
+ *     commands therefore produce the same sketch on a replica, when the AOF is replayed, and in a
+ *     restored copy.
  */
 import type { Digest } from '../../base/digest.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
@@ -35,7 +36,10 @@ export class TopKStore extends PartStore {
     return this.addPart(this.addPart(root, width * depth * bucketBytes), k * entryBytes);
   }
 
-  /** Counts an item. Returns a copy of the item that it displaced from the list, if any. */
+  /**
+   * Counts an item. If that displaces another item from the top k, returns a copy of the displaced
+   * item.
+   */
   add(root: number, item: Uint8Array, increment: number): Uint8Array | undefined {
     const fingerprint = murmur32(item, 0, item.length, fingerprintSeed) | 0;
     const count = this.#addToBuckets(root, item, fingerprint, increment);
@@ -56,9 +60,9 @@ export class TopKStore extends PartStore {
   }
 
   /**
-   * Counts the item in one bucket of each row. A bucket that belongs to another item decays
-   * instead, and is taken over if its count reaches 0. Returns the highest count among the buckets
-   * that now belong to this item.
+   * Counts the item in one bucket of each row. If a bucket belongs to another item, its count
+   * decays instead, and this item takes the bucket over if the count reaches 0. Returns the highest
+   * count among the buckets that belong to this item afterwards.
    */
   #addToBuckets(root: number, item: Uint8Array, fingerprint: number, increment: number): number {
     const { arena } = this;
@@ -92,7 +96,10 @@ export class TopKStore extends PartStore {
     return 2 * (row * width + (murmur32(item, 0, item.length, row) % width));
   }
 
-  /** A Weyl sequence, scrambled by the finalizer of MurmurHash3. Every state is valid. */
+  /**
+   * Returns a random number in (0, 1). The generator is a Weyl sequence, scrambled by the finalizer
+   * of MurmurHash3. Any 32-bit value is a valid state.
+   */
   readonly #random = (): number => {
     this.#randomState = (this.#randomState + 0x9e3779b9) | 0;
     let bits = this.#randomState;
@@ -102,8 +109,9 @@ export class TopKStore extends PartStore {
   };
 
   /**
-   * The order of ties decides which item is displaced next. As in Redis, an entry is swapped with a
-   * child of equal count only in the first step.
+   * Moves an entry down to its position in the heap. The order of entries with equal counts
+   * matters, because it decides which item is displaced next. To match Redis, only the first swap
+   * may be with a child of equal count.
    */
   #siftDown(from: number, k: number): void {
     const heap = this.#heap;
@@ -131,7 +139,7 @@ export class TopKStore extends PartStore {
     if (this.#itemAt(entry) !== 0) this.arena.free(this.#itemAt(entry));
   }
 
-  /** Stores a copy of the item in an entry that owns none. */
+  /** Stores a copy of the item in a heap entry. The entry must not already own an item. */
   setItem(root: number, entry: number, item: Uint8Array): void {
     const itemRef = this.arena.alloc(Math.max(1, item.length));
     this.arena.copyIn(itemRef, 0, item, 0, item.length);
@@ -140,7 +148,7 @@ export class TopKStore extends PartStore {
     heap.setI32(entry * wordsPerEntry + entryWords.length, item.length);
   }
 
-  /** Returns the item's entry, or -1. */
+  /** Returns the index of the item's heap entry, or -1 if the item is not in the heap. */
   find(root: number, item: Uint8Array): number {
     const heap = this.#heap.open(root, heapPart);
     const fingerprint = murmur32(item, 0, item.length, fingerprintSeed) | 0;
@@ -170,7 +178,7 @@ export class TopKStore extends PartStore {
     return highest;
   }
 
-  /** The entries that have an item and a count, with the highest count first. */
+  /** Returns the heap entries that have an item and a nonzero count, highest count first. */
   list(root: number): { readonly entry: number; readonly count: number }[] {
     return this.#usedEntries(root)
       .map((entry) => ({ entry, count: this.#countAt(entry) }))

@@ -1,4 +1,4 @@
-/** The type tag of top-k sketches in key records. */
+/** The type tag that marks a stored key as holding a top-k sketch. */
 import { typeTag } from '../../values/type-registry.ts';
 import type { TopKStore } from './store.ts';
 

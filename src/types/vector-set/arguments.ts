@@ -20,7 +20,10 @@ const floatBytes = 4;
 /** Maximum number of floats in a projection matrix (512 MiB). */
 const numbersMax = 2 ** 27;
 
-/** Reads `[REDUCE dim] FP32 blob` or `[REDUCE dim] VALUES num value ...`, from `first` on. */
+/**
+ * Parses `[REDUCE dim] FP32 blob` or `[REDUCE dim] VALUES num value ...`, starting at argument
+ * `first`.
+ */
 export function givenVector(args: Args, first: number, mayReduce: boolean): GivenVector {
   const isReduced = mayReduce && args.count > first + 2 && args.is(first, 'reduce');
   const reduced = isReduced
@@ -34,7 +37,7 @@ export function givenVector(args: Args, first: number, mayReduce: boolean): Give
   return { components, reduced, next: at + 2 + (isBinary ? 0 : components.length) };
 }
 
-/** Refuses a projection that would take too much memory. */
+/** Fails the command if the projection matrix for REDUCE would take too much memory. */
 export function checkProjection({ components, reduced }: GivenVector): void {
   if (components.length * reduced > numbersMax) fail(invalidVector);
 }

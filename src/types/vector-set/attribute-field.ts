@@ -1,9 +1,10 @@
 /**
- * Extracts one field from an attribute, which should be a JSON object, without parsing the rest.
+ * Extracts one field from the attribute of a vector set element, without parsing the other fields.
+ * The attribute is expected to be a JSON object.
  *
- * (1) Only the text before the field must be valid. A field whose value is an object or is
- *     malformed counts as missing.
- * (2) `true` is 1 and `false` is 0. Unicode escapes in strings are not decoded.
+ * (1) The text after the field does not have to be valid JSON. A field counts as missing if its
+ *     value is an object or is malformed.
+ * (2) `true` is returned as 1 and `false` as 0. Unicode escapes in strings are not decoded.
  */
 
 /** A value in a filter expression. Strings have one character per byte. */

@@ -1,7 +1,8 @@
 /**
  * Vector set commands. VSIM is in search-command.ts.
  *
- * (1) Everything runs on the main thread. CAS and NOTHREAD are accepted and ignored.
+ * (1) All of these commands run on the main thread. The CAS and NOTHREAD options, which control
+ *     threading in Redis, are accepted and ignored.
  */
 
 import { replyElement } from '../../commands/reply-element.ts';
@@ -22,7 +23,7 @@ import { reportedDistance, Vector } from './vector-space.ts';
 const degrees = { default: 16, min: 4, max: 4096 } as const;
 const efLimits = { default: 200, max: 1_000_000 } as const;
 const badCount = 'ERR COUNT value is not an integer';
-/** The names in replies, indexed by `Quantization`. */
+/** The name of each quantization type in replies, indexed by `Quantization`. */
 const quantizationNames = ['f32', 'int8', 'bin'] as const;
 
 const vector = new Vector();
@@ -32,7 +33,7 @@ interface AddOptions {
   quantization: Quantization;
   degree: number;
   breadth: number;
-  /** Index of the SETATTR argument, or 0. */
+  /** The index of the JSON argument that follows SETATTR, or 0 if there is none. */
   attribute: number;
 }
 
@@ -116,7 +117,7 @@ function checkShape(ctx: Context, ref: number, given: GivenVector, options: AddO
   if (vectorSets.fact(ref, vectorWords.degree) !== options.degree) {
     fail('ERR asked M value mismatch with existing vector set');
   }
-  // A set with a projection requires REDUCE on every VADD.
+  // If the set was created with REDUCE, every VADD must specify REDUCE.
   if (dimension !== (inputDimension === 0 ? given.components.length : given.reduced)) {
     fail(`ERR Vector dimension mismatch - got ${given.components.length} but set has ${dimension}`);
   }

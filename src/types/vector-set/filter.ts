@@ -13,7 +13,7 @@ type Operate = (left: FieldValue, right: FieldValue) => boolean | number;
 
 interface Operator {
   readonly precedence: number;
-  /** Number of operands; 0 for a parenthesis. */
+  /** The number of operands, or 0 for a parenthesis. */
   readonly operands: 0 | 1 | 2;
   readonly operate: Operate;
 }
@@ -115,7 +115,7 @@ export class VectorFilter {
     this.#steps = steps;
   }
 
-  /** Compiles an expression. Returns the error position if it is invalid. */
+  /** Compiles an expression. If the expression is invalid, returns the position of the error. */
   static of(text: string): VectorFilter | number {
     const reader = new TokenReader(text);
     const tokens = reader.all();
@@ -186,7 +186,7 @@ function hasPrecedence(waiting: (Token & { is: 'operator' }) | undefined, next: 
 }
 
 class TokenReader {
-  /** The current position, which locates the error after a failure. */
+  /** The current position in the text. After a failure, this is the position of the error. */
   at = 0;
   readonly #text: string;
 
@@ -225,7 +225,7 @@ class TokenReader {
     return field === undefined ? this.#operator() : { is: 'field', name: field.slice(1) };
   }
 
-  /** A number or a string. */
+  /** Reads a number or a quoted string. */
   #value(): (Token & { is: 'value' }) | undefined {
     const quote = this.#text[this.at];
     if (quote === '"' || quote === "'") {

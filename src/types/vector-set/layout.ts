@@ -1,23 +1,28 @@
 /**
- * Memory layout of vector sets: elements, indexed by name in a table and a tree, and a graph of the
- * nodes that hold their vectors.
+ * The memory layout of vector sets. A set's elements are indexed by name, in both a hash table and
+ * an ordered tree. Each element has a node in an HNSW graph, and the node holds the element's
+ * vector. A set consists of these blocks of memory, in which a word has 32 bits:
  *
- *   root      see `vectorWords`
- *   element   a record (structures/record.ts) whose key is the name; header words: node, attribute
- *   attribute word 0 its length, then its bytes
- *   node      see structures/vectors/layout.ts; its owner is the element, and the owner's words
- *             are the norm and the range of the vector, as 32-bit floats
+ *   root      the set's main block; see `vectorWords`
+ *   element   a record (structures/record.ts) whose key is the element's name; its header
+ *             refers to the element's node and attribute
+ *   attribute the length in word 0, then the bytes
+ *   node      see structures/vectors/layout.ts; the node's owner field refers to the element,
+ *             and its extra words hold the vector's norm and range as 32-bit floats
  *
  * Vectors are normalized, so that a dot product measures similarity. A vector's range is the
- * largest magnitude among its components. The stored bytes are the same as in Redis's RDB files.
- * Depending on the quantization, a component is a float, an integer from -127 to 127 (where 127
- * stands for the range), or a bit that is set if the component is positive.
+ * largest magnitude among its components. A vector has the same bytes in memory as in Redis's RDB
+ * files. The type of a component depends on the quantization:
+ *
+ * - NOQUANT: a float.
+ * - Q8: an integer from -127 to 127, where 127 stands for the range.
+ * - BIN: a bit that is set if the component is positive.
  */
 import type { View } from '../../memory/view.ts';
 import { formats, type VectorFormat, vectorBytes } from '../../structures/vectors/formats.ts';
 import { graphWords } from '../../structures/vectors/layout.ts';
 
-/** Words of the root. */
+/** The positions of the fields in the root block, counted in words. */
 export const vectorWords = {
   ...graphWords,
   /** Number of elements that have an attribute. */
@@ -28,16 +33,21 @@ export const vectorWords = {
   inputDimension: 10,
   /** Identifies the set within this process. */
   id: 11,
-  /** Tree of the elements. All have the score 0, so they are ordered by name. */
+  /**
+   * The ordered tree of the elements. The tree sorts by score and then by name, and every element
+   * is given the score 0.
+   */
   order: 14,
-  /** Table of the elements. */
+  /** The hash table of the elements. */
   elements: 15,
 } as const;
-/** The index, in doubles, of the root field that counts the nodes ever added. */
+/**
+ * The position, counted in doubles, of the root field that holds the number of nodes ever added.
+ */
 export const addedIndex = 6;
 export const vectorRootBytes = 64;
 
-/** The numbers are those used in RDB files. */
+/** The quantization types, numbered as in RDB files. */
 export const quantizations = { none: 0, int8: 1, binary: 2 } as const;
 export type Quantization = (typeof quantizations)[keyof typeof quantizations];
 
@@ -49,8 +59,8 @@ export const quantizedFormats: readonly VectorFormat[] = [
 ];
 
 /**
- * The number of words that a vector set keeps in each graph node: the norm and the range. They
- * start at `normAt`.
+ * The number of extra words that a vector set stores in each graph node: one for the norm and one
+ * for the range. `normAt` returns their position.
  */
 export const ownerWords = 2;
 export const elementWords = { node: 1, attribute: 2 } as const;
@@ -71,7 +81,10 @@ export function bytesOfVectors(view: View, root: number): number {
   return vectorBytes(element, view.i32(root, vectorWords.dimension));
 }
 
-/** Returns the word of a node that holds its norm. The next one holds its range. */
+/**
+ * Returns the index of the word that holds the vector's norm in each node. The following word holds
+ * the vector's range.
+ */
 export function normAt(view: View, root: number): number {
   return view.i32(root, vectorWords.links) - ownerWords;
 }

@@ -1,12 +1,14 @@
 /**
- * Builds a vector set from the nodes in a file. Links are node IDs, which may refer to nodes that
- * have not been read yet.
+ * Builds a vector set from the HNSW graph nodes in an RDB file. In the file, a link between nodes
+ * is stored as the ID of its target, which may not have been read yet.
  *
  *   begin ──▶ add, node by node ──▶ finish(nodes) until it returns true
  *
- * (1) Until `finish` completes, links are placeholder numbers. The set can be freed but not used.
- * (2) The set is rejected unless every link is bidirectional. To check this, each link adds or
- *     subtracts a keyed hash of its two ends, depending on its direction, and the total must be 0.
+ * (1) Until `finish` completes, links hold placeholder numbers instead of references to nodes.
+ *     During that time the set can be freed, but must not be used.
+ * (2) The set is rejected unless every link is bidirectional. To check this, the loader keeps a sum
+ *     of keyed hashes of the two ends of each link. A link in one direction adds its hash, and the
+ *     reverse link subtracts the same hash, so the sum must be 0 at the end.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { Hasher } from '../../structures/hasher.ts';
@@ -19,7 +21,7 @@ export interface LoadedNode {
   readonly id: number;
   readonly top: number;
   readonly vector: Vector;
-  /** The IDs of the linked nodes, and the link capacity, for each layer. */
+  /** For each layer, `links` has the IDs of the linked nodes and `rooms` has the link capacity. */
   readonly links: readonly (readonly number[])[];
   readonly rooms: readonly number[];
 }
@@ -33,7 +35,7 @@ export class VectorLoader {
   #root = 0;
   /** Maps a node ID to its placeholder number. */
   #numbers = new Map<number, number>();
-  /** Maps a placeholder number to its node, or to 0 if that has not been read. */
+  /** Maps a placeholder number to its node, or to 0 if the node has not been read yet. */
   #nodes: number[] = [];
   #finished = 0;
   readonly #sums = new Int32Array(2);
@@ -83,7 +85,10 @@ export class VectorLoader {
     return isNew;
   }
 
-  /** Resolves the links of up to `nodes` nodes. Returns true when done, or 'broken'. */
+  /**
+   * Resolves the links of up to `nodes` nodes. Returns true when all nodes are done, false if some
+   * remain, or 'broken' if the links are invalid.
+   */
   finish(nodes: number): boolean | 'broken' {
     const count = this.#arena.i32(this.#root, vectorWords.count);
     const end = Math.min(count, this.#finished + nodes);

@@ -1,8 +1,9 @@
 /**
  * Reads a vector set in the RDB format of Redis's module (docs/formats/rdb.md).
  *
- * (1) A unit is the header, one complete element, or a batch of nodes whose links are resolved.
- *     Links can be resolved only after all nodes have been read.
+ * (1) Each call to `step` does one of three things: it reads the header, reads one complete
+ *     element, or resolves the links of a batch of HNSW graph nodes. Links can be resolved only
+ *     after all nodes have been read.
  */
 import { unreachable } from '../../base/assert.ts';
 import type { ModuleInput } from '../../persistence/rdb/module-codec.ts';
@@ -24,8 +25,9 @@ const degreeMax = 4096;
 const roomMax = 4 * degreeMax;
 const dimensionMax = 2 ** 27;
 /**
- * The fewest numbers that a node can have: its ID, its version packed with its level, the link
- * count and capacity of layer 0, and its norm packed with its range.
+ * In the file, each node's vector is followed by a list of numbers. The shortest valid list has
+ * five: the node's ID, its format version packed with its highest layer, the link count of layer 0,
+ * the link capacity of layer 0, and the vector's norm packed with its range.
  */
 const numbersMin = 5;
 const nodesAtOnce = 64;
@@ -47,7 +49,7 @@ export class VectorSetReader {
   #hasAttributes = false;
   #vectorBytes = 0;
   #usualRoom = 0;
-  /** Remaining numbers of the current node. */
+  /** How many of the current node's numbers are still to be read. */
   #numbers = 0;
 
   constructor(builder: ValueBuilder, items: ModuleInput) {
@@ -62,7 +64,10 @@ export class VectorSetReader {
     this.#part = 'head';
   }
 
-  /** Reads one unit: `more`, `whole`, `empty`, `missing` or `broken`. */
+  /**
+   * Performs one step (1). Returns `more`, `whole`, `empty`, `missing` or `broken`, as described
+   * for `TypeReader.step`.
+   */
   step(): number {
     switch (this.#part) {
       case 'head':
@@ -187,7 +192,7 @@ export class VectorSetReader {
       if (id < 0) return id;
       ids.push(id);
     }
-    // Skip the cached farthest link. We compute it on demand instead.
+    // Skip Redis's cached data about the farthest link. Starling finds that link on demand.
     return hasFarthest ? Math.min(0, this.#next()) : 0;
   }
 

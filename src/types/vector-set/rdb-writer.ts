@@ -1,9 +1,11 @@
 /**
- * Writes a vector set from any View in the RDB format of Redis's module. Each number and string is
- * preceded by a type tag (docs/formats/rdb.md).
+ * Writes a vector set in the RDB format of Redis's module. The set is read through a `View`, which
+ * is either the live data or a snapshot. Each number and string is preceded by a type tag
+ * (docs/formats/rdb.md).
  *
- * (1) A node's ID is its index plus 1.
- * (2) Nodes use the older format, which omits data that a reader can recompute from the vectors.
+ * (1) The ID that is written for an HNSW graph node is the node's index plus 1.
+ * (2) Nodes are written in the older of Redis's two node formats. That format omits each layer's
+ *     farthest link, which a reader can recompute from the vectors.
  */
 import type { View } from '../../memory/view.ts';
 import type { ModuleOutput } from '../../persistence/rdb/module-codec.ts';
@@ -21,7 +23,7 @@ import {
 
 /** Flags for the optional parts of a vector set. */
 export const vectorSetFlags = { projection: 1, attributes: 2 } as const;
-/** Bit position of `M` in the number that also holds the quantization. */
+/** The header packs `M` and the quantization into one number. `M` starts at this bit. */
 export const degreeShift = 8;
 
 export class VectorSetWriter {
@@ -86,8 +88,8 @@ export class VectorSetWriter {
     const view = this.#view;
     const top = view.i32(node, nodeWords.top);
     const first = linksAt(view, this.#root, node, 0);
-    // A node has 3 numbers: its ID, its highest layer, and its norm packed with its range. Each
-    // layer adds a link count, a capacity and the links.
+    // Count the numbers to be written. Every node has 3: its ID, its highest layer, and its norm
+    // packed with its range. Each layer adds a link count, a capacity and the links.
     let numbers = 3;
     for (let layer = 0, word = first; layer <= top; layer++) {
       const links = view.i32(node, word);
@@ -110,7 +112,7 @@ export class VectorSetWriter {
     this.#output.unsigned64(view.i32(node, norm), view.i32(node, norm + 1));
   }
 
-  /** Writes part of a block as a string. */
+  /** Writes `length` bytes from offset `at` in the memory block `ref`, as a string. */
   #block(ref: number, at: number, length: number): void {
     const bytes = this.#view.bytes(ref);
     const start = this.#view.base(ref) + at;

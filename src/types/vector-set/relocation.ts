@@ -1,4 +1,7 @@
-/** Defragmentation of vector sets. `memory/relocator.ts` has the rules. */
+/**
+ * Defragments vector sets by moving their blocks of memory. `memory/relocator.ts` describes the
+ * rules that this code must follow.
+ */
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import { OrderedTrees } from '../../structures/ordered-tree-editor.ts';
 import { relocateOrderedTree, relocateTable } from '../../structures/relocation.ts';
@@ -6,7 +9,10 @@ import { nodeWords, pageNodes } from '../../structures/vectors/layout.ts';
 import { Nodes } from '../../structures/vectors/nodes.ts';
 import { elementWords, vectorWords } from './layout.ts';
 
-/** Nodes are not moved if `M` is larger, because updating their links takes O(M²) time. */
+/**
+ * Graph nodes are not moved if the set's `M` exceeds this limit, because updating the links to a
+ * moved node takes O(M²) time.
+ */
 const degreeMax = 128;
 
 export function* relocateVectorSet(mover: Relocator, root: Locator): Walk {
@@ -28,7 +34,10 @@ export function* relocateVectorSet(mover: Relocator, root: Locator): Walk {
   yield* relocateOrderedTree(mover, order);
 }
 
-/** Moves the node of an element, and the page that lists it. */
+/**
+ * Moves the graph node of an element. Also moves the page (an array of node references) that lists
+ * the node.
+ */
 function moveNode(mover: Relocator, root: number, element: number): void {
   const { arena } = mover;
   const old = arena.i32(element, elementWords.node);

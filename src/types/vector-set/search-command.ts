@@ -1,7 +1,8 @@
 /**
- * VSIM: returns the elements most similar to a vector, nearest first.
+ * VSIM: returns the elements most similar to a query vector, nearest first.
  *
- * The score is 1 for the same direction and 0 for the opposite one.
+ * An element's score is 1 if its vector points in the same direction as the query vector, and 0 if
+ * it points in the opposite direction.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { replyElement } from '../../commands/reply-element.ts';
@@ -31,7 +32,7 @@ interface SearchOptions {
   count: number;
   breadth: number;
   effort: number;
-  /** Half of the maximum distance of a result. */
+  /** The EPSILON option. An element is returned only if its score is at least 1 - `epsilon`. */
   epsilon: number;
   withScores: boolean;
   withAttributes: boolean;
@@ -68,7 +69,10 @@ export function vsim(ctx: Context): void {
   replyNearest(ctx, found, options);
 }
 
-/** Loads the vector of the element named by argument 3. Returns the next argument's index. */
+/**
+ * Sets the query vector to the vector of the element named by argument 3. Returns the next
+ * argument's index.
+ */
 function likeElement({ args, keyspace }: Context, ref: number): number {
   const vectorSets = vectorSetsOf(keyspace.values);
   const found = vectorSets.find(ref, args.bytes, args.start(3), args.end(3));
@@ -83,7 +87,7 @@ function likeElement({ args, keyspace }: Context, ref: number): number {
   return 4;
 }
 
-/** Loads the vector that starts at argument 2. Returns the next argument's index. */
+/** Parses the query vector, which starts at argument 2. Returns the next argument's index. */
 function likeVector(ctx: Context, ref: number): number {
   const { args, keyspace } = ctx;
   const vectorSets = vectorSetsOf(keyspace.values);

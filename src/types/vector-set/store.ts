@@ -1,4 +1,7 @@
-/** The vector set implementation of the keyspace's generic value operations. */
+/**
+ * The vector set version of the operations that every data type provides, such as copying, freeing
+ * and defragmenting a value.
+ */
 import { Digest } from '../../base/digest.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
@@ -44,7 +47,7 @@ export class VectorSetStore implements TypeStore {
     return this.vectorSets.fact(ref, vectorWords.elements);
   }
 
-  /** Covers vectors, names and attributes, but not the links of the graph. */
+  /** The digest covers vectors, names and attributes, but not the links of the HNSW graph. */
   digest(ref: number, digest: Digest): void {
     const arena = this.#arena;
     const { vectorSets } = this;

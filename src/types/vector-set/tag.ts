@@ -1,4 +1,7 @@
-/** The type tag of vector sets in key records, and the accessor for their store. */
+/**
+ * The type tag that marks a stored key as holding a vector set, and a function that returns the
+ * object that manages all vector sets.
+ */
 import { typeTag } from '../../values/type-registry.ts';
 import type { Values } from '../../values/values.ts';
 import type { VectorSetStore } from './store.ts';
