@@ -4,7 +4,7 @@
  *
  *   node dist/bench/backups.js [KEYS] [requests|memory|pause|restore|loss]...
  *
- * Results come from pairs of consecutive runs, without and with backups.
+ * Comparisons use pairs of consecutive runs, one with backups and one without.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -35,7 +35,7 @@ const number = '__rand_int__';
 
 const words = process.argv.slice(2);
 const keys = Number(words.find((word) => /^\d+$/.test(word)) ?? 1_000_000);
-/** Fewer pairs for large data sets, which are slow to load. */
+/** Large data sets are slow to load, so they get fewer pairs of runs. */
 const pairs = keys > 2_000_000 ? 2 : 3;
 const parts = words.filter((word) => !/^\d+$/.test(word));
 const isAsked = (part: string): boolean => parts.length === 0 || parts.includes(part);
@@ -143,7 +143,7 @@ async function requests(files: string): Promise<void> {
   print('Requests per second while changes are sent', changes, 'of those without');
 }
 
-/** Measures the memory growth of a server that receives no writes. */
+/** Measures memory growth during a backup, on a server that receives no writes. */
 async function memory(files: string): Promise<void> {
   const server = await Server.start('starling', {
     files,
@@ -166,7 +166,10 @@ async function memory(files: string): Promise<void> {
   );
 }
 
-/** Measures the maximum latency of a client that sends 20,000 writes per second. */
+/**
+ * Measures the maximum latency during a backup and during BGSAVE, for a client that sends 20,000
+ * writes per second.
+ */
 async function pause(files: string): Promise<void> {
   const server = await Server.start('starling', {
     files,
@@ -216,7 +219,10 @@ async function restore(files: string): Promise<void> {
   print('Start from the bucket', fromBucket, 's');
 }
 
-/** Measures the window of lost writes after `kill -9` and the loss of the server's disk. */
+/**
+ * Measures how many seconds of writes are lost if the server is killed with `kill -9` and must be
+ * restored from its backup alone.
+ */
 async function loss(): Promise<void> {
   const lost: number[] = [];
   for (let run = 0; run < kills; run++) {

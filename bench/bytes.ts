@@ -1,6 +1,6 @@
 /**
- * Benchmarks copying and comparing byte ranges of various lengths, with one pair of buffers and
- * with several, and conversion between bytes and strings.
+ * Benchmarks copying and comparing byte ranges of various lengths, first between one pair of
+ * buffers and then among several buffers. Also benchmarks conversion between bytes and strings.
  */
 import { bytesEqual, copyBytes, latin1, writeLatin1 } from '../src/base/bytes.ts';
 import { leaf } from './leaf.ts';

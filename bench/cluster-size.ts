@@ -1,14 +1,14 @@
 /**
- * Measures how a cluster scales to 100, 300 and 1000 nodes: bus bytes per node per second, and the
- * time from a primary's failure until its slots are served again. Runs in virtual time, without a
- * network. Takes 15 minutes and 3 GB of memory, mostly for the largest cluster.
+ * Measures how a cluster scales to 100, 300 and 1000 nodes: cluster bus bytes per node per second,
+ * and the time from a primary's failure until its slots are served again. Runs in virtual time,
+ * without a network. Takes 15 minutes and 3 GB of memory, mostly for the largest cluster.
  *
  *   node dist/bench/cluster-size.js                default node timeout of 15 s
  *   node dist/bench/cluster-size.js 2000 100 300   node timeout in ms, then cluster sizes
  *
  * (1) Half of the nodes are primaries, and the rest are their replicas.
- * (2) Nodes ping each other at least once per half node timeout. Traffic is measured over one such
- *     period, after an initial period in which all nodes connect.
+ * (2) Nodes ping each other at least once in a period of half the node timeout. Traffic is measured
+ *     over one such period, after an initial period in which all nodes connect.
  */
 import { Crowd } from './harness/crowd.ts';
 

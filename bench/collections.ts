@@ -1,12 +1,13 @@
 /**
- * Compares the memory usage of hashes, sets, sorted sets and lists with another server.
+ * Compares the memory usage of hashes, sets, sorted sets and lists in Starling and another server.
  *
  *   node dist/bench/collections.js valkey-server
  *
- * Reports resident bytes per key. The first quarter of the keys is a warm-up and is not counted.
- * For Starling only the resident memory of the data counts, because V8's own varies by 20 MB during
- * a run. The last columns are the bytes of allocated blocks and of the arguments sent. An argument
- * after the program selects the rows whose name contains it.
+ * Reports resident bytes per key for each shape (a collection type and size). The first quarter of
+ * the keys is a warm-up and is not counted. For Starling, only the resident memory of the data is
+ * counted, because V8's own memory use varies by 20 MB during a run. The last two columns give the
+ * bytes that Starling allocated and the bytes of the arguments sent. An optional second argument
+ * selects the shapes whose names contain that text.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encode } from './harness/commands.ts';

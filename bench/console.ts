@@ -1,6 +1,6 @@
 /**
- * Measures the overhead of the console and metrics: throughput with and without an open page and a
- * Prometheus scraper, scrape time, and memory.
+ * Measures the overhead of the web console and the metrics endpoint. Compares throughput and memory
+ * with and without an open console page and a Prometheus scraper, and reports the scrape time.
  *
  *   node dist/bench/console.js
  *

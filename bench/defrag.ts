@@ -1,13 +1,16 @@
 /**
- * Active defragmentation after nine of every ten keys or elements were deleted: how much of the
- * freed memory goes back to the system, how soon, and how long the longest slice takes.
+ * Measures active defragmentation after 9 of every 10 keys or elements were deleted. Reports how
+ * much of the freed memory is returned to the operating system, and how soon. Also reports the
+ * length of the slices, the periods in which defragmentation runs without yielding to the event
+ * loop.
  *
- *   node dist/bench/defrag.js                  every shape
+ *   node dist/bench/defrag.js                  all kinds of data
  *   node dist/bench/defrag.js strings zset
  *
- * The server runs in this process, so that its slices can be timed. A slice is measured in CPU time
- * of the thread, which other load on the machine does not change, and in wall time. Garbage
- * collections are listed separately: the runtime needs one to unmap memory. Linux only.
+ * The server runs in this process, so that its slices can be timed. Each slice is measured both in
+ * wall time and in the thread's CPU time, which is not affected by other load on the machine.
+ * Garbage collections are listed separately, because the runtime needs a collection to unmap
+ * memory. Linux only.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -19,7 +22,7 @@ import { Connection } from './harness/connection.ts';
 
 interface Shape {
   readonly count: number;
-  /** Lua expressions: the arguments of the commands that add and delete item `i`, of value `v`. */
+  /** The Lua argument lists of the commands that add and delete item `i`, whose value is `v`. */
   readonly add: string;
   readonly remove: string;
   readonly valueBytes?: number;
@@ -43,13 +46,13 @@ const mebibyte = 1024 * 1024;
 const secondsMax = 30;
 const batch = 2000;
 
-/** The kernel updates schedstat when the thread asks for its own times. */
+/** Returns this thread's CPU time. Calling `cpuUsage` first makes the kernel update schedstat. */
 function threadMs(): number {
   process.cpuUsage();
   return Number(readFileSync('/proc/thread-self/schedstat', 'latin1').split(' ')[0]) / 1e6;
 }
 
-/** Times each run of steps that the event loop does not interrupt. */
+/** Times each slice: consecutive calls of `step` with no return to the event loop between them. */
 function timeSlices(): { cpuMs: number; wallMs: number }[] {
   const slices: { cpuMs: number; wallMs: number }[] = [];
   const { step } = Defragmenter.prototype;

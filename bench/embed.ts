@@ -1,8 +1,11 @@
 /**
- * Benchmarks embedded servers in a process that has already loaded the package: the time until the
- * first reply or until a topology is ready, test operations on 100,000 keys, and a failover while
- * the clock advances. CPU time is that of the whole process; it is less sensitive to machine load
- * than wall time.
+ * Benchmarks embedded servers in a process that has already loaded the package. It measures:
+ *
+ * - the time until a server's first reply, or until a replicated setup or cluster is ready;
+ * - the operations that tests use (`fork`, `reset` and `restore`), on 100,000 keys;
+ * - the time that a failover takes while the servers' clock advances.
+ *
+ * CPU time is that of the whole process. It is less sensitive to machine load than wall time.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -15,7 +18,10 @@ const runsOfGroups = 20;
 const keys = 100_000;
 
 await bundleIfOld();
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * The name is in a variable because, given a literal in `import()`, the compiler would look for
+ * type declarations that are not built yet.
+ */
 const packageName: string = 'starling';
 const { startCluster, startReplicas, startSentinel, startServer } = (await import(
   packageName

@@ -1,15 +1,17 @@
 /**
- * Measures CPU time per request with I/O threads, separately for the main thread and the others,
- * and compares it with redis-server's total. Uses the mixed workloads without pipelining.
+ * Measures CPU time per request with I/O threads, separately for the main thread and the other
+ * threads, and compares it with redis-server's total. Uses the workloads that mix several commands,
+ * without pipelining.
  *
  *   node dist/bench/io-threads.js [RUNS] [IO-THREADS] [MIX]
  *   node dist/bench/io-threads.js [RUNS] [IO-THREADS] --tls       GET and SET over TLS instead
  *
- * The defaults are 5 runs, `io-threads 2` and all mixes. The servers alternate. All run on core 0,
- * away from the client, so only the CPU time per thread is meaningful, not the throughput. With
- * `chrt --batch`, a woken thread does not preempt the one that woke it, as if it had its own core.
- * On a machine with more cores, `--spread` disables both measures, and throughput is meaningful
- * too.
+ * The defaults are 5 runs, `io-threads 2` and all mixes. The servers are measured in turn. All
+ * their threads run on core 0, away from the client, so only the CPU time per thread is meaningful,
+ * not the throughput. The servers also run under `chrt --batch`, so a thread that is woken does not
+ * preempt the thread that woke it. This imitates a separate core for each thread. On a machine with
+ * more cores, `--spread` disables both the pinning and `chrt`, which makes the throughput
+ * meaningful too.
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -27,7 +29,7 @@ const usesBothCores = process.argv.includes('--spread');
 const usesTls = process.argv.includes('--tls');
 
 interface Figures {
-  /** Microseconds per request. */
+  /** `main` and `others` are CPU microseconds per request. */
   readonly main: number;
   readonly others: number;
   readonly perSecond: number;
@@ -67,7 +69,7 @@ const alone = workloads.filter(({ pipeline }) => pipeline === 1);
 const mixed = alone.filter(
   ({ mix, name }) => mix !== undefined && name.toLowerCase().startsWith(wanted),
 );
-// Only redis-benchmark supports TLS.
+// These workloads use redis-benchmark as their client, for its TLS support.
 const secured = alone
   .filter(({ name }) => name === 'GET' || name === 'SET')
   .map((workload) => ({ ...workload, client: 'benchmark' as const }));

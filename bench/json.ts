@@ -1,5 +1,6 @@
 /**
- * Measures JSON documents against their targets, with GET and SET in the same run as the baseline.
+ * Measures the speed and memory usage of JSON documents. The baseline for speed is GET and SET in
+ * the same run.
  *
  *   node dist/bench/json.js [FILE.json ...]
  *
@@ -22,7 +23,7 @@ interface Shape {
   readonly name: string;
   readonly entry: (i: number) => string;
   readonly wrap: (entries: string) => string;
-  /** The path of a number in the entry, and that of the array to append to. */
+  /** `number` gives the JSONPath of a number in entry `i`, and `array` the array to append to. */
   readonly number: (i: number) => string;
   readonly array: (i: number) => string;
 }
@@ -59,7 +60,7 @@ const shapes: readonly Shape[] = [
   },
 ];
 
-/** An order of about 1 KB. */
+/** Returns a JSON document of about 1 KB that describes a customer's order. */
 function record(i: number): string {
   return JSON.stringify({
     id: 1_000_000 + i,
@@ -89,7 +90,7 @@ async function datasetBytes(): Promise<number> {
   return Number(/used_memory_dataset:(\d+)/.exec(await control.ask(['INFO', 'memory']))?.[1]);
 }
 
-/** Stores the documents, and reports their memory relative to their text. */
+/** Stores the documents, and reports their memory usage relative to the size of their text. */
 async function store(name: string, key: string, texts: readonly string[]): Promise<void> {
   const before = await datasetBytes();
   const requests = texts.map((text, i) => encode(['JSON.SET', `${key}${i}`, '$', text]));
@@ -100,7 +101,10 @@ async function store(name: string, key: string, texts: readonly string[]): Promi
   if (name !== '') console.log(`memory, ${name} (${size} bytes): ${ratio.toFixed(3)} of the text`);
 }
 
-/** Returns the CPU microseconds per request of each workload, whose argument is random. */
+/**
+ * Returns the CPU microseconds per request of each workload. A workload builds each request from a
+ * random number.
+ */
 async function measure(
   requests: number,
   workloads: Workload[],
@@ -166,7 +170,7 @@ for (const { array, entry, name, number, wrap } of shapes) {
     await store(bytes > 10_000 ? name : '', `${name}:${bytes}:`, [text]);
     documents.push({ key: `${name}:${bytes}:0`, count: entries.length, text });
   }
-  // Appending would otherwise make the small document large.
+  // Restore the small document before each round, or appending would make it large.
   const reset = ['JSON.SET', documents[1].key, '$', documents[1].text];
   for (const [command, path, ...rest] of [
     ['JSON.GET', number],

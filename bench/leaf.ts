@@ -1,7 +1,7 @@
 /**
  * The microbenchmark runner. It runs a function in several rounds of fixed duration and reports the
- * fastest, because other load on the machine can only slow it down. Compare ratios within one run,
- * never absolute results from different machines.
+ * fastest round, because other load on the machine can only make a round slower. Compare ratios
+ * within one run, never absolute results from different machines.
  *
  *   node dist/bench/number.js
  */
@@ -12,7 +12,10 @@ const rounds = 7;
 /** Accumulates results, so that the compiler cannot optimize the work away. */
 let sink = 0;
 
-/** Prints nanoseconds per operation. `run` performs `operations` of them and returns a number. */
+/**
+ * Runs a microbenchmark and prints nanoseconds per operation. Each call of `run` must perform
+ * `operations` operations and return a number that depends on the work.
+ */
 export function leaf(name: string, operations: number, run: () => number): void {
   let best = Number.POSITIVE_INFINITY;
   for (let round = 0; round < rounds; round++) best = Math.min(best, measureRound(run));

@@ -1,13 +1,15 @@
 /**
- * Measures resident memory per key for the most common data shapes. Each shape is loaded into a new
- * server of each kind. For Starling it also prints a breakdown.
+ * Measures resident memory per key for the most common kinds of keys, called shapes here. Each
+ * shape is loaded into a new Starling server and a new peer server (Redis or Valkey). For Starling,
+ * a breakdown of the memory is also printed.
  *
  *   STARLING_PEER=valkey-server node dist/bench/memory.js             a million keys of each shape
  *   STARLING_PEER=valkey-server node dist/bench/memory.js 700000 counter session
  *
  * (1) The memory of the empty server is subtracted.
- * (2) All keys are looked up once, which completes rehashing, and memory is read once it is stable.
- * (3) Nothing is timed, so this can run alongside other work.
+ * (2) Every key is looked up once, which completes rehashing. Memory usage is read after it has
+ *     stabilized.
+ * (3) Nothing is timed, so this benchmark can run alongside other work.
  */
 import type { Command } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';

@@ -1,12 +1,13 @@
 /**
- * Measures how much of a request's CPU time is spent in Node and the kernel. Sends SET in turn to a
- * peer server, to a stub that only reads and replies, and to Starling.
+ * Measures how much of a request's CPU time is spent in Node and the kernel. Sends SET requests to
+ * three servers in turn: a peer (redis-server by default), a stub that only reads and replies, and
+ * Starling.
  *
  *   node dist/bench/node-alone.js [RUNS] [PROGRAM]
  *
  * Like Starling, the stub uses Node's internal socket API and writes at the end of each event loop
- * turn. It inspects only the length of each read, so it is a lower bound for a single-threaded
- * server on Node.
+ * iteration. The stub inspects only the length of each read, so its CPU time is a lower bound for a
+ * single-threaded server on Node.
  */
 import { fileURLToPath } from 'node:url';
 import { nodeNetwork } from '../src/node/network/network.ts';

@@ -6,8 +6,8 @@
  *
  * It prints `ready` after its warm-up. For each line of input, it prints the maximum latency in
  * milliseconds since the previous line. Latency is measured from the write to the socket, so that a
- * delay in the client does not count against the server. Pending requests count with their current
- * age.
+ * delay in the client does not count against the server. For a request that has no reply yet, the
+ * time it has waited so far counts as its latency.
  */
 import { connect } from 'node:net';
 import { setPriority } from 'node:os';
@@ -16,7 +16,10 @@ import { encode } from './harness/commands.ts';
 
 const warmUpMs = 500;
 const priority = -15;
-/** More than are sent during a save, because a repeated key would hit an already copied page. */
+/**
+ * The number of prepared requests. It exceeds the number sent during a save, because a repeated
+ * request would write to a page that was already copied and so avoid the copy-on-write cost.
+ */
 const poolRequests = 1 << 18;
 const reply = '+OK\r\n';
 
@@ -64,7 +67,7 @@ function tell(): void {
   longestMs = 0;
 }
 
-// Avoid being delayed by other processes on this core, such as a server's child.
+// Avoid being delayed by other processes on this core, such as a server's child process.
 try {
   setPriority(priority);
 } catch {

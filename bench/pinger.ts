@@ -4,8 +4,9 @@
  *
  *   node dist/bench/pinger.js 6379
  *
- * The first round trips are a warm-up and are not counted. Each ping waits for the previous reply,
- * so a stall is underestimated by at most 2 ms and is never missed.
+ * The first round trips are a warm-up and are not counted. Each ping is sent 2 ms after the
+ * previous reply, so the length of a server stall is underestimated by at most 2 ms. A stall longer
+ * than 2 ms is never missed.
  */
 import { connect } from 'node:net';
 import { setPriority } from 'node:os';
@@ -38,8 +39,8 @@ function answered(): void {
   }
 }
 
-// Avoid being delayed by the loading process. Without the privilege to raise the priority, the
-// results are only noisier.
+// Avoid being delayed by the process that loads data into the server. If we lack the privilege to
+// raise our priority, the benchmark still works, but its results are noisier.
 try {
   setPriority(priority);
 } catch {

@@ -1,10 +1,11 @@
 /**
- * Measures the commands of the probabilistic types against INCR on the same server.
+ * Compares the speed of the probabilistic types' commands with that of INCR on the same server.
  *
  *   node dist/bench/probabilistic.js
  *
- * The rate is in requests per second of the server's CPU time. One connection streams the requests,
- * so that the network hides as little as possible. Each row reports its best round.
+ * The rate is in requests per second of the server's CPU time. One connection sends the requests
+ * without waiting for replies, so that network overhead masks the cost of the commands as little as
+ * possible. The best round is reported for each command.
  */
 import type { Command } from './harness/commands.ts';
 import { Connection } from './harness/connection.ts';
@@ -24,7 +25,10 @@ const setup: readonly Command[] = [
   ['TDIGEST.CREATE', 'tdigest'],
 ];
 
-/** The first row is the baseline. `share` shortens the run of a slow command. */
+/**
+ * The first row is the baseline. `share` is the fraction of `count` requests to send, which
+ * shortens the run of a slow command.
+ */
 const rows: readonly (readonly [name: string, command: Command, share: number])[] = [
   ['INCR, a million keys', ['INCR', 'counter:__rand_int__'], 1],
   ['INCR, one key', ['INCR', 'counter'], 1],

@@ -1,12 +1,12 @@
 /**
- * Measures the cost of waiting for a replica: asynchronous writes, writes followed by WAIT, and
- * semi-synchronous writes. Uses a primary with one replica, for each kind of server.
+ * Measures the cost of waiting for a replica by comparing asynchronous writes, writes followed by
+ * WAIT, and semi-synchronous writes. Starling and Redis each run as a primary with one replica.
  *
  *   node dist/bench/promises.js [ROUNDS]
  *
  * Each of 50 clients sends a batch, waits for all its replies and sends the next. Latency is per
- * batch. Three processes are busy, so none is pinned to a core. The rows alternate, and each result
- * is the median of its rounds.
+ * batch. The client, the primary and the replica are all busy, so none is pinned to a core. Each
+ * round measures every configuration once, and each result is the median over the rounds.
  */
 import { runClosedLoop } from './harness/closed-loop.ts';
 import { encode } from './harness/commands.ts';

@@ -168,7 +168,7 @@ function load(file: Uint8Array): number {
   }
 }
 
-/** Returns the fastest of several rounds, in nanoseconds per item. */
+/** Returns the time of the fastest of several rounds, in nanoseconds per item. */
 function time(count: number, run: () => void): string {
   let best = Number.POSITIVE_INFINITY;
   for (let round = 0; round < rounds; round++) {

@@ -1,6 +1,6 @@
 /**
- * Benchmarks writing reply elements in bulk versus one at a time, from a listpack and from random
- * ranges of a sorted set with a million members.
+ * Benchmarks writing the elements of a reply in batches versus one at a time. The elements come
+ * from a listpack and from random ranges of a sorted set with a million members.
  */
 import { latin1Bytes } from '../src/base/bytes.ts';
 import { Prng } from '../src/base/prng.ts';

@@ -5,10 +5,10 @@ import { leaf } from './leaf.ts';
 
 const writer = new ReplyWriter(new ReplyBuffers());
 const sink = { write: (_bytes: Uint8Array, start: number, end: number): boolean => end > start };
-// Shared memory, like the arena's, at an unaligned offset.
+// The value is in shared memory at an unaligned offset, like a value that the server stores.
 const value = new Uint8Array(new SharedArrayBuffer(20_000), 5).fill(0x76);
 
-/** A run is a pipeline of 100. */
+/** Benchmarks `write`. Each run writes 100 replies, as for a pipeline of 100 commands. */
 function replies(name: string, write: (i: number) => void): void {
   leaf(name, 100, () => {
     for (let i = 0; i < 100; i++) write(i);

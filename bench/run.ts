@@ -1,6 +1,7 @@
 /**
- * End-to-end benchmark: runs the same workloads on Starling and a peer in alternating rounds and
- * prints the ratios. bench/README.md describes the options, the method and the report.
+ * End-to-end benchmark: runs the same workloads on Starling and a peer server (Redis or Valkey) in
+ * alternating rounds and prints the ratios. Each workload is one row of the report. bench/README.md
+ * describes the options, the method and the report.
  *
  *   npm run bench -- --quick
  *   npm run bench -- --rows get@16,zrank --pairs 7
@@ -9,7 +10,8 @@
  *   npm run bench -- --group persistence --quick
  *   npm run bench -- --group cpu --peer redis-server --peer valkey-server
  *
- * The exit code is 0 even if targets are missed. Needs Linux, the peer and redis-benchmark.
+ * The exit code is 0 even if performance targets are missed. Needs Linux, the peer server and
+ * redis-benchmark.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -99,7 +101,7 @@ async function measureGroup(
   }
 }
 
-/** Measures one row. An error becomes its result and does not stop the other rows. */
+/** Measures one row. An error is reported as the row's result and does not stop the other rows. */
 async function attempt(
   name: string,
   isOver: () => boolean,
@@ -120,7 +122,7 @@ async function attempt(
   return result;
 }
 
-/** For each group, the report's note on when servers also use the client core. */
+/** Text for each benchmark group's report that says when servers also use the client's core. */
 const sharedCores: Readonly<Record<Group, string>> = {
   commands: '',
   applications: '',
@@ -176,7 +178,7 @@ function writeDocument(path: string, group: Group, text: string): void {
   writeFileSync(path, replaceBetween(readFileSync(path, 'utf8'), marks, text));
 }
 
-// The exit handler kills the servers, but a signal's default action would skip it.
+// The exit handler kills the servers, but a signal's default action would skip that handler.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
 
 main().then(

@@ -1,6 +1,6 @@
 /**
- * Benchmarks a whole server without a network: EVALSHA of a script with one GET and one SET, versus
- * the same two commands sent directly.
+ * Benchmarks EVALSHA of a script with one GET and one SET, versus the same two commands sent
+ * directly. The requests go through a complete server, but not through the network.
  */
 import { latin1Bytes } from '../src/base/bytes.ts';
 import { requestOf, TestServer } from '../src/server/testing.ts';

@@ -1,15 +1,16 @@
 /**
- * Measures how long another client waits while an index is built, saved, swept and dropped. The
- * client sends a PING 1 ms after each reply. After each step it measures the idle server for as
- * long again, which shows the pauses that the machine causes.
+ * Measures the latency of an unrelated client while a search index is built, saved, purged of
+ * deleted documents and dropped. The client sends a PING 1 ms after each reply. After each of these
+ * steps, the client pings the idle server for the same length of time, which shows the pauses that
+ * the machine itself causes.
  *
  *   npm run bundle
  *   node dist/bench/search-pauses.js [--size 100000] [--cases text,hash,json,hnsw]
  *       [--packages DIRECTORY] [--one-core] [--idle-seconds-max N]
  *
- * The text is from WordNet, and the vectors have 100 random components. The server may use both
- * cores, because V8 compiles and collects garbage in threads of its own. With `--one-core`, those
- * threads take turns with the one that serves clients.
+ * The text is from WordNet, and the vectors have 100 random components. The server is allowed to
+ * use the client's core as well as its own, because V8 compiles and collects garbage in separate
+ * threads. With `--one-core`, those threads share a core with the thread that serves clients.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -27,7 +28,10 @@ import { installWordNet, readDefinitions } from './harness/wordnet.ts';
 interface Case {
   readonly schema: string;
   write(key: string, i: number): Command;
-  /** The number of keys per UNLINK. Removing a vector from its graph is part of the command. */
+  /**
+   * The number of keys per UNLINK. It is small for vectors, because UNLINK also removes each vector
+   * from the HNSW graph.
+   */
   readonly deletedAtOnce: number;
   readonly drop: string;
 }
@@ -35,9 +39,9 @@ interface Case {
 const dimensions = 100;
 const writtenAtOnce = 2000;
 const warmUpMs = 500;
-/** The server has finished if it uses less than a fifth of a core for this long. */
+/** The server counts as idle once it has used less than a fifth of a core for this long. */
 const quietMs = 300;
-/** Memory is returned by a garbage collection within this time. */
+/** How long to wait for the garbage collection that releases a dropped index's memory. */
 const collectionMs = 1500;
 
 const { values } = parseArgs({

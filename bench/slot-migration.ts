@@ -1,6 +1,6 @@
 /**
- * Migrates 1,000 slots with a million keys while 8 clients write to them. Measures the duration and
- * the maximum client latency, and compares them with Valkey 9.
+ * Migrates 1,000 slots that hold a million keys, while 8 clients write to those slots. Measures the
+ * duration and the maximum client latency, and compares both with Valkey 9.
  *
  *   STARLING_VALKEY=valkey-server node dist/bench/slot-migration.js
  */
@@ -16,7 +16,7 @@ import { keySlot } from '../src/base/crc16.ts';
 
 const program = fileURLToPath(new URL('../package/bin/starling-server.js', import.meta.url));
 const ports = [7861, 7862];
-/** Spread over all 16,384 slots, this puts a million keys in the first 1,000. */
+/** With this many keys spread over all 16,384 slots, the first 1,000 slots hold a million. */
 const keys = 16_400_000;
 const slots = 1000;
 const runs = 3;
@@ -82,7 +82,7 @@ async function measure(name: string, command: readonly string[]): Promise<void> 
     String(await node.call('CLUSTER', 'INFO')).includes('cluster_state:ok');
   await until(async () => (await isWhole(source)) && (await isWhole(target)));
   await source.call('DEBUG', 'POPULATE', keys, 'key', 64);
-  // The source has been unresponsive for longer than the node timeout.
+  // DEBUG POPULATE blocked the source for longer than the node timeout. Let the cluster recover.
   await new Promise((done) => setTimeout(done, 5000));
   await until(async () => (await isWhole(source)) && (await isWhole(target)));
   const names = Array.from({ length: 10_000 }, (_, i) => `writer:${i}`);
@@ -104,7 +104,7 @@ async function measure(name: string, command: readonly string[]): Promise<void> 
   console.log(`${name}: ${state} after ${seconds} s; ${waited}`);
   for (const node of nodes) node.disconnect();
   for (const server of servers) server.kill('SIGKILL');
-  // The next run needs their ports.
+  // Wait for the servers to exit, because the next run uses the same ports.
   await Promise.all(servers.map((server) => once(server, 'exit')));
   for (const directory of directories) rmSync(directory, { recursive: true, force: true });
 }

@@ -1,11 +1,12 @@
 /**
- * The start-up budgets: CPU time from `import` to the first reply, and the memory of an idle
- * server. Both may be at most 5 % above those of release 0.1.0.
+ * Checks the two start-up budgets: CPU time from `import` to the first reply, and the memory of an
+ * idle server. Each must be at most 5% above its value in release 0.1.0.
  *
  *   node dist/bench/startup.js OTHER/dist/package [ROUNDS]
  *
- * Each round starts one process for each package, in alternating order. The result is the median
- * of the ratios, and the exit status is 1 if a budget is exceeded.
+ * Each round starts one process for this build and one for the build in OTHER, in alternating
+ * order. The result is the median of the rounds' ratios, and the exit status is 1 if a budget is
+ * exceeded.
  */
 import { execFileSync } from 'node:child_process';
 import { join, resolve } from 'node:path';

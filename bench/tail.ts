@@ -1,17 +1,18 @@
 /**
  * Measures tail latency under a mixed open-loop workload at a fixed rate, alternating between a
- * peer server and Starling.
+ * peer server (redis-server by default) and Starling.
  *
  *   node dist/bench/tail.js [RUNS] [PROGRAM] [REQUESTS-PER-SECOND] [SITUATION]
  *
  * The situations are: no background work; a BGSAVE; a million keys expiring at once; and a million
- * inserts that make the table grow. A word from a situation's name selects it. Each result is the
- * median over the runs.
+ * inserts that make the hash table grow. To select a situation, pass a word from its name as
+ * SITUATION. Each result is the median over the runs.
  *
  * (1) Latency is measured from the write to the socket, so that a delay in the client does not
  *     count against the server.
- * (2) The servers may use both cores, because a save needs a child process or thread. The client
- *     wakes every millisecond and runs at a higher priority than the other processes on its core.
+ * (2) The servers are allowed to use the client's core as well as their own, because a save needs a
+ *     child process or thread. The client wakes every millisecond and runs at a higher priority
+ *     than the other processes on its core.
  */
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -201,7 +202,7 @@ async function main({ runs, peer, perSecond, word }: Plan): Promise<void> {
   process.exit();
 }
 
-// Avoid being delayed by other processes on this core, such as a server's child.
+// Avoid being delayed by other processes on this core, such as a server's child process.
 try {
   setPriority(priority);
 } catch {

@@ -1,12 +1,13 @@
 /**
- * Measures time series: TS.ADD against INCR on the same server, bytes per sample, and the speed of
- * aggregation.
+ * Benchmarks time series: the speed of TS.ADD relative to INCR on the same server, bytes per
+ * sample, and the speed of aggregation.
  *
  *   node dist/bench/time-series.js
  *
- * Rates are per second of the server's CPU time. The requests are streamed, so that the network
- * hides as little as possible, or sent 16 at a time. Each row reports its best round. The values
- * are integers that change by at most 1 from one second to the next.
+ * Rates are per second of the server's CPU time. Most workloads send their requests without waiting
+ * for replies, so that network overhead masks the cost of the commands as little as possible. The
+ * pipelined workloads send 16 requests at a time. The best round is reported for each workload. The
+ * sample values are integers that change by at most 1 from one second to the next.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -42,7 +43,7 @@ function samples(prefix: string, keys: number, isPipelined = false): Buffer[] {
   }, isPipelined);
 }
 
-/** Each pair is a baseline and the command that is compared with it. */
+/** The workloads come in pairs: INCR as the baseline, then the TS.ADD that is compared with it. */
 const writes: readonly (readonly [name: string, requests: Buffer[], isPipelined?: true])[] = [
   ['INCR, one key', encoded(() => ['INCR', 'counter:0'])],
   ['TS.ADD, one key', samples('single', 1)],

@@ -54,11 +54,17 @@ const xrange = reads(
   1000,
 );
 
-/** Each connection consumes its own stream, so it can predict the next entry IDs. */
+/**
+ * In one turn, a consumer reads 10 entries with XREADGROUP and acknowledges them with XACK. Each
+ * connection consumes its own stream, so it can predict the IDs to acknowledge.
+ */
 const entriesPerTurn = 10;
 const requestsPerTurn = 2;
 const streamOf = (connection: number): string => `stream:${10 + connection}`;
-/** Some connections complete more turns than others. */
+/**
+ * Each stream is loaded with this many times the entries that an average connection reads, because
+ * some connections complete more turns than others.
+ */
 const spareTurns = 2;
 
 const consumers = {
@@ -93,7 +99,10 @@ const consumers = {
 
 const pfadd = writes('PFADD', ['PFADD', 'visitors', 'visitor:__rand_int__']);
 
-/** Finds the 10 nearest of 100,000 locations in a 1,100 km square. */
+/**
+ * A random position in a square with 1,100 km sides. The GEOSEARCH workload finds the nearest 10 of
+ * 100,000 such positions.
+ */
 const somewhere = ['__rand_int__e-5', '__rand_int__e-5'];
 const addPlace = ['GEOADD', 'places', ...somewhere, 'place:__each_int__'];
 const findPlaces = ['GEOSEARCH', 'places', 'FROMLONLAT', ...somewhere, 'BYRADIUS', '20', 'km'];
@@ -125,7 +134,7 @@ const streamMemory: Loading = {
 
 const computingRow = 'computing';
 
-/** Exercises numbers, a table and strings. Takes about 100 ms in redis-server. */
+/** A script that exercises Lua numbers, tables and strings. Takes about 100 ms in redis-server. */
 const computing = `
   local sum, isComposite = 0, {}
   for i = 2, 250000 do

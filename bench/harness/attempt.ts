@@ -1,4 +1,7 @@
-/** Measures rows one at a time, so that a failure in one does not affect the others. */
+/**
+ * Runs the measurement for each row of the benchmark report separately, so that a failure in one
+ * row does not affect the others.
+ */
 import { type BenchOptions, isWanted } from './options.ts';
 import type { Figure, RowResult } from './report.ts';
 
@@ -10,7 +13,7 @@ export interface FigureRow {
   readonly measure: () => Promise<readonly Figure[]>;
 }
 
-/** Measures the selected rows. */
+/** Measures the rows that the `--rows` option selects. */
 export async function measureFigures(
   { rows: wanted }: Pick<BenchOptions, 'rows'>,
   rows: readonly FigureRow[],

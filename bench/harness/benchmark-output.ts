@@ -1,6 +1,7 @@
 /**
- * Parses the output of redis-benchmark. The short formats (`-q`, `--csv`) omit p99.9, so it is read
- * from the percentile table, whose resolution doubles with each line:
+ * Parses the output of redis-benchmark. The short formats (`-q`, `--csv`) omit p99.9, so p99.9 is
+ * read from the percentile table in the full output. Each line of that table halves the distance to
+ * 100%:
  *
  *   99.805% <= 3.991 milliseconds (cumulative count 19968)
  *   99.902% <= 3.999 milliseconds (cumulative count 19984)
@@ -16,7 +17,10 @@ export interface ClientFigures {
 
 const percentileLine = /^(\d+\.\d+)% <= (\d+\.\d+) milliseconds/gm;
 
-/** Throws if there is no summary: the run was aborted, or the client version is unsupported. */
+/**
+ * Throws if the output has no summary, which means that the run was aborted or that this version of
+ * redis-benchmark is unsupported.
+ */
 export function parseBenchmarkOutput(text: string): ClientFigures {
   const rate = /throughput summary: (\d+(?:\.\d+)?) requests per second/.exec(text);
   const start = text.indexOf('Latency by percentile distribution');

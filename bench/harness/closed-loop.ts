@@ -1,9 +1,11 @@
 /**
  * A closed-loop load generator that does less work per reply than redis-benchmark, so that the
- * server is the bottleneck. Each of 50 connections sends a batch, waits for all its replies and
- * sends the next. The client knows the length or line count of a reply and only counts; it copies
- * and parses nothing. It never sleeps, because waking it would cost CPU time on the server's core,
- * and would penalize the faster server.
+ * server is the bottleneck. Each connection (usually 50 in all) sends a batch, waits for all its
+ * replies and sends the next. The client knows how many bytes, lines or replies to expect, so it
+ * only counts them and does not copy or decode them.
+ *
+ * The client busy-polls and never sleeps. Waking a sleeping client would cost CPU time on the
+ * server's core, and that cost would penalize the faster of the servers being compared.
  */
 
 import { nodeNetwork } from '../../src/node/network/network.ts';
@@ -77,7 +79,7 @@ export class LoopClients {
     return this.send(new Float64Array(Math.floor(requests / this.#loop.pipeline)));
   }
 
-  /** Sends one batch for each element of `latenciesMs`, and stores its latency there. */
+  /** Sends as many batches as `latenciesMs` has elements, and fills it with their latencies. */
   send(latenciesMs: Float64Array): Promise<void> {
     return exchange(this.#loop.reply, this.#clients, latenciesMs).finally(stayAwake());
   }
@@ -112,7 +114,10 @@ export async function reconnect({ atOnce, count, port, request }: Reconnecting):
   await Promise.all(Array.from({ length: atOnce }, visit)).finally(stayAwake());
 }
 
-/** Starling's network layer, which takes less than half the time of Node's sockets. */
+/**
+ * The client uses Starling's network layer, which costs less than half as much time as Node's
+ * ordinary sockets.
+ */
 const network = nodeNetwork(findSocketInternals());
 const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
@@ -175,7 +180,10 @@ function exchange(
 
 type Measure = (bytes: Uint8Array, length: number) => number;
 
-/** Returns the size of a complete reply and the function that measures a chunk of it. */
+/**
+ * Returns the expected size of a batch's replies, and a function that measures a received chunk in
+ * the same unit (bytes, lines or replies).
+ */
 function measureOf(reply: ReplySize): [whole: number, measure: Measure] {
   if ('bytes' in reply) return [reply.bytes, bytesOf];
   if ('lines' in reply) return [reply.lines, linesOf];

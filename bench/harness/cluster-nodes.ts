@@ -1,9 +1,11 @@
 /**
- * Starts local clusters of one kind of server. The primaries share all slots, and each has the same
- * number of replicas. The cluster is formed with CLUSTER commands, as a tool would do it.
+ * Starts local clusters in which all nodes run the same server program. The slots are divided
+ * evenly among the primaries, and each primary has the same number of replicas. The cluster is
+ * formed with CLUSTER commands, as an administration tool would form it.
  *
- * (1) A single node is pinned to the server core; several nodes use both cores.
- * (2) A node's bus port is its port plus 10,000, so both must be free.
+ * (1) In a one-node cluster, the node is pinned to the core reserved for servers. In a larger
+ *     cluster, the nodes also use the client's core.
+ * (2) A node's bus port is its port plus 10,000, so both ports must be free.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -23,7 +25,7 @@ export interface ClusterShape {
   readonly primaries: number;
   readonly replicasEach: number;
   readonly nodeTimeoutMs: number;
-  /** Primaries without slots. */
+  /** The number of additional primaries that have no slots. */
   readonly empty?: number;
 }
 
@@ -53,7 +55,10 @@ export class ClusterNode {
 
 export class BenchCluster {
   readonly shape: ClusterShape;
-  /** The primaries, followed by each round of their replicas in the same order. */
+  /**
+   * The primaries, then the first replica of each primary in the same order, then the second
+   * replica of each, and so on. The primaries without slots come last.
+   */
   readonly nodes: readonly ClusterNode[];
 
   private constructor(shape: ClusterShape, nodes: readonly ClusterNode[]) {

@@ -1,6 +1,7 @@
 /**
- * A stream's state for idempotent producers (XADD with IDMP): the latest messages of each producer,
- * under IDs that the producer chose. The code calls this state the stream's `memory`.
+ * A stream's state for idempotent producers (XADD with IDMP). It records each producer's latest
+ * messages by the message IDs that the producer chose, so that duplicates can be detected. The code
+ * calls this state the stream's `memory`. The numbers below are offsets of 32-bit words.
  *
  *   memory     0 retention in seconds | 1 maximum messages per producer
  *              2, 3 messages ever added | 4, 5 duplicates detected | 6 producers
@@ -8,7 +9,8 @@
  *   producer   1 its messages | 2 entry ID ──▶ message, for this producer
  *   message    1 its producer | 4-7 entry ID
  *
- * Producers and messages are named blocks (named-blocks.ts). The state is allocated on first use.
+ * Each producer and each message is a memory block that contains its name. These blocks are stored
+ * in lists sorted by name (named-blocks.ts). The state is allocated on first use.
  *
  * (1) A producer exists as long as it has at least one message.
  */
@@ -52,7 +54,7 @@ export const defaultLimit = 100;
 /** Maximum number of expired messages removed per call. */
 const forgottenAtOnce = 100;
 
-/** Bytes [start, end). */
+/** A producer ID or message ID, given as bytes[start, end). */
 export interface Name {
   readonly bytes: Uint8Array;
   readonly start: number;
@@ -140,7 +142,7 @@ export class StreamProducers {
     const former = this.#find(memory, producer, message);
     if (former !== 0) this.#forget(memory, former);
     const all = arena.i32(memory, memoryWords.messages);
-    // A file may list the same entry twice.
+    // An RDB file may list the same entry ID twice.
     if (!trees.insert(all, entry)) return;
     const added = createBlock(arena, message.bytes, message.start, message.end);
     trees.setWord(0, added);
@@ -189,7 +191,10 @@ export class StreamProducers {
     arena.free(producer);
   }
 
-  /** Sets the retention time and message limit. A change drops all messages and returns true. */
+  /**
+   * Sets the retention time and the message limit. If either value changes, drops all recorded
+   * messages and returns true.
+   */
   configure(memory: number, seconds: number, most: number): boolean {
     const arena = this.#arena;
     const isSame =
@@ -215,7 +220,7 @@ export class StreamProducers {
     setInt64At(this.#arena, memory, memoryWords.recognized, recognized);
   }
 
-  // Whole streams.
+  // Operations on whole streams.
 
   /** Copies the IDMP state of `root` to the stream `copied`, which must have none. */
   copy(root: number, copied: number): void {
@@ -252,7 +257,7 @@ export class StreamProducers {
     return bytes;
   }
 
-  /** Frees part of a deleted stream's IDMP state. Returns false if nothing is left. */
+  /** Frees part of a deleted stream's IDMP state. Returns false if there was nothing to free. */
   freeSome(root: number): boolean {
     const arena = this.#arena;
     const memory = arena.i32(root, streamWords.producers);
@@ -300,7 +305,7 @@ function findIn(arena: Arena, list: number, { bytes, end, start }: Name): number
   return findBlock(arena, list, bytes, start, end);
 }
 
-/** Bytes of a list and its blocks. */
+/** Returns the bytes used by a list of producers or messages, including the listed blocks. */
 function listBytes(arena: Arena, list: number): number {
   let bytes = list === 0 ? 0 : arena.sizeOf(list);
   for (let i = 0; i < blockCount(arena, list); i++) bytes += arena.sizeOf(arena.i32(list, 1 + i));

@@ -1,9 +1,10 @@
 /**
- * Computes `radix-tree-nodes` for XINFO: the number of nodes that Redis's radix tree would need for
- * the stream's node IDs. Starling uses a different tree, but the number depends only on the IDs.
+ * Computes `radix-tree-nodes` for XINFO: the number of nodes that Redis's radix tree would need to
+ * index the stream's listpacks by ID. Starling uses a different tree, but the number depends only
+ * on the IDs.
  *
- * Each ID ends in a leaf, and there is a branch wherever IDs diverge. Each run of bytes between a
- * branch and the next branch or leaf adds one compressed node.
+ * In a radix tree, each ID ends in a leaf, and there is a branch wherever IDs diverge. Each
+ * sequence of bytes between a branch and the next branch or leaf adds one compressed node.
  */
 import type { View } from '../../memory/view.ts';
 import { Id, idBytes } from '../../structures/id.ts';
@@ -21,7 +22,10 @@ export function radixNodes(view: View, root: number): number {
   // Depths of the branches on the path to the current ID, deepest last.
   const branches: number[] = [];
   let nodes = 0;
-  /** Counts a branch or leaf at depth `at` whose parent is at `depth` (-1 for the root). */
+  /**
+   * Counts a branch or leaf at depth `at`. `depth` is the depth of its parent, or -1 if it has no
+   * parent.
+   */
   const hang = (at: number, depth: number): void => {
     nodes += at > depth + 1 ? 2 : 1;
   };

@@ -1,6 +1,6 @@
 /**
- * Computes a group's `entries-read` and lag. They are exact if no entry was deleted from the unread
- * part of the stream. Otherwise they are estimated or unknown.
+ * Computes a consumer group's `entries-read` and lag. Both are exact if no entry was deleted from
+ * the unread part of the stream. Otherwise they are estimated or unknown.
  */
 import type { View } from '../../memory/view.ts';
 import { Id } from '../../structures/id.ts';
@@ -15,7 +15,7 @@ const first = new Id();
 const last = new Id();
 const deleted = new Id();
 
-/** Whether an entry at or after `id` may have been deleted. */
+/** Returns true if an entry at or after `id` might have been deleted. */
 export function hasDeletedFrom(view: View, root: number, id: Id): boolean {
   idAt(view, root, streamWords.deletedId, deleted);
   if (view.f64(root, lengthIndex) === 0 || deleted.isZero) return false;
@@ -23,7 +23,7 @@ export function hasDeletedFrom(view: View, root: number, id: Id): boolean {
   return id.compare(deleted) <= 0;
 }
 
-/** How many entries were ever added up to this id, or `unknownReads`. */
+/** Returns how many entries were ever added up to and including `id`, or `unknownReads`. */
 export function readsUpTo(view: View, root: number, id: Id): bigint {
   const added = int64At(view, root, streamWords.entriesAdded);
   const length = BigInt(view.f64(root, lengthIndex));
@@ -40,9 +40,9 @@ export function readsUpTo(view: View, root: number, id: Id): bigint {
 }
 
 /**
- * Returns the number of entries that the group has not read, or undefined if it is unknown. XSETID
- * and ENTRIESREAD can set the counters to any value, so the difference may overflow. It wraps
- * around to a signed 64-bit integer, which clients expect.
+ * Returns the number of entries that the group has not read, or undefined if the number is unknown.
+ * XSETID and ENTRIESREAD can set the counts of added and read entries to any value, so their
+ * difference can overflow. The result wraps around, because clients expect a signed 64-bit integer.
  */
 export function lagOf(view: View, root: number, group: number): bigint | undefined {
   const added = int64At(view, root, streamWords.entriesAdded);

@@ -1,6 +1,9 @@
 /**
- * Defragmentation of streams. `memory/relocator.ts` has the rules. Groups, consumers, producers and
- * messages are found again by their index in their list.
+ * Defragments streams by moving their memory blocks, following the rules in `memory/relocator.ts`.
+ *
+ * The generators here yield so that commands can run, and must not keep a block reference across a
+ * yield. They keep a `Locator` instead, which is a function that finds the block again. The locator
+ * of a group, consumer, IDMP producer or IDMP message finds the block by its index in its list.
  */
 import { assert } from '../../base/assert.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
@@ -15,8 +18,8 @@ import { memoryWords, messageWords, producerWords } from './stream-producers.ts'
 import { idAt } from './stream-words.ts';
 
 /**
- * A consumer or producer with more references than this is not moved, because all of them would
- * have to be updated in one step.
+ * A consumer or producer is not moved if more entries or messages than this refer to it, because
+ * all of those references would have to be updated without yielding.
  */
 const referrersMax = 512;
 
@@ -60,7 +63,10 @@ function* relocateProducer(mover: Relocator, producer: Locator, all: Locator): W
   }
 }
 
-/** Yields a locator for each block in a list of named blocks. The locator calls `move`. */
+/**
+ * Yields a locator for each block in a list of groups, consumers, producers or messages. Each call
+ * of a locator passes the block to `move` and stores the resulting reference in the list.
+ */
 function* blocksOf(
   mover: Relocator,
   list: Locator,

@@ -1,4 +1,7 @@
-/** Reads and writes IDs and 64-bit integers in the blocks of a stream. */
+/**
+ * Reads and writes IDs and 64-bit integers in the memory blocks of a stream. `ref` identifies the
+ * block, and `word` is an offset into it, counted in 32-bit words.
+ */
 import { bigintOf, hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { View } from '../../memory/view.ts';

@@ -1,11 +1,15 @@
 /**
- * Creates streams and modifies their entries. The layout is in stream-cursor.ts, and consumer
- * groups are in stream-groups.ts.
+ * Creates streams and modifies their entries. The entries are stored in nodes, and each node is a
+ * listpack. The layout is in stream-cursor.ts, and consumer groups are in stream-groups.ts.
  *
- *   entry ──▶ the last node, or a new one if that is full ──▶ trimmed node by node from the front
+ * An entry is appended to the last node, or to a new node if the last one is full. Trimming
+ * proceeds node by node from the front.
  *
- * (1) Nodes are split exactly as in Redis, because approximate trimming (`~`) and the RDB format
- *     depend on the boundaries.
+ * Methods take `ref`, the memory block that holds the stream's key (the key's record). The record
+ * points to the stream's header block, which is called its root.
+ *
+ * (1) Entries are divided into nodes exactly as in Redis, because approximate trimming (`~`) and
+ *     the RDB format depend on the node boundaries.
  * (2) An empty stream is a valid value. It keeps its last ID and its groups.
  */
 import { assert } from '../../base/assert.ts';
@@ -40,7 +44,7 @@ const nodeBytesMost = 2 ** 30;
 /** A node preallocates space for further entries up to this size. */
 const nodeRoomMax = 4096;
 
-/** Parameters of a trim. Reused. */
+/** The parameters of a trim operation. The object is reused from one command to the next. */
 export class StreamTrim {
   by: 'none' | 'length' | 'id' = 'none';
   length = 0;
@@ -70,7 +74,7 @@ export class Streams {
   readonly #nodeId = new Id();
   readonly #id = new Id();
   readonly #freed: number[] = [];
-  /** Bytes of the node that has just become full, 0 for none. */
+  /** The size to preallocate for a new node, based on the node that just filled up, or 0. */
   #nodeBytes = 0;
 
   constructor({ arena }: ValueHost) {
@@ -108,7 +112,7 @@ export class Streams {
     return idAt(this.#arena, rootOf(this.#arena, ref), streamWords.lastId, id);
   }
 
-  /** The greatest id that was deleted, zero for none. */
+  /** Reads the greatest ID that was ever deleted into `id`, or 0-0 if there is none. */
   greatestDeleted(ref: number, id: Id): Id {
     return idAt(this.#arena, rootOf(this.#arena, ref), streamWords.deletedId, id);
   }
@@ -118,7 +122,10 @@ export class Streams {
     return this.#inner.next();
   }
 
-  /** Reads the ID of the first or last entry. Returns false and 0-0 if the stream is empty. */
+  /**
+   * Reads the ID of the first or last entry into `id`. If the stream is empty, sets `id` to 0-0 and
+   * returns false.
+   */
   edge(ref: number, isFirst: boolean, id: Id, withDeleted = false): boolean {
     const inner = this.#inner;
     inner.begin(rootOf(this.#arena, ref), smallestId, greatestId, isFirst, withDeleted);
@@ -130,8 +137,9 @@ export class Streams {
   // Adding.
 
   /**
-   * Appends an entry whose ID is greater than the last ID. Its `pairs` fields and values are the
-   * ranges of `bounds` starting at `first`.
+   * Appends an entry whose ID is greater than the last ID. The entry has `pairs` field-value pairs.
+   * `bounds` holds a start and an end offset into `bytes` for each argument, and `first` is the
+   * index of the argument with the first field.
    */
   append(
     ref: number,
@@ -408,14 +416,14 @@ export class Streams {
     if (!deletedId.isZero) setIdAt(arena, root, streamWords.deletedId, deletedId);
   }
 
-  // Whole streams.
+  // Operations on whole streams.
 
-  /** Whether any stream may have XNACK or IDMP state, which needs the format of Redis 8.8. */
+  /** True if any stream might have XNACK or IDMP state, which needs Redis 8.8's RDB format. */
   get needRedis88(): boolean {
     return this.producers.size > 0 || this.groups.namelessConsumers > 0;
   }
 
-  /** The root of a copy, with its groups and producers. */
+  /** Copies the stream with its groups and producers, and returns the root of the copy. */
   copy(ref: number): number {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -434,8 +442,8 @@ export class Streams {
   }
 
   /**
-   * Returns the arena bytes used, excluding the key's record. The size of the nodes is estimated
-   * from `samples` nodes; 0 measures all nodes.
+   * Returns the bytes that the stream uses, excluding the key's record. The total size of the nodes
+   * is estimated from the first `samples` nodes. If `samples` is 0, all nodes are measured.
    */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
@@ -455,7 +463,7 @@ export class Streams {
     return own + listpacks + this.groups.bytesUsed(root) + this.producers.bytesUsed(root);
   }
 
-  /** Estimates the number of blocks in the stream. */
+  /** Estimates the work of freeing the stream, as a number of memory blocks. */
   effort(ref: number): number {
     const arena = this.#arena;
     return this.nodeCount(ref) + this.groups.effort(rootOf(arena, ref));

@@ -1,10 +1,11 @@
 /**
- * Builds a sorted set from several inputs. Members and their running scores are collected in a
- * table and sorted at the end.
+ * Builds a sorted set from several inputs. Members and their running scores are collected in a hash
+ * table and sorted at the end. A record is a memory block that holds either a member and its score,
+ * or a database key and its value.
  *
  *   begin() ──▶ find, then add, setScore or remove, as often as needed ──▶ finish() ──▶ a record
  *
- * (1) The builder owns the table and its records between `begin` and `finish`.
+ * (1) The builder owns the table and the members' records between `begin` and `finish`.
  * (2) `add`, `setScore` and `remove` apply to the member last passed to `find`.
  */
 import type { Arena } from '../../memory/arena.ts';
@@ -17,7 +18,7 @@ import type { Zsets } from './zset.ts';
 import { createMember, memberScore, setMemberScore } from './zset-member.ts';
 
 export class ZsetBuilder {
-  /** The score of the member that was found. */
+  /** The score of the member that `find` last found. */
   score = 0;
   readonly #arena: Arena;
   readonly #tables: Tables;
@@ -40,7 +41,7 @@ export class ZsetBuilder {
     this.#table = this.#tables.create();
   }
 
-  /** Members so far. */
+  /** The number of members collected so far. */
   get count(): number {
     return this.#tables.count(this.#table);
   }
@@ -53,7 +54,7 @@ export class ZsetBuilder {
     return true;
   }
 
-  /** Adds the member, which was not found. */
+  /** Adds the member that the last call of `find` did not find. */
   add(score: number, bytes: Uint8Array, start: number, end: number): void {
     const record = createMember(this.#arena, score, bytes, start, end);
     this.#tables.insert(this.#table, this.#hash, record);
@@ -68,7 +69,10 @@ export class ZsetBuilder {
     this.#arena.free(this.#record);
   }
 
-  /** Returns a record with this key that holds the large sorted set. It is not in a database. */
+  /**
+   * Sorts the members and returns a new record for `key`, whose value is the sorted set in the
+   * `skiplist` encoding. The record is not added to a database.
+   */
   finish(key: Uint8Array, start: number, end: number): number {
     const root = this.#zsets.adoptTable(this.#table);
     return this.#records.createCollection(key, start, end, types.zset, encodings.skiplist, root);

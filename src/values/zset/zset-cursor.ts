@@ -1,6 +1,9 @@
 /**
- * A reusable cursor over a sorted set in either encoding and on any View. It seeks by rank and then
- * steps from member to member. It is valid until the sorted set changes.
+ * A reusable cursor over a sorted set, either small (a listpack) or large (a hash table and a
+ * tree). It reads through a `View`, so it works on live memory and on snapshots. The cursor seeks
+ * by rank and then steps from member to member. It is valid until the sorted set changes.
+ *
+ * A record is the memory block that holds a database key, or a member of a large sorted set.
  */
 import type { View } from '../../memory/view.ts';
 import { Element } from '../../structures/element.ts';
@@ -10,7 +13,7 @@ import { keyAt, keyLength } from '../../structures/record.ts';
 import { encodingOf, encodings, rootOf } from '../value.ts';
 import { listpackScore } from './zset-member.ts';
 
-/** Words of the root block of a large sorted set. */
+/** Offsets of the 32-bit words in the root (header) block of a large sorted set. */
 export const zsetRootWords = { table: 0, tree: 1 } as const;
 
 /** Maximum batch size of `take`: the capacity of a tree leaf. */
@@ -33,7 +36,10 @@ export class ZsetCursor {
     this.#entry = new TreeCursor(view);
   }
 
-  /** Seeks to `rank` in the sorted set of a key's record. Returns false if it is out of range. */
+  /**
+   * Seeks to `rank` in the sorted set whose key has the record `ref`. Returns false if `rank` is
+   * out of range.
+   */
   seek(ref: number, rank: number): boolean {
     const view = this.#view;
     const root = rootOf(view, ref);
@@ -46,7 +52,10 @@ export class ZsetCursor {
     return this.#entry.seek(tree, rank) && this.#readEntry();
   }
 
-  /** Like `seek`, but only for a large sorted set. It prepares `take` and reads no member. */
+  /**
+   * Like `seek`, but only for a large sorted set. Positions the cursor for `take` without reading a
+   * member.
+   */
   enter(ref: number, rank: number): boolean {
     const view = this.#view;
     this.#listpack = 0;
@@ -55,7 +64,7 @@ export class ZsetCursor {
 
   /**
    * After `enter`, reads up to `wanted` members into `records` and `scores` and advances past them.
-   * Returns their number, which is 0 only at the end.
+   * Returns the number of members read, which is 0 only at the end.
    */
   take(wanted: number, isForward: boolean): number {
     return this.#entry.take(wanted, isForward, this.records, this.scores);
@@ -92,13 +101,13 @@ export class ZsetCursor {
     return listpackScore(this.#view, this.#listpack, scoreAt);
   }
 
-  /** Positions `element` on the score as it is stored, in a small sorted set only. */
+  /** Reads the current score into `element` in its stored form. For small sorted sets only. */
   readScore(element: Element): void {
     const scoreAt = nextAt(this.#view, this.#listpack, this.#at);
     read(this.#view, this.#listpack, scoreAt, element);
   }
 
-  /** The member's record, in a large sorted set only. */
+  /** Returns the current member's record. For large sorted sets only. */
   record(): number {
     return this.#entry.record();
   }

@@ -1,11 +1,11 @@
 /**
- * Pops members from either end of a large sorted set, a common operation in queues and
- * leaderboards.
+ * Pops members from either end of a large (`skiplist`-encoded) sorted set, a common operation in
+ * queues and leaderboards.
  *
  *   find(ref, …) ──▶ read `records` ──▶ take(…)
  *
- * Members are processed in batches. Their records and hash table slots are prefetched together so
- * that the cache misses overlap.
+ * Members are processed in batches. Their records (the memory blocks that hold them) and their hash
+ * table slots are prefetched together so that the cache misses overlap.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { Hasher } from '../../structures/hasher.ts';
@@ -19,7 +19,7 @@ import { zsetRootWords } from './zset-cursor.ts';
 const foundMax = 64;
 
 export class ZsetEnds {
-  /** The records of the members that were found, the outermost first. */
+  /** The records of the members that `find` found, starting at the chosen end of the set. */
   readonly records = new Int32Array(foundMax);
   readonly #hashes = new Int32Array(foundMax);
   readonly #arena: Arena;
@@ -38,7 +38,7 @@ export class ZsetEnds {
 
   /**
    * Finds up to `wanted` members with the lowest or highest scores, all from one leaf of the tree.
-   * Returns their number, which is 0 only if the set is empty.
+   * Returns the number of members found, which is 0 only if the set is empty.
    */
   find(ref: number, isMax: boolean, wanted: number): number {
     const arena = this.#arena;
@@ -49,7 +49,7 @@ export class ZsetEnds {
     return found;
   }
 
-  /** Removes and frees the outermost `taken` members of the preceding `find`. */
+  /** Removes and frees the first `taken` members that the preceding `find` put in `records`. */
   take(ref: number, isMax: boolean, taken: number): void {
     const arena = this.#arena;
     const tables = this.#tables;

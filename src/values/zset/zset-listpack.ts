@@ -1,8 +1,9 @@
 /**
  * Small sorted sets: a sorted listpack of member-score pairs (zset-member.ts).
  *
- * Methods take the listpack's reference, and those that modify it return the new reference. Search
- * results are stored in fields: `at` and `score` by `find`, `first` and `end` by range queries.
+ * Methods take the listpack's reference as `root`. A modification can move the listpack, so methods
+ * that modify it return the new reference. Search results are stored in fields: `find` sets `at`
+ * and `score`, and range queries set `first` and `end`.
  */
 import { compareBytes } from '../../base/bytes.ts';
 import { doubleBytesMax, hiOf, loOf, writeDouble } from '../../base/number.ts';
@@ -46,8 +47,9 @@ export class ZsetListpacks {
   }
 
   /**
-   * Creates an empty listpack with space for `pairs` pairs. The members are every second range of
-   * `bounds`, starting at `first`.
+   * Creates an empty listpack with space for `pairs` member-score pairs. `bounds` holds a start and
+   * an end offset into `bytes` for each argument. The members are every second argument, starting
+   * at index `first`.
    */
   createFor(
     pairs: number,
@@ -114,8 +116,9 @@ export class ZsetListpacks {
   }
 
   /**
-   * Sets `first` and `end` to the ranks whose members are within the range. Like Redis, it scans
-   * from the end if `isReverse` is set, because the direction matters when scores differ.
+   * Sets `first` and `end` to the ranks whose members are within the range. As in Redis, the scan
+   * starts from the end if `isReverse` is set. The direction affects the result if the members do
+   * not all have the same score.
    */
   rangeByLex(root: number, range: LexRange, isReverse: boolean): void {
     this.first = 0;
@@ -177,7 +180,7 @@ export class ZsetListpacks {
     return range.isToMax(member.bytes, member.start, member.end);
   }
 
-  /** Inserts a pair in sort order. The bytes must not be in this listpack. */
+  /** Inserts a pair in sort order. `bytes` must not point into this listpack's own memory. */
   insert(root: number, score: number, bytes: Uint8Array, start: number, end: number): number {
     const at = this.#insertionIndex(root, score, bytes, start, end);
     const scored = this.#insertScore(root, at, score);

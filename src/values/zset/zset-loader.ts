@@ -1,12 +1,13 @@
 /**
- * Bulk-loads a large sorted set from a file. Members usually arrive in ascending or descending
- * order, so the tree is built at the end, leaf by leaf.
+ * Bulk-loads a large (`skiplist`-encoded) sorted set from an RDB file. Such a set consists of a
+ * hash table and a B+tree. Each member is added to the table as it arrives. Members usually arrive
+ * in ascending or descending order, so the tree is built at the end, leaf by leaf.
  *
  *   begin(ref) ──▶ add, as often as needed ──▶ order(members) until it returns true
  *
- * (1) Until `order` finishes, some members are in the table but not in the tree. The only other
- *     valid operation is `abandon`.
- * (2) Unsorted members are inserted into the tree one by one.
+ * (1) Until `order` returns true, some members are in the table but not in the tree. During that
+ *     time, the only valid operation besides the sequence above is `abandon`.
+ * (2) If the members did not arrive in order, they are inserted into the tree one by one.
  */
 import { compareBytes } from '../../base/bytes.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -20,7 +21,7 @@ import { zsetRootWords } from './zset-cursor.ts';
 import { createMember, memberScore } from './zset-member.ts';
 
 const recordsFirst = 1024;
-/** A larger `#records` array is not reused. */
+/** If `#records` has grown beyond this length, it is not reused for the next sorted set. */
 const recordsKept = 1 << 18;
 const runMax = 84;
 
@@ -31,10 +32,10 @@ export class ZsetLoader {
   readonly #trees: OrderedTrees;
   #table = 0;
   #tree = 0;
-  /** The members' records in arrival order. */
+  /** The members' records (the memory blocks that hold them), in arrival order. */
   #records = new Int32Array(recordsFirst);
   #count = 0;
-  /** How many of them are in the tree. */
+  /** The number of members that have been inserted into the tree. */
   #placed = 0;
   #rises = true;
   #falls = true;
@@ -88,7 +89,7 @@ export class ZsetLoader {
     return this.#placed === this.#count;
   }
 
-  /** Frees the members that are not in the tree; the rest is freed with the sorted set. */
+  /** Frees the members that are not in the tree. The others are freed with the sorted set. */
   abandon(): void {
     const from = this.#falls && !this.#rises ? 0 : this.#placed;
     const end = this.#falls && !this.#rises ? this.#count - this.#placed : this.#count;

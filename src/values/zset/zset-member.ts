@@ -1,5 +1,6 @@
 /**
- * Storage of sorted set members and scores: records in large sets, listpack pairs in small ones.
+ * Storage of sorted set members and scores. A large set stores each member with its score in a
+ * memory block called a record. A small set stores them as pairs in a listpack.
  *
  *   member's record (structures/record.ts)
  *   WORD            CONTENT
@@ -21,7 +22,7 @@ const scoreWords = 2;
 const lowWord = 1;
 const highWord = 2;
 
-/** Scores are integers in a listpack up to this magnitude (double2ll). */
+/** A listpack stores integral scores up to this magnitude as integers (Redis's double2ll). */
 const storedIntegerMax = 2 ** 62;
 
 const doubles = new Float64Array(1);
@@ -55,7 +56,7 @@ export function setMemberScore(arena: Arena, record: number, score: number): voi
   arena.setI32(record, highWord, halves[1]);
 }
 
-/** The score at `at` of a listpack. */
+/** Returns the score at offset `at` in a listpack. */
 export function listpackScore(view: View, ref: number, at: number): number {
   const integer = integerAt(view, ref, at);
   if (!Number.isNaN(integer)) return integer;
@@ -64,7 +65,7 @@ export function listpackScore(view: View, ref: number, at: number): number {
   return parseDoubleLoosely(element.bytes, element.start, element.end) ?? 0;
 }
 
-/** Whether a listpack stores the score as an integer. */
+/** Returns true if a listpack stores this score as an integer. */
 export function isStoredAsInteger(score: number): boolean {
   return score === Math.trunc(score) && Math.abs(score) <= storedIntegerMax;
 }

@@ -25,7 +25,7 @@ export class ScoreRange {
   }
 }
 
-/** One end of a range of members. */
+/** One end of a lexicographic range. */
 export class LexBound {
   /** -1 for `-`, 1 for `+`, 0 if the bound is given by `bytes`. */
   infinite = 0;

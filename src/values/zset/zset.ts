@@ -5,13 +5,15 @@
  *   large    encoding `skiplist`: a root block {table of members, ordered tree}; both refer to the
  *            same records (zset-member.ts), which the sorted set owns
  *
- * Methods take the key's record, which never moves; only its root and encoding change. Search
- * results are stored in fields to avoid a second search: `score` by `find`, `first` and `end` by
- * range queries.
+ * A record is a memory block that holds a member or a database key. Methods take the key's record
+ * as `ref`. They never move that record, but can change its encoding and its root (the reference to
+ * the listpack or root block). Search results are stored in fields to avoid a second search: `find`
+ * sets `score`, and range queries set `first` and `end`.
  *
  * (1) Members are unique, and no score is NaN.
  * (2) A small set becomes large when it exceeds `maxListpackEntries` or `maxListpackValueBytes`. As
- *     in Redis, a large set becomes small only when a command stores its result.
+ *     in Redis, a large set becomes small only when it is the result that a command such as
+ *     ZUNIONSTORE stores.
  * (3) A sorted set is empty only within the command that empties and deletes it.
  */
 import { assert } from '../../base/assert.ts';
@@ -36,7 +38,7 @@ import { createMember, memberScore, setMemberScore } from './zset-member.ts';
 import type { LexBound, LexRange, ScoreRange } from './zset-range.ts';
 
 const rootBytes = 8;
-/** A larger listpack is converted regardless of the configured limits. */
+/** A listpack larger than this is converted to the large encoding, whatever the configuration. */
 const listpackBytesMax = 1 << 28;
 
 /** Options of `put`. */
@@ -165,13 +167,16 @@ export class Zsets {
     return false;
   }
 
-  /** The root of a copy in the same encoding. */
+  /** Copies the sorted set in the same encoding, and returns the root of the copy. */
   copy(ref: number): number {
     if (this.#isLarge(ref)) return this.#largeOf(ref);
     return this.#listpacks.copy(rootOf(this.#arena, ref));
   }
 
-  /** Returns the arena bytes used, estimated from `samples` members; 0 measures all members. */
+  /**
+   * Returns the bytes that the sorted set uses, estimated from the first `samples` members. If
+   * `samples` is 0, all members are measured.
+   */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -240,9 +245,9 @@ export class Zsets {
   }
 
   /**
-   * Sets `first` and `end` to the ranks whose members are within the range, assuming equal scores.
-   * If scores differ, `isReverse` selects the scan direction of a small set, and the result for a
-   * large set is unspecified.
+   * Sets `first` and `end` to the ranks whose members are within the range. All scores are expected
+   * to be equal. If they differ, the result for a small set depends on the scan direction, which
+   * `isReverse` selects. The result for a large set with different scores is unspecified.
    */
   rangeByLex(ref: number, range: LexRange, isReverse: boolean): void {
     this.first = 0;
@@ -275,8 +280,8 @@ export class Zsets {
   // Modification.
 
   /**
-   * Adds or updates the member bytes[start, end) as `flags` allow, and sets `score` to its
-   * resulting score. The bytes must not be in this sorted set.
+   * Adds or updates the member bytes[start, end) as `flags` allow, and sets the field `score` to
+   * the member's resulting score. `bytes` must not point into this sorted set's own memory.
    */
   put(
     ref: number,
@@ -377,14 +382,14 @@ export class Zsets {
     );
   }
 
-  // The two encodings.
+  // Conversion between the two encodings.
 
   /** Converts to the large encoding in advance if `entries` exceeds the listpack limit. */
   expect(ref: number, entries: number): void {
     if (entries > this.maxListpackEntries) this.convertToLarge(ref);
   }
 
-  /** Makes a sorted set large, if it is not. */
+  /** Converts a sorted set to the large encoding, unless it is already large. */
   convertToLarge(ref: number): void {
     if (this.#isLarge(ref)) return;
     const root = this.#largeOf(ref);
@@ -415,8 +420,9 @@ export class Zsets {
   }
 
   /**
-   * Copies a sorted set into the large encoding and returns the new root. An external listpack may
-   * be unsorted or contain duplicates; the first occurrence wins.
+   * Copies a sorted set into the large encoding and returns the new root. A listpack that was
+   * loaded from outside the server might be unsorted or contain duplicate members. Only the first
+   * occurrence of a member is copied.
    */
   #largeOf(ref: number): number {
     const root = this.create(encodings.skiplist);
