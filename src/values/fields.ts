@@ -1,5 +1,7 @@
 /**
- * Field records of a large hash. The hash's table holds one record per field.
+ * Field records of a large hash. A field record is the memory block that stores one field, and the
+ * hash's hash table holds one record per field. A record has these 32-bit header words, followed by
+ * the field name:
  *
  *   WORD       CONTENT
  *   0          field length, flags, number of header words (structures/record.ts)
@@ -22,7 +24,7 @@ import type { View } from '../memory/view.ts';
 import type { Element } from '../structures/element.ts';
 import { keyAt, keyLength, longKeyWords, writeRecordKey } from '../structures/record.ts';
 
-/** Longer values get a block of their own. */
+/** A value longer than this gets a block of its own. */
 export const embeddedBytesMax = 1024;
 
 // Flags in word 0.
@@ -35,7 +37,7 @@ const timeLowWord = 2;
 const timeHighWord = 3;
 const blockHeadBytes = 4;
 
-/** Positions the element on the value of a field's record. */
+/** Points `element` at the value of the field record `ref`. */
 export function readFieldValue(view: View, ref: number, element: Element): void {
   const word = view.i32(ref, valueWord);
   if (isInBlock(view, ref)) {
@@ -99,7 +101,8 @@ export class Fields {
   setValue(ref: number, value: Uint8Array, from: number, to: number): number {
     const arena = this.#arena;
     const at = valueAt(arena, ref);
-    // Counters and timestamps usually keep their length, so skip the block size lookup.
+    // Counters and timestamps usually keep their length. If the length is unchanged, overwrite the
+    // value in place without looking up the block size.
     if (!isInBlock(arena, ref) && arena.i32(ref, valueWord) === to - from) {
       arena.copyIn(ref, at, value, from, to);
       return ref;

@@ -1,10 +1,14 @@
 /**
- * Creates and modifies small hashes that use a form (form.ts), and converts them back to plain
- * listpacks (`spread`). Methods take the key's record, or its root if they only read.
+ * Creates and modifies small hashes that use a form, and converts them back to plain listpacks
+ * (`spread`). A form (form.ts) is a list of field names that many hashes share, so that each hash
+ * stores only its values. A hash with n values uses the first n names of its form.
  *
- * (1) A hash keeps its form when a value is replaced, when the last field is deleted, and when a
- *     new field is the form's next name or can be appended to the form. Any other change converts
- *     it to a plain listpack first.
+ * Methods take either `ref`, the record (memory block) that stores the key, or `root`, the hash's
+ * listpack. The methods that modify an existing hash take `ref`.
+ *
+ * (1) A hash keeps its form when a value is replaced or the last field is deleted. It also keeps
+ *     the form when a new field is the first name that the hash does not use yet, or can be
+ *     appended to the form. Any other change converts the hash to a plain listpack first.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Element } from '../structures/element.ts';
@@ -21,7 +25,10 @@ export class FilledForms {
   readonly #listpacks: Listpacks;
   readonly #forms: Forms;
   readonly #values = new EntryBuffer();
-  /** True if the field that `find` missed is the form's next name. */
+  /**
+   * True if the last `find` failed, but the field is the form's first name that the hash does not
+   * use yet.
+   */
   #isNext = false;
 
   constructor(arena: Arena, listpacks: Listpacks) {
@@ -30,14 +37,18 @@ export class FilledForms {
     this.#forms = new Forms(arena, listpacks);
   }
 
-  /** Takes over the forms of `other` after its arena was copied. */
+  /**
+   * Copies the form registry of `other`. Call this after copying the arena (data memory) of
+   * `other`.
+   */
   become(other: FilledForms): void {
     this.#forms.become(other.#forms);
   }
 
   /**
-   * Creates a hash from the names and values in ranges [first, last) of `bounds`. Returns its root,
-   * or 0 if no form matches.
+   * Creates a hash from the strings numbered [first, last), which are alternating names and values.
+   * String i is bytes[bounds[2 * i], bounds[2 * i + 1]). Returns the hash's root, or 0 if no form
+   * matches.
    */
   create(bytes: Uint8Array, bounds: Int32Array, first: number, last: number): number {
     const form = this.#forms.forRanges(bytes, bounds, first, last);
@@ -131,7 +142,7 @@ export class FilledForms {
     return 0;
   }
 
-  /** Positions `value` on the field's value. Returns false if the field does not exist. */
+  /** Points `value` at the field's value. Returns false if the field does not exist. */
   get(root: number, bytes: Uint8Array, start: number, end: number, value: Element): boolean {
     const at = this.find(root, bytes, start, end);
     if (at !== 0) read(this.#arena, root, at, value);
@@ -164,7 +175,7 @@ export class FilledForms {
     return at === 0 ? 0 : 1;
   }
 
-  /** Appends a name to the form, provided that the hash already uses all of its names. */
+  /** Appends a name to the form, provided that the hash already uses all of the form's names. */
   #extend(root: number, bytes: Uint8Array, start: number, end: number): boolean {
     const arena = this.#arena;
     const names = namesOf(arena, root);
@@ -172,7 +183,10 @@ export class FilledForms {
     return this.#forms.extend(formOf(arena, root), bytes, start, end);
   }
 
-  /** Deletes the field whose value is at `at` if it is the last field. Returns true if so. */
+  /**
+   * Deletes the field whose value is at `at`, but only if it is the hash's last field. Returns true
+   * if the field was deleted.
+   */
   deleteLast(ref: number, at: number): boolean {
     const arena = this.#arena;
     const root = rootOf(arena, ref);

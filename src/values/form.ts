@@ -19,7 +19,10 @@ import { entryBytes, readInt32, terminator } from '../structures/listpack-entry.
 
 export const formWords = { users: 0, names: 1, signature: 2 } as const;
 
-/** Offset of the first value: after the 5-byte form reference and its length byte. */
+/**
+ * Offset of the first value in a hash's listpack. The value follows the 5-byte form reference and
+ * that entry's length byte.
+ */
 export const firstValueAt = headerBytes + 6;
 
 export function formOf(view: View, root: number): number {
@@ -37,11 +40,11 @@ export function countFilled(view: View, root: number): number {
 }
 
 const scratchBytesMin = 1024;
-/** A larger scratch buffer is not reused. */
+/** A scratch buffer larger than this is not reused. */
 const scratchBytesMax = 1 << 20;
 let scratch = new Uint8Array(scratchBytesMin);
 
-/** Returns the hash as a listpack of name-value pairs. Valid until the next call. */
+/** Returns the hash as a listpack of name-value pairs. The result is valid until the next call. */
 export function pairsOf(view: View, root: number): Uint8Array {
   const names = namesOf(view, root);
   const lengthMax = byteLength(view, names) + byteLength(view, root);

@@ -1,10 +1,12 @@
 /**
- * The registry of forms (form.ts). It finds or creates the form for a new hash.
+ * The registry of forms, which finds or creates the form for a new hash. A form (form.ts) is a list
+ * of field names that many small hashes share. The registry is a fixed-size table whose slots are
+ * found by signature, a 32-bit hash code of the names.
  *
  *   names ──signature──▶ slot: seen a few times ──▶ form ──last hash freed──▶ none
  *
- * (1) A form is created when the same names are seen for the `seenMin`th time. Hashes with unique
- *     or rare names keep their plain encoding.
+ * (1) A form is created when the same names have been seen `seenMin` times. Hashes with unique or
+ *     rare names keep their plain encoding.
  * (2) A form is reference-counted and is freed with the last hash that uses it.
  * (3) A signature only selects a candidate form. The names are always compared.
  */
@@ -29,7 +31,10 @@ import { formWords } from './form.ts';
 const formBytes = 16;
 /** Number of hashes with the same names that triggers the creation of a form. */
 const seenMin = 4;
-/** Names with a smaller total size get no form, because each hash must store a form reference. */
+/**
+ * Minimum total size of a form's names. Sharing shorter names is not worthwhile, because each hash
+ * must store a reference to the form.
+ */
 const namesBytesMin = 12;
 /** Maximum total size of a form's names. */
 const namesBytesMax = 16_384;
@@ -42,7 +47,7 @@ export class Forms {
   readonly #listpacks: Listpacks;
   readonly #signatures = new Int32Array(places);
   readonly #seen = new Uint8Array(places);
-  /** The form of each signature; 0 for none. */
+  /** The form in each slot, or 0 if the slot has none. */
   readonly #forms = new Int32Array(places);
   /** The names of a new form, as entries of a listpack. */
   readonly #names = new EntryBuffer();
@@ -55,7 +60,10 @@ export class Forms {
     this.#listpacks = listpacks;
   }
 
-  /** Returns the form for the names in every second range of [first, last), or 0. */
+  /**
+   * Returns the form for the field names among the strings numbered [first, last), or 0. The
+   * strings are alternating names and values. String i is bytes[bounds[2 * i], bounds[2 * i + 1]).
+   */
   forRanges(bytes: Uint8Array, bounds: Int32Array, first: number, last: number): number {
     const latest = this.#latest;
     if (latest !== 0 && this.#hasRanges(latest, bytes, bounds, first, last)) return latest;
@@ -214,7 +222,10 @@ export class Forms {
     this.#latest = other.#latest;
   }
 
-  /** Returns the signature's slot. A new signature replaces the least frequently seen one. */
+  /**
+   * Returns the signature's slot. A new signature replaces the least frequently seen signature
+   * among the probed slots that hold no form.
+   */
   #placeOf(signature: number): number {
     const first = signature & (places - 1);
     let least = -1;
@@ -224,7 +235,7 @@ export class Forms {
       if (this.#forms[place] !== 0) continue;
       if (least < 0 || this.#seen[place] < this.#seen[least]) least = place;
     }
-    // Every slot holds a form. Return the first; the caller's name comparison will fail.
+    // Every probed slot holds a form. Return the first; the caller's name comparison will fail.
     if (least < 0) return first;
     this.#signatures[least] = signature;
     this.#seen[least] = 0;
@@ -233,8 +244,8 @@ export class Forms {
 }
 
 /**
- * Mixes one name into a signature, 4 bytes at a time; the last two words may overlap. A collision
- * is harmless, except that a hash may then get no form and use more memory.
+ * Mixes one name into a signature, 4 bytes at a time; the last two 4-byte words may overlap. If two
+ * signatures collide, the only effect is that a hash might get no form and so use more memory.
  */
 function signed(signature: number, bytes: Uint8Array, start: number, end: number): number {
   let hash = Math.imul(signature ^ (end - start), 0x85ebca6b);

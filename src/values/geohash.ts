@@ -40,11 +40,14 @@ export interface Bounds {
 export interface Shape {
   readonly center: GeoPoint;
   readonly isBox: boolean;
-  /** All in metres. */
+  /** The radius, width and height are in metres. */
   readonly radius: number;
   readonly width: number;
   readonly height: number;
-  /** Vertices of a polygon. Its edges are straight in degrees, not on the sphere. */
+  /**
+   * Vertices of a polygon. Its edges are straight lines in longitude and latitude, not great-circle
+   * arcs.
+   */
   readonly corners?: readonly GeoPoint[];
 }
 
@@ -217,13 +220,17 @@ export function distanceWithin(shape: Shape, point: GeoPoint): number {
 }
 
 /**
- * The rows and columns of the finest grid that a shape can cover. This integer test rejects most
- * points at a tenth of the cost of computing their distance.
+ * The range of rows and columns that a shape can cover in the finest grid. Testing a point against
+ * this range takes only integer arithmetic, and rejects most points at a tenth of the cost of
+ * computing their distance.
  */
 export class Reach {
   readonly #south: number;
   readonly #north: number;
-  /** NaN if any column can match: near a pole or across the antimeridian. */
+  /**
+   * Both bounds are NaN if a point in any column can be inside the shape. This happens when the
+   * shape is near a pole or crosses the antimeridian.
+   */
   readonly #west: number = Number.NaN;
   readonly #east: number = Number.NaN;
 
@@ -268,8 +275,9 @@ export class Reach {
 // Searching.
 
 /**
- * Returns score ranges, as consecutive [from, to) pairs, that cover the shape: the cell of its
- * centre and the neighbouring cells that it can overlap.
+ * Returns the score ranges that cover the shape, as consecutive [from, to) pairs. There is one
+ * range for the cell that contains the shape's centre, and one for each neighbouring cell that the
+ * shape can overlap.
  */
 export function scoreRanges(shape: Shape): number[] {
   const bounds = boundingBox(shape);
@@ -317,7 +325,9 @@ const searched = [
   ] as const),
 ] as const;
 
-/** Returns the cell at this offset. A coordinate wraps around, unless its offset is 0. */
+/**
+ * Returns the cell at this offset. The column or row wraps around the grid, unless its offset is 0.
+ */
 function neighbour({ column, row, step }: Cell, right: number, up: number): Cell {
   const mask = 2 ** step - 1;
   return {

@@ -1,11 +1,13 @@
 /**
- * A reusable cursor over the fields of a hash in any encoding and on any View. It iterates in
- * listpack or table order and skips fields hidden by `hidesBefore` (timed-fields.ts).
+ * A reusable cursor over the fields of a hash in any encoding, in live memory or in a snapshot (any
+ * `View`). It iterates in listpack or hash table order. It skips hidden fields, which are those
+ * that expire before the host's `hidesBefore` time (timed-fields.ts).
  *
  *   cursor.begin(ref);
  *   while (cursor.next()) … cursor.field, cursor.value …
  *
- * (1) The hash must not change during iteration. The usual lifetime of an `Element` applies.
+ * (1) The hash must not change during iteration. The bytes of `field` and `value` are valid only
+ *     until the cursor moves or data memory is allocated, freed or written.
  */
 import type { View } from '../memory/view.ts';
 import { Element } from '../structures/element.ts';
@@ -21,21 +23,30 @@ import type { ValueHost } from './value-host.ts';
 export class HashCursor {
   readonly field = new Element();
   readonly value = new Element();
-  /** The field's record, if the hash is a table. */
+  /** The record (memory block) of the current field, if the hash is stored as a hash table. */
   record = 0;
   readonly #view: View;
   readonly #host: Pick<ValueHost, 'hidesBefore'> | undefined;
   readonly #walk: TableWalk;
-  /** Whether the hash has field TTLs, and the expiry time of the current listpack field. */
+  /**
+   * `#isTimed` is true if the hash has field TTLs. `#atMs` is the expiry time of the current field
+   * in a listpack.
+   */
   #isTimed = false;
   #atMs = -1;
   /** Fields that expire before this time are skipped; 0 skips none. */
   #hidesBefore = 0;
   #isSmall = false;
   #root = 0;
-  /** Position of the next field in the listpack, or of the next value; 0 after the last. */
+  /**
+   * Listpack position of the next field, or 0 after the last field. If the listpack holds only
+   * values (see `#names`), this is the position of the next value.
+   */
   #at = 0;
-  /** For a hash that uses a form: its names and the position of the next one. Otherwise 0. */
+  /**
+   * If the hash shares its field names with other hashes (form.ts), these are the listpack of names
+   * and the position of the next name. Otherwise `#names` is 0.
+   */
   #names = 0;
   #nameAt = 0;
 
@@ -108,13 +119,13 @@ export class HashCursor {
     return atMs >= 0 && atMs < this.#hidesBefore;
   }
 
-  /** Positions both elements on the listpack pair at `at`. Returns the next position. */
+  /** Points `field` and `value` at the listpack pair at `at`. Returns the next position. */
   atPair(root: number, at: number): number {
     const valueAt = readOne(this.#view, root, at, this.field);
     return readOne(this.#view, root, valueAt, this.value);
   }
 
-  /** Positions both elements on a record of a table. */
+  /** Points `field` and `value` at the name and value in a hash table record. */
   atRecord(record: number): void {
     this.record = record;
     readKey(this.#view, record, this.field);

@@ -1,14 +1,19 @@
 /**
  * Hashes. A small hash is a listpack of field-value pairs in insertion order. A large hash is a
- * table of field records (fields.ts). Each has a variant for fields with TTLs (timed-root.ts).
- * Small hashes with the same fields share their names (form.ts). Every method takes the key's
- * record, which never moves; only its root and encoding change.
+ * hash table ("table") of field records (fields.ts). Each of the two has a "timed" encoding for
+ * hashes with field TTLs (timed-root.ts). Small hashes with the same fields can share one list of
+ * field names, called a form (form.ts).
+ *
+ * `ref` is always the key's record, the memory block that stores the key. The record holds the
+ * encoding and points to the root, the hash's top-level block. Methods may change the root and the
+ * encoding, but never move the record.
  *
  * (1) A listpack holds at most `maxListpackEntries` fields, and no field or value longer than
  *     `maxListpackValueBytes`. A write that exceeds a limit converts the hash to a table. Changing
  *     the limits does not affect a hash until it is modified.
  * (2) A table is never converted back to a listpack.
- * (3) Input bytes may be in the arena, but not in this hash.
+ * (3) Input bytes may be in the arena (the memory that holds all data), but must not be part of the
+ *     hash that is being modified.
  */
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
@@ -46,7 +51,7 @@ import { encodingOf, encodings, rootOf, setEncoding, setRoot } from './value.ts'
 import type { ValueHost } from './value-host.ts';
 import { WholeHashes } from './whole-hashes.ts';
 
-/** A larger listpack is converted to a table regardless of the configured limits. */
+/** A listpack larger than this is converted to a table regardless of the configured limits. */
 const listpackBytesMax = 128 * 1024 * 1024;
 /**
  * A hash that is built field by field looks for a form when it reaches this many fields, and again
@@ -67,9 +72,9 @@ export class Hashes {
   maxListpackValueBytes = 64;
   /** The result of `get`. */
   readonly value = new Element();
-  /** For small hashes that have the same fields as others. */
+  /** Editor for small hashes that use a form. */
   readonly forms: FilledForms;
-  /** Cursor for callers. `random` and `atRecord` also position it. */
+  /** Cursor for callers. `random` also positions it. */
   readonly cursor: HashCursor;
   readonly #host: ValueHost;
   readonly #arena: Arena;
@@ -113,7 +118,10 @@ export class Hashes {
     return this.#listpacks.create(emptyBytes);
   }
 
-  /** Like `create`, but reserves space for the ranges [first, last) of `bounds`. */
+  /**
+   * Like `create`, but reserves space for the strings numbered [first, last). String i is
+   * bytes[bounds[2 * i], bounds[2 * i + 1]).
+   */
   createFor(bytes: Uint8Array, bounds: Int32Array, first: number, last: number): number {
     return this.#listpacks.createFor(bytes, bounds, first, last);
   }
@@ -143,8 +151,8 @@ export class Hashes {
   }
 
   /**
-   * Converts the hash to a table in advance if the ranges [first, last) of `bounds` will not fit in
-   * a listpack.
+   * Converts the hash to a table in advance if the strings numbered [first, last) will not fit in a
+   * listpack. See `createFor` for `bounds`.
    */
   prepare(ref: number, bounds: Int32Array, first: number, last: number): void {
     if (!isListpack(this.#arena, ref)) return;
@@ -183,7 +191,7 @@ export class Hashes {
     return this.count(ref) - (hasHidden ? this.#timesOf(ref).countBefore(ref, hidesBefore) : 0);
   }
 
-  /** Positions `value` on the field's value. Returns false if the field does not exist. */
+  /** Points `this.value` at the field's value. Returns false if the field does not exist. */
   get(ref: number, bytes: Uint8Array, start: number, end: number): boolean {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -223,8 +231,8 @@ export class Hashes {
   }
 
   /**
-   * Positions the cursor on a uniformly random field. Returns a number that identifies the field
-   * within a table. At least one field must be visible.
+   * Positions the cursor on a uniformly random field. If the hash is a table, the returned number
+   * identifies that field. At least one field must be visible.
    */
   random(ref: number, prng: Prng): number {
     const arena = this.#arena;
@@ -262,7 +270,7 @@ export class Hashes {
     return cursor.record;
   }
 
-  /** Whether a field that was found in the table is hidden from readers. */
+  /** Returns true if a field record in a table is hidden from readers because it has expired. */
   isHidden(record: number): boolean {
     return this.#timed.isHidden(record);
   }

@@ -2,8 +2,9 @@
  * Modifies a HyperLogLog (hyperloglog.ts) in a private buffer. The caller loads the value, raises
  * registers, and stores the first `length` bytes of `bytes`.
  *
- * (1) The runs of a sparse value depend on the order of updates. They are built as in Redis: the
- *     run that contains the updated register is split around it, then nearby equal runs are merged.
+ * (1) A sparse value is run-length encoded, and its runs depend on the order of updates. They are
+ *     built as in Redis: the run that contains the updated register is split around that register,
+ *     then nearby runs of the same value are merged.
  * (2) A sparse value becomes dense when a register exceeds 32 or the value would grow beyond
  *     `sparseBytesMax`.
  */
@@ -28,7 +29,10 @@ const zerosPerShortRun = 64;
 /** Number of runs checked for merging after an update. */
 const joinedRuns = 5;
 
-/** `corrupt`: the value is invalid, and the buffer must not be stored. */
+/**
+ * The result of raising a register. `kept` means that the register is unchanged. `corrupt` means
+ * that the HyperLogLog is invalid, and the buffer must not be stored.
+ */
 export type Raised = 'kept' | 'raised' | 'corrupt';
 
 export class HllEditor {
@@ -38,7 +42,10 @@ export class HllEditor {
   length = 0;
   /** Receives the dense representation while the sparse one is read. */
   #other = new Uint8Array(sparseBytesLimit);
-  /** Start of the next search: the offset and first register of a run. */
+  /**
+   * The run at which the next search for a register starts: its byte offset and the index of its
+   * first register.
+   */
   #searchAt = headBytes;
   #searchIndex = 0;
 
@@ -68,7 +75,9 @@ export class HllEditor {
     return this.#raise(index, value);
   }
 
-  /** Raises every register to its value in `registers`. Returns false if the value is corrupt. */
+  /**
+   * Raises every register to its value in `registers`. Returns false if the HyperLogLog is corrupt.
+   */
   raiseAll(registers: Uint8Array): boolean {
     this.#searchAt = headBytes;
     this.#searchIndex = 0;
@@ -134,7 +143,8 @@ export class HllEditor {
     while (at < length) {
       run = runLength(bytes, at, length);
       if (index < first + run) break;
-      // The previous run may change, so the next search starts one run before it.
+      // Merging may change the run before the updated run, so the next search starts one run
+      // earlier still.
       this.#searchAt = previousAt;
       this.#searchIndex = previousFirst;
       previousAt = at;

@@ -29,13 +29,13 @@ export type HllEncoding = (typeof hllEncodings)[keyof typeof hllEncodings];
 export const headBytes = 16;
 const encodingAt = 4;
 export const countAt = 8;
-/** The byte with the flag that the count is out of date. */
+/** Offset of the byte whose flag marks the cached cardinality as stale. */
 export const staleAt = 15;
 export const staleFlag = 0x80;
 
 const indexBits = 14;
 export const registerCount = 1 << indexBits;
-/** The highest value that a hash can give. */
+/** The highest register value that an element's hash can produce. */
 const valueMax = 64 - indexBits + 1;
 export const denseBytes = headBytes + (registerCount * 6) / 8;
 /** Maximum size of a valid sparse value. */
@@ -70,7 +70,7 @@ export function hashElement(bytes: Uint8Array, start: number, end: number): numb
   const lo = murmurHalves[0];
   const hi = murmurHalves[1];
   const low = (lo >>> indexBits) | (hi << (32 - indexBits));
-  // A sentinel bit terminates an all-zero hash.
+  // A sentinel bit above the 50 bits ensures that a set bit is found even if all 50 are zero.
   const rest = low !== 0 ? low : (hi >>> indexBits) | (1 << (32 - indexBits));
   const zeros = 31 - Math.clz32(rest & -rest) + (low !== 0 ? 0 : 32);
   return (lo & (registerCount - 1)) | ((zeros + 1) << indexBits);
@@ -84,7 +84,7 @@ export function registerValueOf(place: number): number {
   return place >>> indexBits;
 }
 
-/** Returns a register of the dense value at `start`. */
+/** Returns register `index` of the dense HyperLogLog that begins at `start`. */
 export function denseRegister(bytes: Uint8Array, start: number, index: number): number {
   const at = start + headBytes + ((index * 6) >>> 3);
   const shift = (index * 6) & 7;
@@ -112,7 +112,7 @@ export function runValue(first: number): number {
   return first < 0x80 ? 0 : ((first >>> 2) & 31) + 1;
 }
 
-/** The runs as PFDEBUG DECODE shows them: `Z:1000 v:2,1 z:19`. */
+/** Formats the runs as PFDEBUG DECODE shows them: `Z:1000 v:2,1 z:19`. */
 export function describeRuns(bytes: Uint8Array, start: number, end: number): string {
   const runs: string[] = [];
   for (let at = start + headBytes; at < end; at += runBytes(bytes[at])) {
@@ -156,7 +156,7 @@ export function estimate(bytes: Uint8Array, start: number, end: number): number 
   return estimateOfHistogram();
 }
 
-/** Three bytes hold four registers. */
+/** Adds the registers of a dense value to `histogram`. Every three bytes hold four registers. */
 function countDense(bytes: Uint8Array, start: number): void {
   const end = start + denseBytes;
   for (let at = start + headBytes; at < end; at += 3) {
@@ -169,7 +169,8 @@ function countDense(bytes: Uint8Array, start: number): void {
 }
 
 /**
- * Otmar Ertl, New cardinality estimation algorithms for HyperLogLog sketches, 2017, algorithm 6.
+ * Estimates the cardinality from `histogram`, with algorithm 6 of Otmar Ertl, "New cardinality
+ * estimation algorithms for HyperLogLog sketches" (2017).
  */
 function estimateOfHistogram(): number {
   let sum = registerCount * tau((registerCount - histogram[valueMax]) / registerCount);
@@ -215,7 +216,10 @@ export class HllUnion {
     this.registers.fill(0);
   }
 
-  /** Merges a value. Returns false unless its runs total 16384 registers. */
+  /**
+   * Merges a HyperLogLog into the union. Returns false if it is sparse and its runs do not total
+   * 16384 registers.
+   */
   add(bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[start + encodingAt] === hllEncodings.dense) {
       this.#addDense(bytes, start);

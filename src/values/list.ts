@@ -2,20 +2,26 @@
  * Lists. A short list is one listpack and a longer list is a quicklist. Conversions follow Redis
  * 7.2 (`listTypeTryConversion`), because OBJECT ENCODING and RDB files expose the encoding.
  *
+ * `ref` is always the key's record, the memory block that stores the key. The record holds the
+ * encoding and points to the root, the list's top-level block:
+ *
  *   encodings.listpack     root = the listpack, which may be floating
  *   encodings.quicklist    root = the root of the quicklist
  *
- * All methods take the key's record and update it when the root moves or the encoding changes.
- * Index 0 is the first element and -1 is the last.
+ * A floating listpack has free space before it in its block, so that elements can be added and
+ * removed at the front without moving the others.
+ *
+ * Methods update the record when the root moves or the encoding changes. Index 0 is the first
+ * element and -1 is the last.
  *
  * All lists share one iterator: call `walk`, then `next` before each element.
  *
  * (1) Call `grow` before adding elements and `shrink` after removing them. A list may be empty in
- *     between. The owner deletes an empty list.
+ *     between. The caller must delete a list that ends up empty.
  * (2) During iteration the list may be modified only through the iterator, and its encoding does
  *     not change.
  * (3) Input bytes must not be in the list that is being modified.
- * (4) The record owns the root, and the root owns everything below it.
+ * (4) The record owns the root, and the root owns all other blocks of the list.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
@@ -54,7 +60,7 @@ export class Lists {
   readonly #listpacks: Listpacks;
   readonly #floating: FloatingListpacks;
   readonly #quicklists: Quicklists;
-  /** `list-max-listpack-size`, not below -5. */
+  /** `list-max-listpack-size`, clamped to a minimum of -5. */
   #fill = -2;
   // Iterator state. `#at` is the position in a listpack; `#cursor` is used for a quicklist.
   readonly #cursor: QuicklistCursor;
@@ -91,7 +97,8 @@ export class Lists {
   }
 
   /**
-   * Reserves exactly the space needed to append ranges [first, last) of `bounds` to an empty list.
+   * Reserves exactly the space needed to append the strings numbered [first, last) to an empty
+   * list. String i is bytes[bounds[2 * i], bounds[2 * i + 1]).
    */
   reserve(ref: number, bytes: Uint8Array, bounds: Int32Array, first: number, last: number): void {
     if (encodingOf(this.#arena, ref) !== encodings.listpack) return;
@@ -125,7 +132,7 @@ export class Lists {
 
   /**
    * Returns the bytes used, excluding the record. For a quicklist this is estimated from `samples`
-   * nodes; 0 measures all nodes.
+   * nodes, or from all nodes if `samples` is 0.
    */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
@@ -152,14 +159,18 @@ export class Lists {
     const root = rootOf(arena, ref);
     const start = startOf(arena, root);
     const total = listpack.byteLength(arena, root, start) + bytes;
-    // Counting a very long listpack needs a scan, so count only if the limit is on elements.
+    // Counting the elements of a very long listpack needs a scan, so count them only if the
+    // configured limit is a number of elements rather than a size.
     const count = this.#fill < 0 ? 0 : listpack.count(arena, root, start) + elements;
     if (!exceedsLimit(this.#fill, total, count)) return;
     setRoot(arena, ref, this.#quicklists.fromListpack(this.#fill, root));
     setEncoding(arena, ref, encodings.quicklist);
   }
 
-  /** Call after removing elements. Converts to a listpack if it would be at most half full. */
+  /**
+   * Call after removing elements. Converts a single-node quicklist to a listpack if the node is at
+   * most half full.
+   */
   shrink(ref: number): void {
     if (encodingOf(this.#arena, ref) === encodings.quicklist) this.#convert(ref, 2);
   }
@@ -186,7 +197,7 @@ export class Lists {
     setEncoding(arena, ref, encodings.listpack);
   }
 
-  // Both ends.
+  // Operations at the head and tail.
 
   pushHead(ref: number, bytes: Uint8Array, start: number, end: number): void {
     const root = rootOf(this.#arena, ref);
@@ -208,7 +219,7 @@ export class Lists {
     }
   }
 
-  /** Positions `element` on the first element. The list must not be empty. */
+  /** Points `element` at the first element. The list must not be empty. */
   readHead(ref: number, element: Element): void {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -216,7 +227,7 @@ export class Lists {
     else listpack.read(arena, root, startOf(arena, root) + listpack.headerBytes, element);
   }
 
-  /** Positions `element` on the last element. The list must not be empty. */
+  /** Points `element` at the last element. The list must not be empty. */
   readTail(ref: number, element: Element): void {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -241,7 +252,7 @@ export class Lists {
 
   // By index.
 
-  /** Positions `element` on the element at `index`. Returns false if it is out of range. */
+  /** Points `element` at the element at `index`. Returns false if the index is out of range. */
   readAt(ref: number, index: number, element: Element): boolean {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -285,7 +296,10 @@ export class Lists {
 
   // Iteration.
 
-  /** Starts iterating just before the element at `index`. Returns false if it is out of range. */
+  /**
+   * Starts iterating just before the element at `index`. Returns false if the index is out of
+   * range.
+   */
   walk(ref: number, index: number, isForward: boolean): boolean {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -356,7 +370,7 @@ export class Lists {
     this.#at = at === 0 || this.#arena.u8(root, at) === terminator ? 0 : at;
   }
 
-  /** Positions `element` on the current element. */
+  /** Points `element` at the current element. */
   read(element: Element): void {
     if (this.#isQuicklist) this.#cursor.read(element);
     else listpack.read(this.#arena, rootOf(this.#arena, this.#walkRef), this.#at, element);

@@ -1,11 +1,12 @@
 /**
- * Lists of named blocks, sorted by name, such as a stream's groups and a group's consumers.
+ * Lists of named memory blocks, sorted by name, such as a stream's groups and a group's consumers.
+ * Besides its name, a block has 32-bit words that its owner (the code that uses the list) defines.
  *
  *   list    word 0 count, then the block references
  *   block   word 0 name length, then the owner's words, then the name (at `nameAt`)
  *
- * (1) An empty list is 0. A list may move when it grows or shrinks, so the caller must store the
- *     returned reference.
+ * (1) The reference 0 represents an empty list. A list may move when it grows or shrinks, so the
+ *     caller must store the returned reference.
  */
 import { compareBytes } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -25,7 +26,7 @@ export function blockIn(view: View, list: number, index: number): number {
   return view.i32(list, 1 + index);
 }
 
-/** Positions the element on a block's name. */
+/** Points `name` at the block's name. */
 export function readName(view: View, block: number, name: Element): void {
   const start = view.base(block) + nameAt;
   name.setString(view.bytes(block), start, start + view.i32(block, lengthWord));
@@ -35,7 +36,7 @@ export function isNameless(view: View, block: number): boolean {
   return view.i32(block, lengthWord) === 0;
 }
 
-/** Returns the index of the first block whose name is at least bytes[start, end). */
+/** Returns the index of the first block whose name does not sort before bytes[start, end). */
 function lowerBound(
   view: View,
   list: number,

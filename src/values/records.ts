@@ -1,12 +1,13 @@
 /**
- * Creates, rewrites and frees key records. Small strings are stored in the record itself, so the
- * string writers are here too. A writer may move the record, and the caller must then use the
- * returned reference.
+ * Creates, rewrites and frees key records. A key record is the memory block that stores a key,
+ * together with its value or a reference to the value (value.ts). Small strings are stored in the
+ * record itself, so the methods that write strings are here too. Such a method may move the record,
+ * and the caller must then use the returned reference.
  *
  *   block (encoding `block`): word 0 length, then the bytes, then spare capacity
  *
- * (1) A record owns its string block. It also owns a collection's root, but the collection's type
- *     frees that (values.ts).
+ * (1) A record owns its string block. It also owns a collection's root (top-level block), but the
+ *     class for the collection's type frees the root (values.ts).
  * (2) A string of up to `embeddedBytesMax` bytes is stored after the key. The exception is a string
  *     that already has a block and is shortened in place: it stays in that block.
  */
@@ -63,21 +64,27 @@ import {
 
 /** OBJECT ENCODING reports embstr up to this size (OBJ_ENCODING_EMBSTR_SIZE_LIMIT). */
 const embstrBytesMax = 44;
-/** Longer strings get a block of their own. */
+/** A string longer than this gets a block of its own. */
 export const embeddedBytesMax = 1024;
-/** Maximum string length. Lengths have 31 bits, and spare capacity must also fit. */
+/** Maximum string length. A string's size, including its spare capacity, must fit in 31 bits. */
 export const stringBytesMax = 2 ** 31 - 2 ** 21;
 export const blockHeadBytes = 4;
-/** A growing string doubles its capacity, but by at most this much (SDS_MAX_PREALLOC). */
+/**
+ * A growing string doubles its capacity, but gains at most this many spare bytes
+ * (SDS_MAX_PREALLOC).
+ */
 const growthBytesMax = 1 << 20;
 
 const noBytes = new Uint8Array(0);
 
 export class Records {
-  /** The number of values of each registered type. `Values` updates it on copy and deletion. */
+  /**
+   * The number of values of each registered (non-core) type. `Values` updates the counts when it
+   * copies or deletes a value.
+   */
   readonly tagCounts = new Int32Array(typeTagsMax);
   readonly #arena: Arena;
-  /** Result of `classify` for an integer. */
+  /** The low and high 32 bits of the integer that `#classify` last parsed. */
   #lo = 0;
   #hi = 0;
   readonly #digits = new Uint8Array(integerBytesMax);
@@ -151,7 +158,10 @@ export class Records {
     return ref;
   }
 
-  /** Creates a record for a string of `length` zero bytes, editable in place. It has no expiry. */
+  /**
+   * Creates a record for a string of `length` bytes, all zero, that can be edited in place. The
+   * record has no expiry.
+   */
   createZeros(bytes: Uint8Array, start: number, end: number, length: number): number {
     const arena = this.#arena;
     const isText = length <= embeddedBytesMax;
@@ -176,8 +186,9 @@ export class Records {
   // Strings.
 
   /**
-   * Replaces the value of a string record with value[from, to), keeping its expiry and access
-   * clock. Returns the record, which may have moved. The value must not be in the arena.
+   * Replaces the value of a string record with value[from, to), keeping its expiry and its LRU/LFU
+   * access clock. Returns the record, which may have moved. The new value must not be in the arena
+   * (the memory that holds all data).
    */
   setString(ref: number, value: Uint8Array, from: number, to: number): number {
     return this.#setAs(this.#classify(value, from, to), ref, value, from, to);
@@ -222,7 +233,10 @@ export class Records {
     return moved;
   }
 
-  /** Returns an integer-encoded value, rounded beyond 2^53. See `integerLo` and `integerHi`. */
+  /**
+   * Returns an integer-encoded value, rounded if it is beyond 2^53. `integerLo` and `integerHi`
+   * return the exact 32-bit halves.
+   */
   integer(ref: number): number {
     const lo = integerLow(this.#arena, ref);
     return tailOf(this.#arena, ref) === 0 ? lo : joinInt64(lo, integerHigh(this.#arena, ref));
@@ -254,8 +268,8 @@ export class Records {
   }
 
   /**
-   * Points the element at a string in any encoding. Reference 0 is the empty string. The element is
-   * valid until the arena changes.
+   * Points `element` at a string in any encoding. A `ref` of 0 reads as the empty string. The
+   * element is valid until the arena changes.
    */
   readString(ref: number, element: Element): void {
     if (ref === 0) {
@@ -284,8 +298,8 @@ export class Records {
   }
 
   /**
-   * Returns the block that holds a string that is not integer-encoded. The bytes start at
-   * `stringAt(ref)`.
+   * Returns the block that holds the string's bytes, which start at `stringAt(ref)`. The string
+   * must not be integer-encoded.
    */
   stringBlock(ref: number): number {
     return encodingOf(this.#arena, ref) === encodings.block ? rootOf(this.#arena, ref) : ref;
@@ -510,12 +524,15 @@ export class Records {
   }
 }
 
-/** Whether the string's bytes are the record's tail. */
+/** Returns true if this encoding stores the string's bytes in the record, after the key. */
 function isEmbedded(encoding: Encoding): boolean {
   return encoding === encodings.embstr || encoding === encodings.raw;
 }
 
-/** Returns the bytes needed for an integer's high half: 0 if it is only the sign extension. */
+/**
+ * Returns the bytes needed for an integer's high half. The result is 0 if the high half is only the
+ * sign extension of the low half.
+ */
 function highBytes(lo: number, hi: number): number {
   return hi === lo >> 31 ? 0 : 4;
 }

@@ -1,5 +1,7 @@
 /**
- * Defragmentation of values of every type. `memory/relocator.ts` has the rules.
+ * Active defragmentation of values of every type. A large value is moved by a walk, a generator
+ * that yields whenever its work budget is used up so that commands can run. `memory/relocator.ts`
+ * has the rules for walks.
  *
  * (1) The caller must abandon a walk if the value's type or encoding changed during a yield.
  */
@@ -45,7 +47,8 @@ export class ValueRelocation {
         mover.moveAt(mover.moveAt(ref, rootWord), fieldsWord);
         return true;
       case encodings.form:
-        // The form's own 16 bytes cannot move, because every hash that uses it refers to them.
+        // The hash shares its field names with other hashes through a form (form.ts). The names can
+        // move, but the form's own 16-byte block cannot, because all of those hashes point to it.
         mover.moveAt(formOf(mover.arena, mover.moveAt(ref, rootWord)), formWords.names);
         return true;
       default:
@@ -53,7 +56,10 @@ export class ValueRelocation {
     }
   }
 
-  /** `record` locates the record of the key. */
+  /**
+   * Moves a large value incrementally. Calling `record` returns the current reference to the key's
+   * record (the block that stores the key).
+   */
   *walk(record: Locator): Walk {
     const mover = this.#mover;
     const { arena } = mover;

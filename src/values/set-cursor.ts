@@ -1,11 +1,12 @@
 /**
- * A reusable cursor over the members of a set in any encoding and on any View. It iterates in
- * intset, listpack or table order.
+ * A reusable cursor over the members of a set in any encoding, in live memory or in a snapshot (any
+ * `View`). It iterates in intset, listpack or hash table order.
  *
  *   cursor.begin(ref);
  *   while (cursor.next()) … cursor.member …
  *
- * (1) The set must not change during iteration. The usual lifetime of an `Element` applies.
+ * (1) The set must not change during iteration. The bytes of `member` are valid only until the
+ *     cursor moves or data memory is allocated, freed or written.
  */
 import type { View } from '../memory/view.ts';
 import { Element } from '../structures/element.ts';
@@ -17,7 +18,10 @@ import { type Encoding, encodingOf, encodings, rootOf } from './value.ts';
 
 export class SetCursor {
   readonly member = new Element();
-  /** Location of the member: a listpack position, an intset index or a table record. */
+  /**
+   * Location of the current member: a listpack position, an intset index, or the member's record
+   * (memory block) in a hash table.
+   */
   place = 0;
   readonly #view: View;
   readonly #walk: TableWalk;
@@ -70,7 +74,7 @@ export class SetCursor {
     return true;
   }
 
-  /** Positions the element on the member at `place`, independently of any iteration. */
+  /** Points `member` at the member at `place`, independently of any iteration. */
   at(encoding: Encoding, root: number, place: number): void {
     const view = this.#view;
     this.place = place;
@@ -83,7 +87,7 @@ export class SetCursor {
     }
   }
 
-  /** Positions the element on a record of a table. */
+  /** Points `member` at the member in a hash table record. */
   atRecord(record: number): void {
     readKey(this.#view, record, this.member);
   }

@@ -1,16 +1,21 @@
 /**
  * Sets. A set of integers is an intset. A set of a few short members is a listpack in insertion
- * order. Any other set is a table whose records hold only the member. Every method takes the key's
- * record, which never moves; only its root and encoding change.
+ * order. Any other set is a hash table ("table") with one record (memory block) per member.
+ *
+ * `ref` is always the key's record. That record holds the encoding and points to the root, the
+ * set's top-level block. Methods may change the root and the encoding, but never move the key's
+ * record.
  *
  *   intset ──────non-integer member───────▶ listpack ──too many, too long──▶ table
  *      └───────────────────────────────too many───────────────────────────────▲
  *
- * (1) Limits are checked when a member is added. Changing them does not affect a set until then.
+ * (1) Limits are checked when a member is added. Changing a limit does not affect a set until a
+ *     member is next added to it.
  * (2) A set is never converted back automatically. Only a command that builds a new set from
  *     existing members chooses the encoding again: SINTERSTORE (with `becomeIntset`), or SPOP of
  *     nearly all members.
- * (3) Input bytes may be in the arena, but not in this set.
+ * (3) Input bytes may be in the arena (the memory that holds all data), but must not be part of the
+ *     set that is being modified.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -56,11 +61,11 @@ import {
 } from './value.ts';
 import type { ValueHost } from './value-host.ts';
 
-/** A larger listpack is converted to a table regardless of the configured limits. */
+/** A listpack larger than this is converted to a table regardless of the configured limits. */
 const listpackBytesMax = 128 * 1024 * 1024;
 /** Hard limit on the entries of an intset, regardless of the configuration. */
 const intsetEntriesMax = 1 << 24;
-/** Bytes of the longest integer in a listpack. */
+/** Maximum size in bytes of an integer entry in a listpack. */
 const integerEntryBytesMax = 10;
 /** Minimum number of characters in an integer beyond 2^53. */
 const unsafeDigitsMin = 16;
@@ -82,7 +87,7 @@ export class Sets {
   /** Cursor for internal use, because a caller may be iterating with `cursor`. */
   readonly #inner: SetCursor;
   readonly #freed: number[] = [];
-  // The integer that `#isInteger` found.
+  // The low and high 32 bits of the integer that `#isInteger` last parsed.
   #lo = 0;
   #hi = 0;
 
@@ -114,7 +119,10 @@ export class Sets {
     return this.#tables.create();
   }
 
-  /** Like `create`, but a listpack reserves space for the ranges [first, last) of `bounds`. */
+  /**
+   * Like `create`, but a listpack reserves space for the strings numbered [first, last). String i
+   * is bytes[bounds[2 * i], bounds[2 * i + 1]).
+   */
   createFor(
     encoding: Encoding,
     bytes: Uint8Array,
@@ -126,12 +134,15 @@ export class Sets {
     return this.#listpacks.createFor(bytes, bounds, first, last);
   }
 
-  /** Creates a set from an external intset that passed `checkIntset`, and returns its root. */
+  /** Creates a set from a serialized intset that passed `checkIntset`, and returns its root. */
   adoptIntset(bytes: Uint8Array, start: number, end: number): number {
     return this.#intsets.adopt(bytes, start, end);
   }
 
-  /** Converts a small set to a table in advance if `expected` members exceed its limit. */
+  /**
+   * Converts a small set to a table in advance if `expected` members would exceed the limit of its
+   * encoding.
+   */
   prepare(ref: number, expected: number): void {
     const encoding = encodingOf(this.#arena, ref);
     if (encoding === encodings.listpack) {
@@ -172,7 +183,7 @@ export class Sets {
     return this.has(ref, element.bytes, element.start, element.end);
   }
 
-  /** Positions the cursor on a member chosen uniformly. The set is not empty. */
+  /** Positions the cursor on a uniformly random member. The set must not be empty. */
   random(ref: number, prng: Prng): void {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -322,7 +333,7 @@ export class Sets {
 
   /**
    * Returns the arena bytes used, excluding the key's record. For a table this is estimated from
-   * `samples` members; 0 measures all members.
+   * `samples` members, or from all members if `samples` is 0.
    */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
@@ -346,8 +357,8 @@ export class Sets {
   }
 
   /**
-   * Frees about `items` members, and the container after the last one. Returns true when everything
-   * is freed. The set must not be used between calls.
+   * Frees about `items` members. After the last member, it also frees their container. Returns true
+   * when everything is freed. The set must not be used between calls.
    */
   freeSlice(ref: number, items: number): boolean {
     const arena = this.#arena;
@@ -389,7 +400,7 @@ export class Sets {
     return true;
   }
 
-  /** Adds the integer that `#isInteger` parsed to an intset. */
+  /** Adds the integer in `#lo` and `#hi` to an intset. */
   #addInteger(ref: number): boolean {
     const root = rootOf(this.#arena, ref);
     const moved = this.#intsets.addInt64(root, this.#lo, this.#hi);
@@ -442,7 +453,7 @@ export class Sets {
     return true;
   }
 
-  /** Adds a member that is known to be new to a table. */
+  /** Inserts a member into a table. The table must not already contain it. */
   #insert(root: number, bytes: Uint8Array, start: number, end: number): void {
     const hash = this.#hasher.hash(bytes, start, end);
     this.#tables.insert(root, hash, this.#newRecord(bytes, start, end));

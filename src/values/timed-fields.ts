@@ -1,13 +1,13 @@
 /**
- * Large hashes with field TTLs. The table holds all fields. A tree (structures/ordered-tree.ts)
- * indexes the fields that have a TTL, with the expiry time as score. The root is described in
- * timed-root.ts.
+ * Large hashes with field TTLs ("timed" hashes). A hash table holds one record (memory block) for
+ * every field. A tree (structures/ordered-tree.ts) indexes the fields that have a TTL, with the
+ * expiry time as score. The hash's root block points to both (timed-root.ts).
  *
  * (1) A field is in the tree if and only if its record has an expiry time, and the score equals
  *     that time.
- * (2) A field that expires before `hidesBefore` is hidden from readers. It is still counted until
- *     it is deleted or overwritten.
- * (3) The tree may become empty. `makePlain` then releases its memory.
+ * (2) A field that expires before the host's `hidesBefore` time, normally the current time, is
+ *     hidden from readers. The field is still counted until it is deleted or overwritten.
+ * (3) The tree is allowed to become empty. `makePlain` frees an empty tree.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
@@ -63,7 +63,7 @@ export class TimedFields {
     leaveRoot(this.#arena, ref, encodings.table);
   }
 
-  /** Whether the record's field is hidden. */
+  /** Returns true if the record's field has expired and is therefore hidden (2). */
   isHidden(record: number): boolean {
     const hidesBefore = this.#host.hidesBefore ?? 0;
     if (hidesBefore === 0) return false;
@@ -135,7 +135,10 @@ export class TimedFields {
 
   // Whole hashes.
 
-  /** Builds the tree for a table that already holds `records`, and returns the timed root. */
+  /**
+   * Builds the tree for a table that already holds `records`. Returns a new root block that points
+   * to the table and the tree.
+   */
   rootFor(table: number, records: Iterable<number>): number {
     const times = this.#trees.create();
     for (const record of records) {
@@ -151,8 +154,8 @@ export class TimedFields {
   }
 
   /**
-   * Frees about `items` entries of the tree. Returns true when the whole tree is freed, which
-   * leaves the hash a plain table.
+   * Frees about `items` entries of the tree. Returns true when the whole tree is freed. At that
+   * point the hash has the plain table encoding.
    */
   freeSlice(ref: number, items: number): boolean {
     const times = timesOf(this.#arena, ref);

@@ -1,6 +1,7 @@
 /**
- * Small hashes with field TTLs: a listpack of (field, value, expiry time) triples in insertion
- * order. The root is described in timed-root.ts.
+ * Small hashes with field TTLs ("timed" hashes): a listpack of (field, value, expiry time) triples
+ * in insertion order. The hash's root block points to the listpack (timed-root.ts). A field that
+ * has expired but is not deleted yet is hidden from readers.
  *
  * (1) An expiry time is an integer in Unix milliseconds, or 0 for a field without a TTL.
  */
@@ -105,13 +106,16 @@ export class TimedListpacks {
     return atMs === never ? -1 : atMs;
   }
 
-  /** Positions the element on the value of the field at this position. */
+  /** Points `element` at the value of the field at position `at`. */
   readValue(ref: number, at: number, element: Element): void {
     const listpack = fieldsOf(this.#arena, ref);
     read(this.#arena, listpack, nextAt(this.#arena, listpack, at), element);
   }
 
-  /** As `Hashes.set`. */
+  /**
+   * Sets the field bytes[start, end) to value[from, to). Removes its TTL unless `keepsTime` is set.
+   * Returns true if the field is new.
+   */
   set(
     ref: number,
     bytes: Uint8Array,
@@ -149,7 +153,7 @@ export class TimedListpacks {
     return true;
   }
 
-  /** Sets the expiry time of the field at `at`. 0 removes the TTL. */
+  /** Sets the expiry time of the field at `at`. An `atMs` of 0 removes the TTL. */
   setTime(ref: number, at: number, atMs: number): void {
     const listpack = fieldsOf(this.#arena, ref);
     const timeAt = this.#timeAt(listpack, at);
@@ -189,7 +193,7 @@ export class TimedListpacks {
     for (const field of found.slice(0, most)) names.push(field.name);
   }
 
-  /** Returns the root of a copy. */
+  /** Copies the hash and returns the root of the copy. */
   copy(ref: number): number {
     return createRoot(this.#arena, this.#listpacks.copy(fieldsOf(this.#arena, ref)), 0);
   }

@@ -1,10 +1,12 @@
 /**
- * The root block of a timed hash, that is, a hash with field TTLs. The fields are in a listpack
- * (timed-listpack.ts) or a table (timed-fields.ts), as in other hashes.
+ * The root (top-level memory block) of a timed hash, that is, a hash with field TTLs. The fields
+ * are in a listpack (timed-listpack.ts) or a hash table (timed-fields.ts), as in other hashes.
  *
  *   word 0     the listpack or the table
  *   word 1     the table's tree of expiry times
  *   double 1   the time under which the keyspace indexes the hash (keyspace/field-index.ts)
+ *
+ * The keyspace indexes timed hashes by their earliest field expiry.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
@@ -15,16 +17,22 @@ export const fieldsWord = 0;
 export const timesWord = 1;
 const indexedDouble = 1;
 
-/** `indexedAt` of a hash that is not in the keyspace's index. */
+/** The result of `indexedAt` for a hash that is not in the keyspace's index. */
 export const notIndexed = -1;
 
-/** Returns true if the hash has a timed encoding. Its last TTL may just have been removed. */
+/**
+ * Returns true if the hash has a timed encoding. This can still be true just after the hash's last
+ * TTL was removed.
+ */
 export function hasTimes(view: View, ref: number): boolean {
   const encoding = encodingOf(view, ref);
   return encoding === encodings.timedTable || encoding === encodings.timedListpack;
 }
 
-/** Returns true for any listpack encoding: plain, timed or form (form.ts). */
+/**
+ * Returns true for any listpack encoding: plain, timed, or `form`, in which the hash shares its
+ * field names with other hashes (form.ts).
+ */
 export function isListpack(view: View, ref: number): boolean {
   const encoding = encodingOf(view, ref);
   return (
@@ -34,7 +42,7 @@ export function isListpack(view: View, ref: number): boolean {
   );
 }
 
-/** The listpack or the table of a hash. */
+/** Returns the listpack or the table that holds the hash's fields. */
 export function fieldsOf(view: View, ref: number): number {
   const root = rootOf(view, ref);
   return hasTimes(view, ref) ? view.i32(root, fieldsWord) : root;
@@ -59,7 +67,7 @@ export function setIndexedAt(arena: Arena, ref: number, atMs: number): void {
   arena.setF64(rootOf(arena, ref), indexedDouble, atMs);
 }
 
-/** `times` is 0 for a listpack. */
+/** Creates a root. `times` is the tree of expiry times, or 0 if `fields` is a listpack. */
 export function createRoot(arena: Arena, fields: number, times: number): number {
   const root = arena.alloc(rootBytes);
   arena.setI32(root, fieldsWord, fields);

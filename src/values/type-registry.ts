@@ -19,22 +19,35 @@ import {
 } from './value.ts';
 import type { ValueHost } from './value-host.ts';
 
-/** Manages the values of one type in one arena. `ref` is always the record of a key. */
+/**
+ * Manages the values of one type in one arena (the memory that holds all data). `ref` is always a
+ * key's record, the block that stores the key. The record points to the value's root, its top-level
+ * block.
+ */
 export interface TypeStore {
-  /** The number of elements. It also decides whether the value is freed in slices. */
+  /**
+   * Returns the number of elements. This number also determines whether the value is freed
+   * incrementally.
+   */
   length(ref: number): number;
-  /** Arena bytes without the record. Estimated from `samples` parts; exact if `samples` is 0. */
+  /**
+   * Returns the arena bytes used, excluding the record. The result is estimated from `samples`
+   * parts of the value, or exact if `samples` is 0.
+   */
   bytesUsed(ref: number, samples: number): number;
   /** Returns the root of a deep copy. */
   copy(ref: number): number;
-  /** Frees about `items` blocks of a deleted value, but not its record; true when none is left. */
+  /**
+   * Frees about `items` blocks of a deleted value, but not its record. Returns true when all blocks
+   * are freed.
+   */
   freeSlice(ref: number, items: number): boolean;
   /** Adds the value to a digest. Equal values give equal digests, whatever their layout. */
   digest(ref: number, digest: Digest): void;
   /**
    * Moves the value's blocks for active defragmentation, by the rules of `memory/relocator.ts`.
    * Calling `root` moves the root block and returns its reference. `structures/relocation.ts` has
-   * the common walks.
+   * generators that move the common data structures.
    */
   defragment(root: Locator, mover: Relocator): Walk;
   /** Called when RENAME, MOVE, COPY or RESTORE adds the record to a database, but not on load. */
@@ -43,7 +56,7 @@ export interface TypeStore {
   tableOf?(ref: number): number;
 }
 
-/** A database, as far as a store needs to know it. */
+/** The part of a database's interface that a `TypeStore` needs. */
 export interface KeyHolder {
   readonly index: number;
   find(key: Uint8Array, start: number, end: number): number;
@@ -63,9 +76,9 @@ export interface StoredType {
 }
 
 export interface TypeSupport {
-  /** As in "vector set of 3". */
+  /** The type's name as used in a message such as "vector set of 3". */
   readonly singular: string;
-  /** As in "some keys are vector sets". */
+  /** The type's name as used in a message such as "some keys are vector sets". */
   readonly plural: string;
   /**
    * The capability that a Starling replica announces with REPLCONF CAPA if it supports the type.
@@ -79,10 +92,13 @@ export const typeTagsMax = 16;
 const all: StoredType[] = [];
 const byIndex: StoredType[] = [];
 
-/** In the order of registration. */
+/** All registered types, in the order of registration. */
 export const storedTypes: readonly StoredType[] = all;
 
-/** `index` must be unique among the types. It exists only in memory, never in a file. */
+/**
+ * Returns the tag that identifies a type in key records. `index` must be unique among the types.
+ * Tags exist only in memory and are never written to a file.
+ */
 export function typeTag<Store extends TypeStore>(index: number): TypeTag<Store> {
   assert(index >= 0 && index < typeTagsMax, 'types: a tag fits the kind byte of a record');
   return (firstTypeTag + index) as TypeTag<Store>;

@@ -1,6 +1,8 @@
 /**
- * Layout of a key's record in the keyspace: the key, the value's type and encoding, and the value
- * or a reference to it.
+ * Layout of a key's record, the memory block that stores a key in the keyspace. A record holds the
+ * key, the value's type and encoding, and the value or a reference to it. For a collection, the
+ * reference points to the root, the top-level block of its data structure. These 32-bit header
+ * words precede the key:
  *
  *   WORD            CONTENT
  *   0               key length, flags, number of header words, tail (structures/record.ts)
@@ -11,8 +13,8 @@
  *   last            only for a key of 255 bytes or more: its length
  *
  * The key is followed by `tail` bytes of the value: a small string, or the high half of an integer
- * that needs more than 32 bits. A collection stores nothing there; its tail field instead holds the
- * collection's bucket in the size histogram (keyspace/key-sizes.ts).
+ * that needs more than 32 bits. A collection stores nothing after the key. Its `tail` field instead
+ * holds the collection's bucket in the size histogram (keyspace/key-sizes.ts).
  *
  * (1) Type and encoding numbers are stored in records, which snapshots also read. The numbers are
  *     therefore assigned explicitly and never changed.
@@ -37,9 +39,9 @@ export const types = {
 export type CoreType = (typeof types)[keyof typeof types];
 
 /**
- * Identifies a registered type in a record. A tag is the whole byte that holds the type and the
- * encoding, with `encodings.registered` as the encoding. `Store` is the class that manages the
- * type's values (type-registry.ts).
+ * Identifies a registered type, which is any type other than the core types above, in a record. A
+ * tag is the whole byte that holds the type and the encoding, with `encodings.registered` as the
+ * encoding. `Store` is the class that manages the type's values (type-registry.ts).
  */
 export type TypeTag<Store = unknown> = number & { readonly store: Store };
 export type ValueType = CoreType | TypeTag;
@@ -51,19 +53,25 @@ export function isTypeTag(type: ValueType): type is TypeTag {
 }
 
 export const encodings = {
-  /** Stored in the root word. The high half follows the key unless it is a sign extension. */
+  /**
+   * An integer whose low half is stored in the root word. The high half follows the key, unless it
+   * is only the sign extension of the low half.
+   */
   int: 0,
-  /** Stored after the key, as written by SET. */
+  /** A short string stored after the key, as written by SET. */
   embstr: 1,
-  /** Stored after the key, but too long for `embstr` or modified in place. */
+  /** A string stored after the key that is too long for `embstr` or was modified in place. */
   raw: 2,
-  /** Stored in a separate block (records.ts). */
+  /** A string stored in a separate block (records.ts). */
   block: 3,
   listpack: 4,
   quicklist: 5,
   intset: 6,
   table: 7,
-  /** A member table and an ordered tree. The name is the one that Redis reports. */
+  /**
+   * A large sorted set: a hash table of members and an ordered tree. It is not a skip list, but
+   * `skiplist` is the name that Redis reports.
+   */
   skiplist: 8,
   /** Nodes of entries, indexed by ID (stream/stream-cursor.ts). */
   stream: 9,
@@ -74,14 +82,14 @@ export const encodings = {
   /** A small hash that shares its field names with others: a listpack of values (form.ts). */
   form: 13,
   /**
-   * Any value of a registered type. If such a type has several encodings, it records the current
-   * one in the value's root block.
+   * Any value of a registered type. If such a type has several encodings, the type stores the
+   * current encoding in the value's root block.
    */
   registered: 15,
 } as const;
 export type Encoding = (typeof encodings)[keyof typeof encodings];
 
-/** What TYPE replies, by type. Registered types add their names. */
+/** The reply of TYPE for each type. Registered types add their names. */
 export const typeNames: Record<number, string> = {
   [types.string]: 'string',
   [types.list]: 'list',
@@ -91,7 +99,7 @@ export const typeNames: Record<number, string> = {
   [types.stream]: 'stream',
 } satisfies Record<CoreType, string>;
 
-/** What OBJECT ENCODING replies, by encoding number. */
+/** The reply of OBJECT ENCODING for each encoding number. */
 export const encodingNames: Readonly<Record<Encoding, string>> = {
   [encodings.int]: 'int',
   [encodings.embstr]: 'embstr',
@@ -109,13 +117,16 @@ export const encodingNames: Readonly<Record<Encoding, string>> = {
   [encodings.registered]: 'raw',
 };
 
-/** Flag in word 0. */
+/** Flag in word 0: the record has expiry words. */
 export const hasExpiry = 1 << 3;
 
-/** Flag in word 0: the value is being freed incrementally; the access clock holds the progress. */
+/**
+ * Flag in word 0: the value is being freed incrementally. The bits of the access clock then hold
+ * the position at which freeing resumes.
+ */
 const isBeingFreed = 1 << 4;
 
-/** Flag in word 0. */
+/** Flag in word 0: the record has a root word. */
 export const hasRoot = 1 << 5;
 const hasRootBit = 5;
 
@@ -152,7 +163,7 @@ export function setEncoding(arena: Arena, ref: number, encoding: Encoding): void
   arena.setI32(ref, kindWord, (arena.i32(ref, kindWord) & ~0xf0) | (encoding << 4));
 }
 
-/** The 24-bit access clock: LRU seconds, or LFU's time and counter. */
+/** Returns the 24-bit access clock: a time in seconds for LRU, or a time and a counter for LFU. */
 export function accessClock(view: View, ref: number): number {
   return view.i32(ref, kindWord) >>> 8;
 }
@@ -166,7 +177,10 @@ export function freeingCursor(view: View, ref: number): number {
   return (view.i32(ref, 0) & isBeingFreed) === 0 ? 0 : accessClock(view, ref);
 }
 
-/** `place` has 24 bits. The record must already be removed from its database. */
+/**
+ * Stores the position at which incremental freeing resumes. `place` must fit in 24 bits. The record
+ * must already be removed from its database.
+ */
 export function setFreeingCursor(arena: Arena, ref: number, place: number): void {
   arena.setI32(ref, 0, arena.i32(ref, 0) | isBeingFreed);
   setAccessClock(arena, ref, place);
@@ -194,7 +208,7 @@ export function expires(view: View, ref: number): boolean {
   return (view.i32(ref, 0) & hasExpiry) !== 0;
 }
 
-/** Unix milliseconds, or -1 for a key that does not expire. */
+/** Returns the expiry in Unix milliseconds, or -1 for a key that does not expire. */
 export function expiryOf(view: View, ref: number): number {
   const head = view.i32(ref, 0);
   if ((head & hasExpiry) === 0) return -1;
@@ -202,7 +216,10 @@ export function expiryOf(view: View, ref: number): number {
   return view.i32(ref, word + 1) * 0x1_0000_0000 + (view.i32(ref, word) >>> 0);
 }
 
-/** The halves of the expiry of a record that has one, int32 each. */
+/**
+ * These two functions return the halves of the expiry, each as an int32. The record must have an
+ * expiry.
+ */
 export function expiryLowHalf(view: View, ref: number): number {
   return view.i32(ref, expiryWord(view.i32(ref, 0)));
 }
@@ -218,12 +235,14 @@ export function exactExpiryOf(view: View, ref: number): number | bigint {
   return isSafeInt64(lo, hi) ? joinInt64(lo, hi) : bigintOf(lo, hi);
 }
 
-/** Only for a record with the flag `hasExpiry`. `atMs` is a safe integer. */
+/**
+ * Writes the expiry. The record must have the flag `hasExpiry`, and `atMs` must be a safe integer.
+ */
 export function setExpiryWords(arena: Arena, ref: number, atMs: number): void {
   setExpiryHalves(arena, ref, atMs | 0, Math.floor(atMs / 0x1_0000_0000));
 }
 
-/** As `setExpiryWords`, for any int64. */
+/** Like `setExpiryWords`, but accepts any int64, as two 32-bit halves. */
 export function setExpiryHalves(arena: Arena, ref: number, lo: number, hi: number): void {
   const word = expiryWord(arena.i32(ref, 0));
   arena.setI32(ref, word, lo);
@@ -240,7 +259,7 @@ export function valueAt(view: View, ref: number): number {
   return keyAt(view, ref) + keyLength(view, ref);
 }
 
-/** The halves of an integer-encoded string. */
+/** These two functions return the 32-bit halves of an integer-encoded string. */
 export function integerLow(view: View, ref: number): number {
   return rootOf(view, ref);
 }

@@ -1,6 +1,9 @@
 /**
  * Operations that apply to a value of any type. Type-specific reads and writes go through the
- * type's own class.
+ * type's own class. For a registered (non-core) type, that class is called its store.
+ *
+ * `ref` is always a key's record, the memory block that stores the key (value.ts). A collection's
+ * record points to its root, the top-level block of its data structure.
  */
 import { unreachable } from '../base/assert.ts';
 import { Listpacks } from '../structures/listpack-editor.ts';
@@ -78,12 +81,18 @@ export class Values {
     return this.#stores[tag - firstTypeTag];
   }
 
-  /** Whether values of a registered type exist, including those that are waiting to be freed. */
+  /**
+   * Returns true if any value of this registered type exists, including deleted values that are
+   * waiting to be freed.
+   */
   has(tag: TypeTag): boolean {
     return this.records.tagCounts[tag - firstTypeTag] > 0;
   }
 
-  /** Copies the state that `other` keeps outside its arena, after that arena has been copied. */
+  /**
+   * Copies the state that `other` keeps outside its arena (the memory that holds all data). Call
+   * this after copying that arena.
+   */
   become(other: Values): void {
     this.hashes.forms.become(other.hashes.forms);
     this.records.tagCounts.set(other.records.tagCounts);
@@ -99,7 +108,7 @@ export class Values {
 
   /**
    * Returns the bytes used by the record and its value. For a large collection this is estimated
-   * from `samples` parts; 0 measures all parts.
+   * from `samples` elements or nodes, or from all of them if `samples` is 0.
    */
   bytesUsed(ref: number, samples: number): number {
     const own = this.records.bytesUsed(ref);
@@ -123,8 +132,8 @@ export class Values {
   }
 
   /**
-   * Estimates the cost of freeing the value, in blocks. If the cost is at most 64, incremental
-   * freeing is not worthwhile (LAZYFREE_THRESHOLD, `lazyfreeGetFreeEffort`).
+   * Estimates the cost of freeing the value, in blocks, like Redis's `lazyfreeGetFreeEffort`. If
+   * the cost is at most 64 (Redis's LAZYFREE_THRESHOLD), incremental freeing is not worthwhile.
    */
   effort(ref: number): number {
     const { arena, tables } = this.#host;
@@ -156,7 +165,10 @@ export class Values {
     }
   }
 
-  /** Returns the root of a collection's hash table for DEBUG, or 0 if it has none. */
+  /**
+   * Returns the root of a collection's hash table, or 0 if the value has no hash table. DEBUG uses
+   * this.
+   */
   tableOf(ref: number): number {
     const { arena } = this.#host;
     const encoding = encodingOf(arena, ref);

@@ -1,6 +1,7 @@
 /**
  * Operations on a hash as one value, in any of its encodings: copying, measuring and freeing it.
- * Operations on its fields are in hash.ts.
+ * Operations on its fields are in hash.ts. `ref` is always the key's record, the memory block that
+ * stores the key.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Hasher } from '../structures/hasher.ts';
@@ -15,7 +16,7 @@ import { fieldsOf, hasTimes, isListpack, leaveRoot } from './timed-root.ts';
 import { encodingOf, encodings, freeingCursor, rootOf, setFreeingCursor } from './value.ts';
 import type { ValueHost } from './value-host.ts';
 
-/** The editors of each encoding, shared with `Hashes`. */
+/** The objects that modify hashes of each encoding. They are shared with `Hashes`. */
 interface Editors {
   readonly listpacks: Listpacks;
   readonly forms: FilledForms;
@@ -48,7 +49,7 @@ export class WholeHashes {
     this.#inner = new HashCursor(arena);
   }
 
-  /** Returns the root of a copy with the same encoding. */
+  /** Copies the hash in its current encoding and returns the copy's root (top-level block). */
   copy(ref: number): number {
     const arena = this.#arena;
     if (encodingOf(arena, ref) === encodings.listpack) {
@@ -72,8 +73,8 @@ export class WholeHashes {
   }
 
   /**
-   * Returns the arena bytes used, excluding the key's record. For a table this is estimated from
-   * `samples` fields; 0 measures all fields.
+   * Returns the bytes used, excluding the key's record. For a hash table this is estimated from
+   * `samples` fields, or from all fields if `samples` is 0.
    */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
@@ -95,8 +96,8 @@ export class WholeHashes {
   }
 
   /**
-   * Frees about `items` fields, and the container after the last one. Returns true when everything
-   * is freed. The hash must not be used between calls.
+   * Frees about `items` fields. After the last field, it also frees their container. Returns true
+   * when everything is freed. The hash must not be used between calls.
    */
   freeSlice(ref: number, items: number): boolean {
     const arena = this.#arena;

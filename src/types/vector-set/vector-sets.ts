@@ -1,10 +1,14 @@
 /**
- * Vector sets: named vectors with nearest-neighbour search. The layout is in layout.ts and the
- * graph is in structures/vectors/.
+ * Vector sets: named vectors with nearest-neighbour search. An element holds a name and points to
+ * the node that holds its vector in an HNSW graph. The layout is in layout.ts and the graph is in
+ * structures/vectors/.
+ *
+ * `ref` is always the key's record, the memory block that stores the key. The record points to
+ * `root`, the top-level block of the set.
  *
  * (1) The caller that removes the last element must delete the key.
- * (2) A node's highest layer is derived from the keyed hash of its name.
- * (3) Input bytes must not be in the arena.
+ * (2) A node's highest layer is derived from the keyed hash of its element's name.
+ * (3) Input bytes must not be in the arena (the memory that holds all data).
  */
 import type { Arena } from '../../memory/arena.ts';
 import { Element } from '../../structures/element.ts';
@@ -96,7 +100,7 @@ export class VectorSets {
     arena.setI32(root, vectorWords.inputDimension, inputDimension);
   }
 
-  /** Returns one of the root's `vectorWords`. */
+  /** Returns a 32-bit word of the set's root block. `word` is one of the `vectorWords`. */
   fact(ref: number, word: number): number {
     return this.#arena.i32(rootOf(this.#arena, ref), word);
   }
@@ -112,7 +116,7 @@ export class VectorSets {
 
   // Elements.
 
-  /** The element with this name, or 0. */
+  /** Returns the element with this name, or 0. */
   find(ref: number, bytes: Uint8Array, start: number, end: number): number {
     const hash = this.#hasher.hash(bytes, start, end);
     const elements = this.fact(ref, vectorWords.elements);
@@ -127,7 +131,7 @@ export class VectorSets {
     return this.#arena.i32(node, nodeWords.owner);
   }
 
-  /** Positions `name` on the name of a node's element. */
+  /** Points `name` at the name of the node's element. */
   readName(node: number, name: Element): void {
     readKey(this.#arena, this.elementOf(node), name);
   }
@@ -138,8 +142,8 @@ export class VectorSets {
   }
 
   /**
-   * Adds an element or replaces its vector. `breadth` is the `ef` of the neighbour search. Returns
-   * true if the element is new.
+   * Adds an element or replaces its vector. `breadth` is HNSW's `ef`, the number of candidates in
+   * the neighbour search. Returns true if the element is new.
    */
   put(
     ref: number,
@@ -233,18 +237,18 @@ export class VectorSets {
 
   // Attributes.
 
-  /** The block of an element's attribute, or 0. */
+  /** Returns the block that holds an element's attribute, or 0 if it has no attribute. */
   attributeOf(element: number): number {
     return this.#arena.i32(element, elementWords.attribute);
   }
 
-  /** Positions `text` on the attribute in a block. */
+  /** Points `text` at the attribute that is stored in `block`. */
   readAttribute(block: number, text: Element): void {
     const start = this.#arena.base(block) + attributeHeadBytes;
     text.setString(this.#arena.bytes(block), start, start + this.#arena.i32(block, 0));
   }
 
-  /** An empty range removes the attribute. */
+  /** Sets the element's attribute to bytes[start, end). An empty range removes the attribute. */
   setAttribute(ref: number, element: number, bytes: Uint8Array, start: number, end: number): void {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -264,7 +268,7 @@ export class VectorSets {
 
   // Whole sets.
 
-  /** The root of a copy. */
+  /** Copies the set and returns the root of the copy. */
   copy(ref: number): number {
     const arena = this.#arena;
     const from = rootOf(arena, ref);
@@ -317,7 +321,10 @@ export class VectorSets {
     }
   }
 
-  /** Returns the bytes used, estimated from `samples` elements; 0 measures all elements. */
+  /**
+   * Returns the bytes used, estimated from `samples` elements. If `samples` is 0, all elements are
+   * measured.
+   */
   bytesUsed(ref: number, samples: number): number {
     const arena = this.#arena;
     const root = rootOf(arena, ref);
@@ -349,8 +356,8 @@ export class VectorSets {
   }
 
   /**
-   * Frees about `items` elements, and the containers after the last one. Returns true when
-   * everything is freed. The set must not be used between calls.
+   * Frees about `items` elements. After the last element, it also frees the rest of the set.
+   * Returns true when everything is freed. The set must not be used between calls.
    */
   freeSlice(ref: number, items: number): boolean {
     const arena = this.#arena;

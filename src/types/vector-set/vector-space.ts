@@ -26,15 +26,20 @@ const { fround } = Math;
 /** The int8 value of a vector's largest component. */
 const integerMax = 127;
 
-/** A vector in the form that graph nodes store. One instance is reused for many vectors. */
+/** A vector in the format that graph nodes store. One instance is reused for many vectors. */
 export class Vector {
   quantization: Quantization = quantizations.none;
   dimension = 0;
-  /** The original norm, and the largest magnitude of a component after normalization. */
+  /**
+   * `length` is the vector's norm before normalization. `range` is the largest magnitude of a
+   * component after normalization.
+   */
   length = 1;
   range = 0;
   image = new NodeImage(0);
-  /** Views of the image's vector. The quantization determines which one is valid. */
+  /**
+   * Typed views of the vector's bytes in `image`. The quantization determines which view is valid.
+   */
   #floats = new Float32Array(0);
   #integers = new Int8Array(0);
   #words = new Int32Array(0);
@@ -68,7 +73,7 @@ export class Vector {
     this.#setScale();
   }
 
-  /** Loads stored bytes. `resize` must have been called. */
+  /** Loads a vector that is already quantized. `resize` must have been called. */
   restore(bytes: Uint8Array, length: number, range: number): void {
     this.image.vector.set(bytes);
     this.length = length;
@@ -146,7 +151,7 @@ export class Vector {
   }
 }
 
-/** The sum of four products. */
+/** Returns the dot product of the four components at `one[i]` and the four at `other[j]`. */
 function product4(one: Float32Array, i: number, other: Float32Array, j: number): number {
   let sum = fround(one[i] * other[j]);
   sum = fround(sum + fround(one[i + 1] * other[j + 1]));
@@ -169,7 +174,7 @@ export function project(arena: Arena, root: number, components: Float32Array): F
   return projected;
 }
 
-/** Converts the result of a kernel to the distance that Redis reports. */
+/** Converts the result of a distance kernel to the distance that Redis reports. */
 export function reportedDistance({ quantization }: Vector, distance: number): number {
   if (distance === Number.POSITIVE_INFINITY) return Number.NaN;
   // Rounding to int8 can put the distance outside the range 0 to 2.

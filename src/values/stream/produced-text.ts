@@ -1,10 +1,14 @@
 /**
- * Serializes a stream's idempotent producer (IDMP) state for replicas and files, in a form that
- * other servers ignore (docs/formats/stream.md).
+ * Serializes a stream's idempotent producer (IDMP) state for replicas and files, in a format that
+ * other servers ignore (docs/formats/stream.md). There are three kinds of payload, with these
+ * parts:
  *
  *   message    key, producer, message, entry ID, message, entry ID, …
  *   settings   key, seconds, message limit; optionally the counts of added and duplicate messages
  *   deleted    key, `max-deleted-entry-id` after a trim that was propagated as XDEL
+ *
+ * `message` is the ID that the producer chose for a message, and `seconds` is how long such IDs are
+ * retained.
  *
  * A leading character identifies the kind. Each part is written as its length, a colon, and its
  * content with one character per byte.
@@ -32,7 +36,10 @@ import {
 } from './stream-producers.ts';
 import { setIdAt } from './stream-words.ts';
 
-/** The prefix of the payload in a PING, and the name of the field in an RDB file. */
+/**
+ * A payload is replicated as the argument of a PING, after the prefix `producedMark`. In an RDB
+ * file, it is stored in the aux field named `producedField`.
+ */
 export const producedMark = 'starling:produced ';
 export const producedField = 'starling-produced';
 
@@ -99,9 +106,9 @@ function partsOf(text: string): string[] | undefined {
 /** A parsed payload and the key of the stream that it applies to. */
 export interface Produced {
   readonly key: Uint8Array;
-  /** For messages, the entry ID of the last one. */
+  /** For a `message` payload, the entry ID of its last message. */
   readonly entry: Id | undefined;
-  /** Applies the payload to the stream with this root. */
+  /** Applies the payload to the stream whose top-level block is `root`. */
   readonly apply: (producers: StreamProducers, root: number, arena: Arena) => void;
 }
 

@@ -1,12 +1,13 @@
 /**
- * Validates an external stream node whose listpack has already been checked. Iterators trust a
- * node's counts, flags and lengths.
+ * Validates a stream node that comes from outside the server, such as from an RDB file. The node's
+ * listpack structure must already have been checked. This validation is needed because iterators
+ * trust a node's counts, flags and lengths.
  */
 import { headerBytes } from '../../structures/listpack.ts';
 import { entryBytes, isString, terminator } from '../../structures/listpack-entry.ts';
 import { entryFlags, integerHigh, integerOf } from './stream-cursor.ts';
 
-/** Flags must fit in one byte, so that setting one does not move any data. */
+/** An entry's flags must fit in one byte, so that setting a flag does not move any data. */
 const flagsMax = 127;
 
 let at = 0;

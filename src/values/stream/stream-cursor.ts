@@ -1,19 +1,22 @@
 /**
- * The layout of streams in the arena, and a cursor over their entries on any View.
+ * The memory layout of streams, and a cursor over their entries in live memory or in a snapshot
+ * (any `View`). The root is a stream's top-level block. The numbers below are offsets in 32-bit
+ * words.
  *
  *   root   0 nodes | 1 groups | 2, 3 length (a double) | 4-7 last ID | 8-11 first ID
  *          12-15 greatest deleted ID | 16, 17 entries ever added
  *          18 IDMP state, 0 for none (stream-producers.ts)
  *
- * The nodes are in an ID tree (structures/id-tree.ts). Each node is a listpack of entries,
- * byte-for-byte the same as in Redis:
+ * The nodes are in a B+tree keyed by ID (structures/id-tree.ts). Each node is a listpack of
+ * entries, byte-for-byte the same as in Redis:
  *
  *   entries | deleted entries | number of fields | field | ... | 0 | entry | entry | ...
  *   entry   flags | ID minus the node's ID, two numbers | (number of fields) | data | pieces
  *
- * If an entry has the node's master fields (`sameFields`), its data is only the values. Otherwise
- * it is field-value pairs. `pieces` is the number of listpack elements in the entry, excluding
- * `pieces` itself. Reverse iteration uses it to find the start of the entry.
+ * The fields at the start of a node are its master fields. If an entry has the same fields (the
+ * flag `sameFields`), it omits the number of fields, and its data is only the values. Otherwise its
+ * data is field-value pairs. `pieces` is the number of listpack elements in the entry, excluding
+ * `pieces` itself. Reverse iteration uses this number to find the start of the entry.
  *
  * (1) A deleted entry is flagged and stays in its node until the whole node is removed.
  */
@@ -111,8 +114,9 @@ export class StreamCursor {
   }
 
   /**
-   * Positions the cursor before the first entry from `start` to `end`, or after the last one if
-   * `isForward` is false. Call `next` to reach that entry.
+   * Positions the cursor before the first entry in the ID range from `start` to `end`. If
+   * `isForward` is false, positions it after the last entry in that range instead. Call `next` to
+   * reach the entry.
    */
   begin(root: number, start: Id, end: Id, isForward: boolean, withDeleted = false): void {
     this.#start.copy(start);
@@ -155,7 +159,7 @@ export class StreamCursor {
     return (flags & entryFlags.deleted) !== 0;
   }
 
-  /** Positions `field` and `value` on the next pair of the entry. */
+  /** Points `field` and `value` at the next pair of the entry. */
   readPair(): void {
     const view = this.#view;
     if (this.#fieldAt !== 0) {

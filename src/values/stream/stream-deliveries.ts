@@ -1,8 +1,10 @@
 /**
- * An index of a group's pending entries by delivery time, for claiming the entries that have been
- * idle longest. It is built on first use.
+ * An index of a consumer group's pending entries by delivery time, for claiming the entries that
+ * have been idle longest. It is built on first use.
  *
- *   order   delivery time, half of the entry's ID ──▶ 0-3 the entry's ID      (an ID tree)
+ * The index, called `order` in the code, is a B+tree with 128-bit keys (structures/id-tree.ts). A
+ * key consists of the delivery time and half of the entry's ID: the low 32 bits of each of the ID's
+ * two numbers. The payload is the entry's full ID, in four 32-bit words.
  *
  * (1) Keys can collide because they contain only half of the ID. An entry whose key is in use takes
  *     the next free key.
@@ -13,7 +15,7 @@ import { Id } from '../../structures/id.ts';
 import { IdCursor, idWords } from '../../structures/id-tree.ts';
 import { IdTrees } from '../../structures/id-tree-editor.ts';
 
-/** The words stored with the ID of a pending entry. */
+/** Offsets of the 32-bit words that a group's tree of pending entries stores with each ID. */
 export const pendingWords = { consumer: 0, time: 1, deliveries: 3 } as const;
 
 export class DeliveryOrder {
@@ -41,7 +43,7 @@ export class DeliveryOrder {
     return order;
   }
 
-  /** `lo` and `hi` are the halves of the delivery time. */
+  /** Adds an entry to the index. `lo` and `hi` are the 32-bit halves of its delivery time. */
   add(order: number, id: Id, lo: number, hi: number): void {
     const trees = this.#trees;
     const key = this.#key.set(hi, lo, id.highLow, id.lowLow);

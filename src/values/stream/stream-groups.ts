@@ -1,20 +1,22 @@
 /**
- * Consumer groups and their pending entries lists (PELs).
+ * Consumer groups and their pending entries lists (PELs). The numbers below are offsets in 32-bit
+ * words.
  *
  *   group      1 PEL | 2 consumers | 3 delivery index, 0 for none (stream-deliveries.ts)
  *              4-7 last ID | 8, 9 entries read, -1 if unknown
  *   consumer   1 its pending IDs | 2, 3 last seen | 4, 5 last active, -1 for never
  *   PEL        ID ──▶ 0 consumer | 1, 2 delivery time | 3, 4 delivery count      (an ID tree)
  *
- * Groups and consumers are named blocks (named-blocks.ts). Times are Unix milliseconds.
+ * Groups and consumers are memory blocks in lists that are sorted by name (named-blocks.ts). The
+ * delivery index orders a group's pending entries by delivery time. Times are Unix milliseconds.
  *
  * (1) A pending ID appears once in the group's PEL. It also appears in the pending IDs of exactly
  *     one consumer: the one that its PEL entry names.
  * (2) Entries released by XNACK belong to the *keeper*, a hidden consumer that has an empty name
  *     and a last-seen time of 0. Instead of a delivery time, each such entry stores its position in
  *     the queue of released entries: 1, 2, and so on. Every Redis version can store this
- *     representation, and the small times make these entries look as if they have been idle
- *     longest.
+ *     representation. When read as delivery times, these small numbers make the released entries
+ *     look as if they have been idle longest.
  */
 import { hiOf, joinInt64, loOf } from '../../base/number.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -61,7 +63,7 @@ export function isKeeper(view: View, consumer: number): boolean {
   return isNameless(view, consumer) && int64At(view, consumer, consumerWords.seen) === 0n;
 }
 
-/** The keeper of a group, or 0. Its empty name sorts first. */
+/** Returns the keeper of a group, or 0. The keeper's empty name sorts first among the consumers. */
 export function keeperOf(view: View, group: number): number {
   const list = view.i32(group, groupWords.consumers);
   const first = list === 0 ? 0 : blockIn(view, list, 0);
@@ -95,8 +97,8 @@ export function isReleased(view: View, owner: number, deliveredMs: number): bool
 
 export class StreamGroups {
   /**
-   * The number of consumers with an empty name in all streams. If it is 0, no stream has released
-   * entries.
+   * The number of consumers with an empty name in all streams. The keeper is such a consumer, so if
+   * the number is 0, no stream contains any released entry.
    */
   namelessConsumers = 0;
   readonly #arena: Arena;
@@ -112,7 +114,7 @@ export class StreamGroups {
     this.#order = new DeliveryOrder(arena);
   }
 
-  // Groups. `root` is the root of their stream.
+  // Groups. `root` is the top-level block of their stream.
 
   find(root: number, bytes: Uint8Array, start: number, end: number): number {
     const arena = this.#arena;
@@ -173,7 +175,7 @@ export class StreamGroups {
     return consumer;
   }
 
-  /** `word`: `consumerWords.seen` or `.active`. */
+  /** Sets one of a consumer's times. `word` is `consumerWords.seen` or `consumerWords.active`. */
   setTime(consumer: number, word: number, atMs: number): void {
     this.#arena.setI32(consumer, word, loOf(atMs));
     this.#arena.setI32(consumer, word + 1, hiOf(atMs));
@@ -204,7 +206,10 @@ export class StreamGroups {
 
   // Pending entries.
 
-  /** Returns the owner of a pending ID, or 0. Selects the entry for the accessors below. */
+  /**
+   * Returns the consumer that owns a pending ID, or 0. It also selects the entry that the accessors
+   * below read.
+   */
   findPending(group: number, id: Id): number {
     const tree = this.#arena.i32(group, groupWords.pending);
     return this.#trees.find(tree, id) ? this.#trees.word(pendingWords.consumer) : 0;
@@ -338,7 +343,7 @@ export class StreamGroups {
     return copied;
   }
 
-  /** Bytes of all groups of a stream. */
+  /** Returns the bytes used by all groups of a stream. */
   bytesUsed(root: number): number {
     const arena = this.#arena;
     const groups = arena.i32(root, streamWords.groups);
@@ -352,7 +357,7 @@ export class StreamGroups {
     return bytes;
   }
 
-  /** Returns the bytes used by a list, its blocks and their pending entries. */
+  /** Returns the bytes used by a list of groups or consumers, including their pending entries. */
   #listBytes(list: number): number {
     if (list === 0) return 0;
     const arena = this.#arena;
@@ -365,7 +370,10 @@ export class StreamGroups {
     return bytes;
   }
 
-  /** Estimates the number of blocks in a stream's groups from the first group. */
+  /**
+   * Estimates the number of blocks in all of a stream's groups by extrapolating from the first
+   * group.
+   */
   effort(root: number): number {
     const arena = this.#arena;
     const groups = arena.i32(root, streamWords.groups);
@@ -413,7 +421,10 @@ export class StreamGroups {
   }
 }
 
-/** Drops the last block from the list stored in `word`. Frees the list if it becomes empty. */
+/**
+ * Drops the last block from the list that word `word` of block `ref` points to. Frees the list if
+ * it becomes empty.
+ */
 function dropLast(arena: Arena, ref: number, word: number): void {
   const list = arena.i32(ref, word);
   const count = blockCount(arena, list);

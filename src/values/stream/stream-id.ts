@@ -6,12 +6,15 @@ import type { Id } from '../../structures/id.ts';
 
 /** Maximum length of a formatted ID: two 20-digit numbers and a dash. */
 export const idTextBytesMax = 41;
-/** Longer input is rejected without parsing. */
+/** Input longer than this is rejected without parsing. */
 const parsedBytesMax = 127;
 
 const minus = 0x2d;
 
-/** What `parseStreamId` found; `open` is `<ms>-*`, whose second number is still to be chosen. */
+/**
+ * The result of `parseStreamId`. `whole` is a complete ID. `open` is `<ms>-*`, whose sequence
+ * number is still to be chosen.
+ */
 export type ParsedId = 'invalid' | 'whole' | 'open';
 
 /**

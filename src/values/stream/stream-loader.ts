@@ -1,7 +1,7 @@
 /**
- * Builds a stream from external data in RDB order: nodes, metadata, then each group with its PEL
- * and its consumers. Data that contradicts earlier parts is rejected. Each method returns Redis's
- * error message, or undefined on success.
+ * Builds a stream from external data in RDB order: nodes, metadata, then each group with its
+ * pending entries list (PEL) and its consumers. Data that contradicts earlier parts is rejected.
+ * Each method returns Redis's error message, or undefined on success.
  */
 import type { Arena } from '../../memory/arena.ts';
 import { Id } from '../../structures/id.ts';
@@ -18,7 +18,7 @@ import { consumerWords, groupWords } from './stream-groups.ts';
 import { readsUpTo } from './stream-reads.ts';
 import { setIdAt, setInt64At } from './stream-words.ts';
 
-/** Stream metadata. Older files contain only the first two fields. */
+/** Stream metadata. Older RDB files contain only `length` and `lastId`. */
 export interface StreamFacts {
   length: number;
   readonly lastId: Id;
@@ -39,7 +39,7 @@ export class StreamLoader {
   #group = 0;
   #consumer = 0;
   #entries = 0;
-  /** Number of the group's pending IDs that no consumer has claimed yet. */
+  /** Number of the group's pending IDs that have not been assigned to a consumer yet. */
   #ownerless = 0;
   #released = 0;
 
@@ -56,7 +56,7 @@ export class StreamLoader {
     return rootOf(this.#arena, this.#ref);
   }
 
-  /** `ref` is the record of an empty stream. */
+  /** Starts loading. `ref` is the key record (memory block) of an empty stream. */
   begin(ref: number): void {
     this.#ref = ref;
     this.#entries = 0;
@@ -98,7 +98,9 @@ export class StreamLoader {
     return undefined;
   }
 
-  /** Checks that IDs strictly increase and do not exceed `lastId`. Searches rely on this. */
+  /**
+   * Checks that IDs strictly increase and do not exceed `lastId`. Lookups by ID rely on this order.
+   */
   #isInOrder(lastId: Id): boolean {
     const entries = this.#entryCursor;
     const before = this.#id.set(0, 0, 0, 0);
@@ -130,7 +132,10 @@ export class StreamLoader {
     return undefined;
   }
 
-  /** `words` holds the delivery time and delivery count in the tree's layout. */
+  /**
+   * `words` holds the delivery time and then the delivery count, each as a low and a high 32-bit
+   * half.
+   */
   addPending(id: Id, words: Int32Array): string | undefined {
     const trees = this.#trees;
     if (!trees.insert(this.#arena.i32(this.#group, groupWords.pending), id)) {
@@ -142,7 +147,10 @@ export class StreamLoader {
     return undefined;
   }
 
-  /** `words` holds the seen time and the active time. */
+  /**
+   * `words` holds the consumer's last-seen time and then its last-active time, each as two 32-bit
+   * halves.
+   */
   addConsumer(
     bytes: Uint8Array,
     start: number,
