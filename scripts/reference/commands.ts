@@ -58,7 +58,7 @@ export async function commandsPage(): Promise<string> {
   const commands = await allCommands();
   const groups = new Map<string, string[]>();
   for (const [name, command] of commands) {
-    const title = groupTitle(command.group);
+    const title = groupTitle(groupOf(name, command));
     groups.set(title, [...(groups.get(title) ?? []), ...entry(name, command)]);
   }
   const own = commands.filter(([, command]) => isOwn(command)).map(([name]) => linkTo(name));
@@ -103,6 +103,12 @@ async function commandsOf(url: string): Promise<[string, Command][]> {
       ],
     );
   });
+}
+
+/** As in Redis, COMMAND DOCS puts both JSON and time series commands in the group `module`. */
+function groupOf(name: string, { group }: Command): string {
+  if (name.startsWith('JSON.')) return 'json';
+  return name.startsWith('TS.') ? 'timeseries' : group;
 }
 
 function groupTitle(group: string): string {

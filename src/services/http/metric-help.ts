@@ -233,8 +233,8 @@ held_up_total Stalls of the main thread
 held_up_seconds_total Time for which the main thread was stalled
 resyncs_total Resynchronizations, by reason
 lost_writes_commands Writes discarded in a failover; see REPLICATION LEDGER
-lost_writes_missing_bytes Bytes of discarded writes that are missing from the ledger
-lost_writes_unsaved Discarded writes that could not be saved to the ledger
+lost_writes_missing_bytes Bytes of discarded writes that are missing from the lost-writes file
+lost_writes_unsaved Discarded writes that could not be saved to the lost-writes file
 sync_writes_confirmed Semi-synchronous writes that enough replicas acknowledged
 sync_writes_unconfirmed Semi-synchronous writes that got their normal reply but were not confirmed
 master_link_down_since_seconds Time since the link to the primary went down
@@ -244,7 +244,7 @@ backup_last_time Unix time of the last successful backup
 backup_last_time_sec Duration of the last backup
 backup_last_size Size of the last backup, in bytes
 backup_last_verified_time Unix time of the last verified backup
-backup_changes_unsent_bytes Bytes of the change log that are not yet uploaded
+backup_changes_unsent_bytes Bytes of writes that are not yet uploaded to the backup's change log
 backup_changes_unsent_ms Age of the newest restorable data if the change log is behind; otherwise 0
 backup_changes_status 1 if the change log is being uploaded, 0 if uploads or replication fail
 backup_health 1 if backups work and are recent, 0 if not
