@@ -1,7 +1,8 @@
 /**
- * Creates the V8 code cache of a script, for `src/programs/code-cache.ts`. The cache covers the
- * code that a server needs to start and to serve its first client. This runs as a separate process,
- * because the V8 flags of a bundler or test process would become part of the cache.
+ * Creates the V8 code cache of a script; `src/programs/code-cache.ts` loads the cache at startup.
+ * The cache covers the code that a server needs to start and to serve its first client. It is
+ * created in a separate process, because the V8 flags of a bundler or test process would become
+ * part of the cache.
  */
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -14,7 +15,10 @@ import { cachePathOf, exportsOf, scriptFrom } from '../src/programs/code-cache.t
 
 const program = fileURLToPath(import.meta.url);
 
-/** Only warns on failure (if the server cannot listen, for example): the cache is optional. */
+/**
+ * Creates the cache in a child process. The cache is optional, so a failure (for example, if the
+ * server cannot listen) only prints a warning.
+ */
 export function makeCache(scriptPath: string, node = process.execPath): void {
   const { status, stderr } = spawnSync(node, [program, scriptPath], {
     encoding: 'utf8',

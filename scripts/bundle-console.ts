@@ -5,7 +5,8 @@
  *   assets/NAME-HASH.*   named by content hash, so browsers can cache them for a long time
  *   NAME.gz              a gzipped copy of each file
  *
- * If the console's dependencies are not installed, the bundle is built without it, with a warning.
+ * If the console's dependencies are not installed, a warning is printed and the package is built
+ * without the console.
  *
  * (1) The page has no external resources and no inline scripts or styles, because the server's
  *     Content Security Policy forbids both.
@@ -60,7 +61,10 @@ export async function consoleFiles(root: string, target: string): Promise<PageFi
   ]);
 }
 
-/** Returns the latest modification time of the console's sources, for which tsc emits nothing. */
+/**
+ * Returns the latest modification time of the console's sources. tsc emits nothing for the console,
+ * so the compiler's output does not show whether these sources have changed.
+ */
 export function consoleChangedMs(root: string): number {
   const source = join(root, 'src', 'console');
   const names = readdirSync(source, { recursive: true, encoding: 'utf8' });

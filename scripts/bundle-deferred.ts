@@ -1,14 +1,18 @@
 /**
- * Deferred imports: `import * as deferred from './x.ts'` runs `x.ts` when one of its exports is
- * first used, like the proposed `import defer`. Any name that begins with `deferred` works. Unlike
- * `import()`, this is synchronous and works in the pure layers.
+ * An esbuild plugin for deferred imports: `import * as deferred from './x.ts'` runs `x.ts` when one
+ * of its exports is first used, like the proposed `import defer`. Any name that begins with
+ * `deferred` works. Unlike `import()`, a deferred import is synchronous, so it also works in the
+ * layers of `src/` that must not use promises.
  *
- * The deferred module and everything that only it needs become the body of one function. Modules
- * that the program needs anyway are left alone. esbuild's own lazy wrappers would enclose them too,
- * which turns their constants into variables that V8 cannot fold on the hot path.
+ * The deferred module, together with the modules that nothing else needs, becomes the body of one
+ * function. Modules that the program imports eagerly stay outside that function. esbuild's own lazy
+ * loading would wrap the eager modules too, which turns their constants into variables that V8
+ * cannot fold on the hot path.
  *
- * (1) Only bundles defer, so a deferred module must not depend on when it runs.
- * (2) A module that is needed by two deferred parts and by nothing else is copied into both.
+ * (1) Imports are deferred only in a bundle; unbundled code runs them at startup. A deferred module
+ *     therefore must not depend on when it runs.
+ * (2) If two deferred modules import the same module and no eager module imports it, each of the
+ *     two gets its own copy.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
@@ -38,7 +42,7 @@ export function deferredImports(entries: readonly string[]): Plugin {
   };
 }
 
-/** The code of the modules that the entries import without deferring, by path. */
+/** Returns the code of the entries and of all modules that they import eagerly, keyed by path. */
 function eagerModules(entries: readonly string[]): ReadonlyMap<string, string> {
   const modules = new Map(entries.map((path) => [path, '']));
   for (const path of modules.keys()) {
@@ -61,7 +65,10 @@ export function withLoaders(code: string): string {
   return result.replace(deferredImport, `import { load as $1 } from "$2${marker}";`);
 }
 
-/** A module that exports `load`. Lines stay where they are, so that the source map still fits. */
+/**
+ * Returns the code of a module whose `load` export runs the module at `path` on the first call.
+ * Line numbers are preserved, so that the source map stays valid.
+ */
 async function asFunction(path: string, eager: ReadonlyMap<string, string>): Promise<string> {
   if (eager.has(path)) {
     return `import * as all from ${JSON.stringify(path)}; export const load = () => all;`;
@@ -102,7 +109,10 @@ async function asFunction(path: string, eager: ReadonlyMap<string, string>): Pro
   return `${imports.join('')}${head}${body}`;
 }
 
-/** Node's own modules are loaded with the part that needs them. */
+/**
+ * Turns the import of a Node built-in module into a `require` call, so that the built-in is loaded
+ * only when the deferred module runs.
+ */
 function asRequire(statement: string): string {
   return statement
     .replace(/^import (?:\* as )?/, 'const ')
@@ -110,7 +120,10 @@ function asRequire(statement: string): string {
     .replace(/from ("[^"]+");$/, '= require($1);');
 }
 
-/** Worker threads save and load values but run no commands. */
+/**
+ * Leaves the commands of the data types in `src/types` out of the worker threads' bundle. Worker
+ * threads save and load values but run no commands.
+ */
 export const withoutTypeCommands: Plugin = {
   name: 'types without their commands',
   setup: ({ onLoad }) => {
@@ -118,7 +131,8 @@ export const withoutTypeCommands: Plugin = {
     onLoad({ filter }, ({ path }) => {
       const exported = readFileSync(path, 'utf8').matchAll(/\b\w+(?:Commands|Rows|Docs|Work)\b/g);
       const names = new Set([...exported].map(([name]) => name));
-      // Empty tables, because a type may build its commands from its rows in another file.
+      // Export empty objects, because another file of the type may still import the command table
+      // to build its commands.
       return { contents: [...names].map((name) => `export const ${name} = {};`).join('') };
     });
   },

@@ -1,6 +1,7 @@
 /**
- * Bundles the lab (`src/lab`) as a separate script next to the main one. It contains only the lab
- * and the simulator, and imports all other modules from the main script.
+ * Bundles the lab (`src/lab`), the API that runs an application and its servers in a simulation.
+ * The lab becomes a separate script next to the package's main script. It contains only the lab and
+ * the simulator, and imports all other modules from the main script.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';

@@ -4,19 +4,20 @@
  *   index.js, index.cjs          the API for `import` and for `require`, with types
  *   main-HASH.cjs                the main script: the code of the API and the large programs
  *   main-HASH.cjs.map            maps stack traces to lines of `src/`, which is not shipped
- *   main-HASH.cjs.*.cache        its V8 code cache (`bundle-cache.ts`)
- *   main.cjs                     loads the script in Node, and in bundlers that emit CommonJS
- *   module.js                    the same for bundlers that emit ES modules
+ *   main-HASH.cjs.*.cache        the V8 code cache of the main script (`bundle-cache.ts`)
+ *   main.cjs                     loads the main script in Node and in bundlers that emit CommonJS
+ *   module.js                    loads the main script in bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
  *   vitest.js, jest.cjs          the presets for test runners (`bundle-presets.ts`)
  *   thread.cjs                   the entry point of a server that runs in its own thread
  *   console/                     the web console (`bundle-console.ts`)
- *   console-files.cjs            the same as a script, for single-file applications
+ *   console-files.cjs            the console's files in one script, for single-file applications
  *   bin/                         the programs listed under `bin` in package.json
  *
  * (1) The code of the worker threads is embedded in the bundle, so the package can itself be
  *     bundled into an application.
- * (2) Each file is replaced atomically, so running programs and concurrent builds are safe.
+ * (2) Each file is replaced atomically, so running programs and concurrent builds never see a
+ *     partly written file.
  */
 import { randomUUID } from 'node:crypto';
 import {
@@ -43,7 +44,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const compiled = join(root, 'dist', 'src');
 const mainEntry = join(compiled, 'programs', 'main.js');
 const target = join(root, 'dist', 'package');
-/** Written last. */
+/** This file is written last, so its modification time shows when the bundle was completed. */
 const finished = join(target, 'package.json');
 const compiler = join(root, 'dist', '.tsbuildinfo');
 
@@ -173,7 +174,10 @@ function mainScript(plugins: Plugin[]): Promise<Built> {
   });
 }
 
-/** Builds the programs with this file extension. Server programs only call the main script. */
+/**
+ * Builds the programs that have the file extension `ending`. The server programs are only stubs
+ * that call the main script.
+ */
 function programsEndingIn(ending: string, plugins: Plugin[]): Promise<Built> {
   const programs = shippedPrograms();
   const names = Object.keys(programs).filter((name) => programs[name].endsWith(`${name}${ending}`));
@@ -203,7 +207,11 @@ function nodePartsOf({ metafile }: Built): readonly string[] {
   return [...new Set(names)].sort();
 }
 
-/** Builds `main.cjs`. Bundlers can follow each `require`; their output has no code cache. */
+/**
+ * Builds `main.cjs`, which loads the main script. Each `require` in it has a literal argument, so
+ * that an application's bundler can resolve it. An application that is bundled this way runs
+ * without the code cache.
+ */
 async function loaderOf(script: string, parts: readonly string[]): Promise<Output> {
   const rows = parts.map((name) => `'${name}': () => require('${name}'),`).join('\n');
   const { outputFiles } = await build({
@@ -240,9 +248,9 @@ export const { ${apiNames} } = make((name) => parts[name], '', () => files);
 type Output = Pick<OutputFile, 'path' | 'contents'>;
 
 /**
- * Replaces characters outside Latin-1. A single one makes V8 store the whole file with two bytes
- * per character, which costs each server 2.6 MB. They occur only in comments; esbuild escapes the
- * rest.
+ * Replaces characters outside Latin-1 with dots. A single such character makes V8 store the whole
+ * file with two bytes per character, which costs each server 2.6 MB. These characters remain only
+ * in comments, because esbuild escapes them everywhere else.
  */
 function inLatin1({ path, contents }: OutputFile): Output {
   const text = Buffer.from(contents).toString('utf8');
@@ -270,7 +278,7 @@ function replaceAll(files: readonly Output[]): void {
   }
 }
 
-/** Returns the worker thread program, including all jobs, deflated and in base64. */
+/** Returns the worker thread program, including every `*-job` module, deflated and in base64. */
 async function workerCode(): Promise<string> {
   const jobs = readdirSync(compiled, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('-job.js'))
@@ -288,19 +296,21 @@ async function workerCode(): Promise<string> {
       withoutTypeCommands,
     ],
   });
-  // It stays inside the main script, which every server keeps in memory: a server must be able to
-  // save even after its package has been upgraded or removed.
+  // The program is embedded in the main script, which every server keeps in memory. A server must
+  // be able to start a worker and save even after its package has been upgraded or removed.
   return deflateRawSync(outputFiles[0].contents, { level: 9 }).toString('base64');
 }
 
 /**
- * Makes worker threads start with a short bootstrap that imports the full program. Node would parse
- * and copy a long data URL on the main thread: 12 ms instead of 5 the first time, then 4 instead of
- * 1. The program is a literal inside the function, because at top level the code cache would hold a
- * second copy.
+ * Makes worker threads start with a short bootstrap script that imports the full program. If the
+ * full program were passed as a data URL, Node would parse and copy it on the main thread. Starting
+ * the first worker would then take 12 ms instead of 5, and each later worker 4 ms instead of 1.
+ *
+ * The program's string literal is inside `startWorker`, because the code cache would hold a second
+ * copy of a top-level literal.
  */
 function jobCode(compressed: string): Plugin {
-  // Uses import, not eval: process flags determine whether evaluated code is a module.
+  // Use import instead of eval, because process flags determine whether evaluated code is a module.
   const first = [
     "import{workerData}from'node:worker_threads'",
     "import{inflateRawSync}from'node:zlib'",

@@ -1,6 +1,6 @@
 /**
- * Summarizes a run of `.ci/run`. The last line is `N passed, N failed, N skipped`, and the exit
- * status is 0 only if something passed and nothing failed.
+ * Summarizes a run of `.ci/run`. The last line printed is `N passed, N failed, N skipped`, and the
+ * exit status is 0 only if something passed and nothing failed.
  *
  *   node dist/scripts/ci-summary.js RESULTS STEP...
  *
@@ -9,10 +9,11 @@
  *
  * (1) A step that could not run counts as one failure.
  * (2) A skipped test is a failure unless `.ci/expected-skips.tsv` lists it.
- * (3) A case of the Redis suite that passes in the baseline and is missing or skipped here is a
- *     failure, because a server that exits early loses cases silently.
+ * (3) A case of Redis's test suite counts as a failure if it passes in the baseline (the recorded
+ *     results of Redis 7.0) but is missing or skipped in this run. Otherwise the cases lost when a
+ *     server exits early would go unnoticed.
  * (4) Suite cases that differ between Redis 7.0 and 7.2, and those in
- *     `test/conformance/exceptions.tsv`, may fail or be missing.
+ *     `test/conformance/exceptions.tsv`, are allowed to fail or be missing.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -77,7 +78,10 @@ function exitNote(status: number): string {
   return status === 124 ? 'timed out' : `exited with status ${status}`;
 }
 
-/** Each seed counts as a test. A run ends with `N seeds, N failed` or `N clusters, N failed`. */
+/**
+ * Reads the simulator's output, counting each seed as one test. A simulator run ends with the line
+ * `N seeds, N failed` or `N clusters, N failed`.
+ */
 export function countSeeds(log: string, status: number): Count {
   let seeds = 0;
   let failed = 0;
@@ -151,7 +155,10 @@ function outcomes(table: string, asked: readonly string[]): Map<string, boolean>
   return found;
 }
 
-/** Some case names contain the address of the promoted replica, which varies between runs. */
+/**
+ * Returns an ID that is the same in every run. Some case names contain the address of the promoted
+ * replica, which varies, so the address is replaced with a placeholder.
+ */
 function caseId(file: string | undefined, name: string | undefined): string {
   return `${file} ${name?.replace(/\b127\.0\.0\.1:\d+/, 'ADDRESS')}`;
 }
@@ -173,7 +180,7 @@ function read(...path: readonly string[]): string {
   return existsSync(join(...path)) ? readFileSync(join(...path), 'utf8') : '';
 }
 
-/** Counts one row of steps.tsv. */
+/** Counts the passed, failed and skipped tests of one CI step, given its row in steps.tsv. */
 function countStep(results: string, [name, kind, statusText]: readonly string[]): Count {
   const root = fileURLToPath(new URL('../..', import.meta.url));
   const status = Number(statusText);
@@ -196,7 +203,7 @@ function countStep(results: string, [name, kind, statusText]: readonly string[])
     exceptions: read(directory, 'exceptions.tsv'),
     asked: read(directory, 'files.txt'),
   });
-  // The runner exits with 1 if any case failed, including one that is allowed to.
+  // The suite runner exits with 1 if any case failed, even a case that is allowed to fail.
   return status <= 1 ? count : withFailure(count, exitNote(status));
 }
 

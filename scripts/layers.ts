@@ -3,8 +3,9 @@
  *
  * (1) A file may import only from its own directory and from directories in lower layers.
  * (2) Directories in one layer do not import each other; a higher layer connects them.
- * (3) A pure directory uses no clock, network, disk, randomness or promise unless it is passed in.
- *     `tsconfig.pure.json` compiles it a second time, without Node's types.
+ * (3) Code in a pure directory uses no promises. It uses the clock, network, disk and randomness
+ *     only through objects that are passed in. `tsconfig.pure.json` compiles the pure directories a
+ *     second time, without Node's types.
  *
  * `scripts/tidy.ts` enforces this table, and ARCHITECTURE.md explains it.
  */
@@ -36,7 +37,10 @@ export const layers: readonly Layer[] = [
   { layer: 14, directories: ['bin'], pure: false },
 ];
 
-/** An exemption from one rule. `path` may end with `/` or begin with `*`. */
+/**
+ * An exemption from one rule. A `path` that ends with `/` matches a whole directory. A `path` that
+ * begins with `*` matches by suffix.
+ */
 export interface Exception {
   readonly rule: Rule;
   readonly path: string;
@@ -109,7 +113,10 @@ export const exceptions: readonly Exception[] = [
   { rule: 'line-length', path: 'test/compat/lua/programs.ts', reason: 'templates of programs' },
 ];
 
-/** Redis's protocol and configuration names that tables use as unquoted keys. */
+/**
+ * Names from Redis's protocol and configuration that tables use as unquoted keys. They are exempt
+ * from the ban on "master" and "slave" in identifiers.
+ */
 export const wireWords: ReadonlySet<string> = new Set([
   'masterauth',
   'masteruser',

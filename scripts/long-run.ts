@@ -1,9 +1,11 @@
 /**
- * `npm run long-run -- FILE [WORLD]` runs Sentinel and cluster simulations, cycling through all
- * profiles, until it is stopped. It resumes after the last seed in FILE. WORLD (`sentinels` or
- * `clusters`) selects one kind, so that two processes can share a file.
+ * `npm run long-run -- FILE [WORLD]` runs Sentinel and cluster simulations until it is stopped. It
+ * cycles through all profiles (the kinds of scenario that the simulator generates) and appends the
+ * results to FILE. When restarted, it resumes after the last seed in FILE. WORLD (`sentinels` or
+ * `clusters`) selects one of the two simulations, so that two processes can share a file.
  *
- * Each line of the file is a batch summary or the command that reproduces a failed seed:
+ * Each line of the file either summarizes a batch of seeds or gives the command that reproduces a
+ * failed seed:
  *
  *   8927b47 sentinels 1000000 20 seeds, 0 failed, 17 failovers, 1.9 s
  *   npm run sim -- 1000123 --cluster --profile losses   I55 nobody has served slot 0 for 8600 ms
@@ -76,7 +78,8 @@ async function main(file: string | undefined, only: string | undefined): Promise
     for (const [i, world] of chosen.entries()) {
       appendFileSync(file, playBatch(world, next[i], commit));
       next[i] += batchSeeds;
-      // Yield so that snapshots can be freed: WeakRef targets stay alive until the turn ends.
+      // Yield to the event loop so that snapshot memory can be freed. That memory is held through
+      // WeakRefs, and the target of a WeakRef stays alive until the current task ends.
       await setImmediate();
     }
   }

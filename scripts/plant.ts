@@ -1,12 +1,13 @@
 /**
  * `npm run plant` injects known bugs, one at a time, into a copy of the compiled server, and runs
- * the simulator in a child process until a seed fails. It reports how many seeds each bug took and
- * how many bugs were found.
+ * the simulator in a child process until a seed fails. It reports how many bugs were found, and how
+ * many seeds it took to find each one.
  *
  *   npm run plant -- --seeds 2000 transaction     only bugs whose name contains the word
  *
- * If a bug names a test, that test must fail instead. The exit code is 1 if any bug was missed. The
- * script exits immediately if the code that a bug replaces no longer exists.
+ * If a bug's entry names a test, that test is run instead of the simulator and must fail. The exit
+ * code is 1 if any bug was missed. The script exits immediately if the code that a bug replaces no
+ * longer exists.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -19,7 +20,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const compiled = join(root, 'dist', 'src');
 const seedsUsual = 1000;
 const seedLine = /^seed (\d+)$/m;
-/** Matches only a completed run: a test that fails to start has not found the bug. */
+/**
+ * Matches the failure count that a completed test run prints. The exit code is not used, because a
+ * test that fails to start has not found the bug.
+ */
 const failedLine = /^# fail ([1-9]\d*)$/m;
 /** The timeout for all seeds of one bug. */
 const timeoutMs = 600_000;
@@ -34,7 +38,10 @@ export function plant(bug: PlantedBug): string {
   return pieces.join(bug.by);
 }
 
-/** Returns the first failing seed or the number of failed tests; undefined if nothing fails. */
+/**
+ * Injects the bug and returns the first simulator seed that fails. If the bug names a test, returns
+ * the number of failed tests instead. Returns undefined if nothing fails.
+ */
 function hunt(bug: PlantedBug, copy: string, seeds: number): number | undefined {
   const file = join(copy, bug.file);
   const planted = plant(bug);
@@ -68,7 +75,7 @@ function main(words: readonly string[]): void {
   const copy = mkdtempSync(join(tmpdir(), 'planted-'));
   cpSync(compiled, copy, { recursive: true });
   writeFileSync(join(copy, 'package.json'), '{ "type": "module" }\n');
-  // Tests import packages.
+  // The tests in the copy need to import npm packages.
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'), 'junction');
   const found: number[] = [];
   for (const bug of bugs) {

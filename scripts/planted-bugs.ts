@@ -1,6 +1,7 @@
 /**
- * Bugs that the simulator must detect: known Redis bugs, adapted to this code, and bugs that it has
- * found in Starling. Each is a fragment of compiled code and its replacement.
+ * The bugs that `npm run plant` injects to check that the simulator detects them. They include
+ * known Redis bugs, adapted to this code, and bugs that the simulator has found in Starling. Each
+ * entry gives a fragment of compiled code (`text`) and its faulty replacement (`by`).
  *
  * (1) `text` occurs exactly once in the file. Update the entry when that code changes.
  * (2) `about` is the Redis issue or commit, or another reason for the entry.

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
-/** Requires the compiled sources in `root`. */
+/** Returns the text of all license notices. The project in `root` must already be compiled. */
 export async function thirdPartyNotices(root: string): Promise<string> {
   const { metafile } = await build({
     absWorkingDir: root,
@@ -39,7 +39,10 @@ export async function thirdPartyNotices(root: string): Promise<string> {
   return [heading, ...notices].join(`\n${'-'.repeat(80)}\n\n`);
 }
 
-/** Throws if the library has no license file, because it could not be redistributed properly. */
+/**
+ * Returns the license notice of one library. Throws if the library has no license file, because the
+ * library cannot be redistributed properly without one.
+ */
 export function noticeOf(directory: string): string {
   const read = (file: string): string => readFileSync(join(directory, file), 'utf8');
   const { license = 'see below', name, version } = JSON.parse(read('package.json'));

@@ -23,7 +23,10 @@ function git(directory: string, ...args: readonly string[]): string {
   return execFileSync('git', args, { cwd: directory, encoding: 'utf8' }).trimEnd();
 }
 
-/** Throws unless everything in `root` is committed and the two version numbers agree. */
+/**
+ * Throws unless everything in `root` is committed, and package.json and `src/engine/version.ts`
+ * have the same version.
+ */
 export function checkReleasable(root: string): void {
   const changes = git(root, 'status', '--porcelain', '--untracked-files=normal');
   if (changes !== '') throw new Error(`the working tree has uncommitted changes:\n${changes}`);

@@ -45,7 +45,10 @@ function startNode(program: string, directory: string, port: number): ChildProce
   return spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
-/** Rejects if a port is taken, so the workload never reaches a server that is not ours. */
+/**
+ * Resolves when the node accepts connections. Rejects if the node exits, as it does when its port
+ * is taken, so the workload never reaches a server that this script did not start.
+ */
 function ready(node: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     let log = '';

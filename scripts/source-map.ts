@@ -1,6 +1,6 @@
 /**
- * Reduces a source map to line granularity, which is enough for stack traces and a third of the
- * size. Only the first segment of each run from one source line is kept.
+ * Reduces a source map to line granularity, which is enough for stack traces and shrinks the map to
+ * a third of its size. If consecutive segments map to the same source line, only the first is kept.
  *
  * A map lists the segments of each output line as base64 VLQ deltas: output column, source, source
  * line, source column and name (https://tc39.es/ecma426/).

@@ -1,11 +1,11 @@
 /**
- * Combines test files so that they share a process. On its own, a file spends about as long loading
- * and compiling the server's modules as it does testing.
+ * Combines test files into batches that each run in one process. When a file runs on its own, it
+ * spends about as long loading and compiling the server's modules as it does testing.
  *
- * (1) Only the tests of pure layers are combined, because they leave no timers, sockets or changed
- *     globals behind.
- * (2) A batch holds files of one directory of `src/`. Lower layers are therefore still tested
- *     without the value types that higher layers register.
+ * (1) Only the tests of pure layers (the directories of `src/` that use no Node.js API) are
+ *     combined, because they leave no timers, sockets or changed globals behind.
+ * (2) All files of a batch come from one directory of `src/`. Lower layers are therefore still
+ *     tested without the value types that higher layers register.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
@@ -15,7 +15,10 @@ import { pureDirectories } from './layers.ts';
 /** Larger batches would leave a core idle at the end of a run. */
 const filesMax = 16;
 
-/** Writes the batches to `dist/batches`. Returns them, followed by the files that run alone. */
+/**
+ * Writes one script per batch to `dist/batches`. Returns the paths of these scripts, followed by
+ * the test files that run alone.
+ */
 export function batched(dist: string, files: readonly string[]): string[] {
   const alone = new Set(files);
   const batches: string[] = [];

@@ -1,21 +1,22 @@
 /**
- * Runs one group of compiled tests. Further arguments select the files whose path contains one of
- * them; `npm test -- WORD` searches both the unit tests and the system tests.
+ * Runs one group of compiled tests. Further arguments are filters: a file runs only if its path
+ * contains one of them. `npm test -- WORD` searches both the unit tests and the system tests.
  *
  *   npm test                 unit tests
  *   npm run system-test      whole servers, real or simulated, and the fuzz tests
- *   npm run install-test     test/package: installs the package into empty projects; examples/
+ *   npm run install-test     test/package: installs the package into empty projects; runs examples/
  *   npm run webpack-test     test/webpack: the package in an application that webpack has minified
  *   npm run client-test      test/clients: client libraries and the libraries built on them
  *   npm run direct-test      the tests that start a server process, on Node 26 with direct sockets
+ *                            (socket system calls made through `node:ffi`)
  *   npm run runtime-test     test/runtimes: a smoke test on each supported runtime
  *   npm run windows-test     test/windows: the smoke test and the platform tests under Wine
  *   npm run console-test     test/console: the web console, in Chromium
  *   npm run compat           everything else in test/: comparisons with real Redis and Valkey
  *   npm run coverage         every test in src/, with a coverage report in dist/coverage/report
  *
- * Files are listed explicitly because `node --test` does not accept patterns on every supported
- * Node version. A compiled test whose source has been deleted is ignored.
+ * Files are listed explicitly because some supported Node versions do not accept patterns in
+ * `node --test`. A compiled test whose source has been deleted is ignored.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -31,7 +32,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** A file or batch of unit tests that takes longer than this is assumed to hang. */
 const usualTimeoutMs = 300_000;
-/** For the other groups, and for files selected by name, which may be running many seeds. */
+/**
+ * The timeout for all other groups. It also applies to files that are selected by name, because
+ * they may be running many simulator seeds.
+ */
 const longTimeoutMs = 900_000;
 
 /** The compiled tests in a directory of the project. */
@@ -59,7 +63,7 @@ const groups: { readonly [option: string]: readonly string[] } = {
   '--console': ['console'],
 };
 
-/** These are moved from `--unit` to `--system`, to keep `npm test` quick. */
+/** Tests in these directories run with `--system` instead of `--unit`, to keep `npm test` quick. */
 const slowDirectories = [
   'test/system',
   'test/fuzz',
@@ -78,13 +82,14 @@ function groupOf(file: string): string {
   return group ?? '--compat';
 }
 
-/** The ways in which system, fuzz and client tests start a server process. */
+/** Matches the code with which system, fuzz and client tests start a server process. */
 const serverStart =
   /new Program\(|startServer\(t\b|Server\.start\(|shippedProgram\(.starling-(?:server|sentinel)|two-networks/;
 
 function usesDirectSockets(file: string): boolean {
   if (file.endsWith('roaming-connection.test.js')) return true;
-  // This long test is about backup files. Shorter tests cover its kills and failovers.
+  // This long test is about backup files, not sockets. Shorter tests also kill servers and fail
+  // over.
   if (file.endsWith('backup-hour.test.js')) return false;
   const isCandidate = file.startsWith(tests) && ['--system', '--clients'].includes(groupOf(file));
   return isCandidate && serverStart.test(readFileSync(file, 'utf8'));
@@ -95,8 +100,9 @@ async function nodeWithDirectSockets(): Promise<string> {
 }
 
 /**
- * Gives the bundle a code cache for another Node version, so that each server need not compile
- * it. Returns a function that removes the cache, so that it is not packed.
+ * Gives the bundle a code cache for another Node version, so that the servers do not each compile
+ * the bundle at startup. Returns a function that removes the cache again, to keep it out of the npm
+ * package.
  */
 function addCodeCache(node: string): () => void {
   const directory = join(root, 'dist', 'package');
@@ -110,7 +116,8 @@ function addCodeCache(node: string): () => void {
 
 /**
  * By default Node leaves one core free, so it runs files serially on a two-core machine. Unit and
- * system tests often wait, so two can run at once. The option was added in Node 20.10.
+ * system tests spend much of their time waiting, so two files can run at once. `--test-concurrency`
+ * was added in Node 20.10.
  */
 function concurrencyOptions(group: string): string[] {
   const [major, minor] = process.versions.node.split('.').map(Number);
@@ -146,8 +153,9 @@ const timeoutMs = group !== '--unit' || words.length > 0 ? longTimeoutMs : usual
 const timeout = `--test-timeout=${timeoutMs}`;
 /**
  * At exit, Node can deadlock waiting for V8's compiler thread, which is itself waiting for a
- * garbage collection on the main thread (nodejs/node #54918). About one test file in several
- * hundred hung this way. The flag reaches each test process, but not the servers that tests start.
+ * garbage collection on the main thread (nodejs/node #54918). Without this flag, about one test
+ * file in several hundred hangs. The flag applies to each test process, but not to the servers that
+ * tests start.
  */
 const avoidExitDeadlock = '--no-concurrent-recompilation';
 const options = [avoidExitDeadlock, '--test', timeout, ...concurrencyOptions(group)];

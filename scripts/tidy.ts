@@ -2,12 +2,14 @@
  * The style checks that the compiler and the formatter cannot do. Reads every TypeScript file as
  * text, and prints one line for each problem, with the fix.
  *
- *   imports   only from lower layers; no unused files               tidy/imports.ts
- *   bans      APIs in pure layers; to-do notes; old role names      tidy/bans.ts
- *   shape     sizes, design notes, benchmarks of hot functions      tidy/shape.ts
- *   settings  those logged as having no effect are never read       tidy/settings.ts
- *   wording   docs, comments and names use standard terms           tidy/wording.ts
- *   links     in the docs have existing targets                     tidy/links.ts
+ *   tidy/imports.ts    files import only from lower layers, and no file is unused
+ *   tidy/bans.ts       no banned APIs in the pure layers (those without Node.js APIs), no to-do
+ *                      notes, and no "master" or "slave" in identifiers
+ *   tidy/shape.ts      size limits, a comment at the top of each file, and a benchmark for each
+ *                      hot function
+ *   tidy/settings.ts   settings that are logged as having no effect are never read
+ *   tidy/wording.ts    docs, comments and names use standard terms
+ *   tidy/links.ts      links in the docs have existing targets
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -61,7 +63,7 @@ function checkDocuments(root: string): string[] {
   const documents = paths
     .filter((path) => path.endsWith('.md'))
     .map((path) => [path, readFileSync(join(root, path), 'utf8')] as const);
-  // Code spans may quote old messages.
+  // Code spans are exempt from the wording check, because they may quote old messages.
   const wording = documents.flatMap(([path, text]) =>
     checkWording(path, text.replace(/`[^`\n]*`/g, '')),
   );

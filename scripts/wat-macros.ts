@@ -1,10 +1,11 @@
 /**
- * Expands macros in WebAssembly text, which has none of its own.
+ * Adds macros to the WebAssembly text format, which has none of its own.
  *
- *   (macro double (%x) (i32.shl %x (i32.const 1)))    defines a macro; it may have several forms
+ *   (macro double (%x) (i32.shl %x (i32.const 1)))    defines a macro
  *   (double (local.get $n))                           uses it
  *
- * A parameter may also be part of a word, as in `offset=%at+8`. Sums in offsets are evaluated.
+ * The body of a macro can consist of several expressions. A parameter can also be part of a token,
+ * as in `offset=%at+8`. Sums in offsets are evaluated.
  */
 
 type Form = string | Form[];

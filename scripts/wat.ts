@@ -1,6 +1,7 @@
 /**
  * Compiles each `name.wat` in `src/` to `name-module.ts` in the same directory. The output is
- * committed, so a normal build needs no WebAssembly compiler. `wat.test.ts` fails if it is stale.
+ * committed, so a normal build needs no WebAssembly compiler. `wat.test.ts` fails if the committed
+ * output is stale.
  *
  *   npm run wat
  */

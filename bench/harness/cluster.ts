@@ -1,6 +1,7 @@
 /**
- * The `cluster` benchmark group. Each cluster consists of one kind of server. For throughput, a
- * single node runs on core 0, as in the other groups; whole clusters use both cores.
+ * The `cluster` benchmark group, which compares a cluster of Redis nodes with a cluster of Starling
+ * nodes. Throughput is measured on a single node that runs on core 0, as in the other groups.
+ * Clusters of several nodes use both core 0 and core 1.
  */
 
 import { spawn } from 'node:child_process';
@@ -74,7 +75,9 @@ const failoverShape: ClusterShape = { primaries: 3, replicasEach: 1, nodeTimeout
 /** Failover time is partly random, so the median needs about 10 samples, each on a new cluster. */
 const failoversPerPair = 4;
 const quietMs = 2000;
-/** The interval between pings. A primary can fail at any point in it. */
+/**
+ * The interval between cluster bus pings. The primary is killed at a random point in this interval.
+ */
 const pingPeriodMs = 1000;
 const tryEachMs = 2;
 
@@ -100,7 +103,10 @@ async function failover({ pairs }: BenchOptions): Promise<Figure[]> {
   return [{ name, unit: 's', target: { ratioMax: 1 }, pairs: seconds }];
 }
 
-/** Retries a write on the node that will take over the slot, until it is no longer redirected. */
+/**
+ * Sends a write to the replica that will take over the slot. The caller repeats the write until the
+ * replica accepts it.
+ */
 class Writer {
   readonly #socket: Socket;
   readonly #request: string;
@@ -127,7 +133,7 @@ class Writer {
   }
 }
 
-/** A hash tag for each slot. */
+/** Maps a slot to a hash tag that hashes to that slot. */
 const tags = new Map<number, string>();
 
 function keyOf(slot: number): string {
@@ -195,7 +201,7 @@ const settleMs = 15_000;
 const idleMs = 30_000;
 
 interface Idleness {
-  /** Bus bytes per node per second. */
+  /** Bytes sent on the cluster bus, per node per second. */
   readonly bytes: number;
   /** CPU time per node per second. */
   readonly cpuMs: number;

@@ -1,7 +1,8 @@
 /**
- * Deterministic request streams. A command is a list of arguments with placeholders in the style of
- * redis-benchmark. Each expands to 12 digits, so all requests of a stream have the same length and
- * a block of them can be patched in place.
+ * Generates deterministic sequences of requests, called streams here. A stream repeats one command,
+ * whose arguments can contain placeholders in the style of redis-benchmark. Each placeholder
+ * expands to 12 digits, so all requests of a stream have the same length and a block of requests
+ * can be patched in place.
  *
  *   __rand_int__   the next number of a fixed random sequence, less than `randomBelow`
  *   __each_int__   the index of the request, from 0
@@ -18,7 +19,9 @@ const eachWord = '__each_int__';
 const digits = 12;
 const randomBelow = 1_000_000;
 
-/** Large enough that a system call carries many requests, small enough to stay in the cache. */
+/**
+ * Large enough that one system call sends many requests, but small enough to stay in the CPU cache.
+ */
 const blockBytes = 64 * 1024;
 
 /** Encodes a request in RESP. */
@@ -42,7 +45,10 @@ export class RequestRow {
     this.bytes = Buffer.from(request.repeat(count), 'latin1');
   }
 
-  /** Renumbers the first `count` requests. Their indexes start at `from`. */
+  /**
+   * Fills in the placeholders of the first `count` requests. The first request gets the index
+   * `from`.
+   */
   number(count: number, from: number): void {
     for (let i = 0; i < count; i++) {
       for (const { at, isRandom } of this.#places) {
@@ -93,8 +99,8 @@ export function writeDigits(block: Buffer, at: number, value: number, count = di
 }
 
 /**
- * Returns the random sequence with the given number. Uses the high bits of the Numerical Recipes
- * generator, because the low bits have short periods.
+ * Returns a generator of pseudorandom numbers; `number` selects the sequence. Uses the high bits of
+ * the Numerical Recipes generator, because the low bits have short periods.
  */
 export function randomSequence(number = 0): () => number {
   let state = 20_240_601 + number;

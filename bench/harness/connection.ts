@@ -1,6 +1,7 @@
 /**
- * A connection that sends a stream of requests and waits for all replies. Instead of counting
- * replies, it appends an ECHO and waits for that. An error reply fails the stream.
+ * A connection that sends a series of requests and waits for all replies. Instead of counting
+ * replies, it appends an ECHO command and waits for the reply to the ECHO. If any reply is an
+ * error, the call that sent the requests rejects.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -84,7 +85,7 @@ export class Connection {
   }
 }
 
-/** Settles only when the promise fails. */
+/** Returns a promise that rejects if `promise` rejects, and otherwise stays pending forever. */
 function failureOf(promise: Promise<void>): Promise<void> {
   return promise.then(() => new Promise<void>(() => {}));
 }

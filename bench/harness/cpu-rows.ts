@@ -1,6 +1,7 @@
 /**
- * The rows of the `cpu` group. Each opens its clients once per server, so that a round contains
- * only the operations themselves.
+ * The workloads of the `cpu` benchmark group, one for each row of its report. The group compares
+ * Starling's CPU time with that of other servers (peers) in many short rounds. Each workload opens
+ * its clients once per server, so that a round does not include any setup.
  */
 import { createHash } from 'node:crypto';
 import { type BatchSource, LoopClients, type ReplySize, reconnect } from './closed-loop.ts';
@@ -15,13 +16,15 @@ import { connections, valueBytes } from './workloads.ts';
 export interface CpuRow {
   readonly name: string;
   readonly pipeline: number;
-  /** The peer's CPU time divided by Starling's. */
+  /** The minimum ratio of the peer's CPU time to Starling's. */
   readonly target: number;
-  /** The minimum number of unmeasured operations, during which V8 compiles the code. */
+  /**
+   * The minimum number of warm-up operations, which let V8 optimize the code and are not measured.
+   */
   readonly warmUp: number;
-  /** Peers without this command are left out. */
+  /** The name of a command that the workload needs. Peers without this command are skipped. */
   readonly needs?: string;
-  /** If set, the row gets its own servers. */
+  /** If set, the workload runs on dedicated servers that are started with these options. */
   readonly server?: ServerOptions;
   /** Loads the data and connects the clients. */
   readonly open: (server: Server) => Promise<Clients>;
@@ -53,9 +56,9 @@ function mixRow(mix: Mix, pipeline: number): CpuRow {
 interface Repeated {
   readonly command: Command;
   readonly pipeline: number;
-  /** Runs once for each key. */
+  /** A command that loads the initial data. It is sent once for each key. */
   readonly fill?: Command;
-  /** `__rand_int__` stays below this. */
+  /** The number of keys, and the exclusive upper bound of the `__rand_int__` placeholder. */
   readonly keys: number;
   readonly connections?: number;
 }
@@ -181,7 +184,8 @@ export const cpuRows: readonly CpuRow[] = [
     pipeline: 16,
     target: 1,
     warmUp: 300_000,
-    // A rewrite would run in a child process of the peer, whose CPU time is not counted.
+    // Rewrites are disabled: a peer rewrites in a child process, and the CPU time of child
+    // processes is not counted.
     server: { args: ['--appendonly', 'yes', '--auto-aof-rewrite-percentage', '0'] },
     open: repeating({ command: ['SET', 'key:__rand_int__', value], keys: 100_000, pipeline: 16 }),
   },

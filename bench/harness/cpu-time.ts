@@ -1,12 +1,14 @@
 /**
- * The `cpu` benchmark group: server CPU time per operation, compared with any number of peers. The
- * servers take turns in rounds of under 0.1 s, because the speed of a shared machine changes within
- * seconds. A row's result is the median of the rounds' ratios.
+ * The `cpu` benchmark group: Starling's CPU time per operation, compared with that of any number of
+ * other servers (peers). The servers take turns in rounds of under 0.1 s, because the speed of a
+ * shared machine changes within seconds. Each workload is one row of the report. Its result is the
+ * median, over all rounds, of the peer's CPU time divided by Starling's.
  *
- * (1) A round's CPU time runs until the same server's next round, so that it includes background
- *     work such as garbage collection and fsync.
- * (2) The result describes a server that has been running for a while. The warm-up therefore lasts
- *     until V8's compiler threads are quiet, up to a limit. All servers get the same requests.
+ * (1) The CPU time of a round is counted until the same server's next round starts, so that it
+ *     includes background work such as garbage collection and fsync.
+ * (2) The result should describe a server that has been running for a while. The warm-up therefore
+ *     lasts until V8's compiler threads are nearly idle, or for `warmUpRoundsMax` rounds at most.
+ *     All servers get the same requests.
  */
 import { Connection } from './connection.ts';
 import { type Clients, type CpuRow, cpuRows } from './cpu-rows.ts';
@@ -19,7 +21,10 @@ const roundMs = 70;
 const warmUpRoundsMin = 5;
 const warmUpRoundsMax = 25;
 const quietRounds = 3;
-/** In a quiet round, the main thread has at least this share of the process's CPU time. */
+/**
+ * A warm-up round counts as quiet if the main thread used at least this share of Starling's CPU
+ * time.
+ */
 const quietMainShare = 0.97;
 
 /** Stands in for the clients of a peer that lacks the row's command. */
@@ -40,7 +45,7 @@ export interface CpuResult {
 
 export async function measureCpuTimes(options: BenchOptions): Promise<CpuResult[]> {
   const results: CpuResult[] = [];
-  // Rows share servers where they can, so that the code is not optimized for one workload.
+  // Workloads share servers if possible, so that V8 does not optimize for a single workload.
   let shared: Server[] | undefined;
   for (const row of cpuRows.filter((one) => isWanted(options.rows, one.name, one.pipeline))) {
     const { name, pipeline, target } = row;
@@ -106,7 +111,7 @@ async function hasCommand(connection: Connection, name: string): Promise<boolean
   return (await connection.ask(['COMMAND', 'LIST', 'FILTERBY', 'PATTERN', name])) !== '*0\r\n';
 }
 
-/** Implements (2). Returns the number of operations that fit in a round. */
+/** Warms up the servers, see (2). Returns the number of operations that fit in a round. */
 async function warmUp(row: CpuRow, clients: readonly Clients[], ownPid: number): Promise<number> {
   const operations = row.warmUp / warmUpRoundsMin;
   let fastestMs = Number.POSITIVE_INFINITY;

@@ -42,7 +42,10 @@ export class Crowd {
   packets = 0;
   readonly #primaries: number;
   readonly #random = new Prng(1);
-  /** Maps a link to its remote member and that member's link. */
+  /**
+   * Maps each end of a cluster bus connection to the node at the other end, and to that node's
+   * `Link`.
+   */
   readonly #ends = new Map<Link, { readonly member: Member; readonly link: Link }>();
   #pending: (() => void)[] = [];
   readonly #spare: Uint8Array[] = [];
@@ -126,7 +129,9 @@ export class Crowd {
     };
   }
 
-  /** Advances time until `isOver` returns true. Returns false after `ms`. */
+  /**
+   * Advances time until `isOver` returns true. Returns false if that does not happen within `ms`.
+   */
   run(ms: number, isOver = (): boolean => false): boolean {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
       this.nowMs += tickMs;
@@ -213,7 +218,8 @@ export class Crowd {
       const packet = decodePacket(bytes);
       assert(typeof packet === 'object', 'crowd: nodes send good packets');
       this.#input(end.member, () => end.member.cluster.reception.receive(end.link, packet));
-      // Other packet types are broadcast, so their buffers are shared.
+      // Only heartbeat buffers are reused. Other packets are broadcast, so several links share one
+      // buffer.
       if (isHeartbeat(packet.body)) this.#spare.push(bytes);
     });
   }

@@ -16,7 +16,7 @@ export interface DataSet {
 
 export interface SavedDataSet {
   readonly name: string;
-  /** Directories for `ServerOptions.files`. */
+  /** The directories with the RDB file and the AOF, to be passed as `ServerOptions.files`. */
   readonly rdb: string;
   readonly aof: string;
 }
@@ -24,7 +24,9 @@ export interface SavedDataSet {
 const number = '__rand_int__';
 const valueOf64 = `${number.repeat(5)}text`;
 
-/** Strings with 16-byte keys and 64-byte values, half random digits and half zeros. */
+/**
+ * Strings with 16-byte keys and 64-byte values. Each value is about half random digits, half zeros.
+ */
 export function strings(keys: number): DataSet {
   const command = ['SET', 'key:__each_int__', valueOf64];
   return { name: `${millions(keys)} keys, 16 B / 64 B`, streams: [{ command, count: keys }] };

@@ -1,6 +1,7 @@
 /**
- * Measures resident memory after most keys are deleted: either the oldest keys, which are
- * contiguous, or nine of every ten, which fragments the heap.
+ * Measures resident memory after 90% of the keys have been deleted. One case deletes the oldest
+ * keys, which are contiguous in memory. The other case deletes nine of every ten keys, which
+ * fragments the heap.
  */
 import { Connection } from './connection.ts';
 import { settledBytes } from './loading.ts';
@@ -18,7 +19,9 @@ const value = 'x'.repeat(64);
 const names = (count: number): string[] =>
   Array.from({ length: count }, (_, i) => `key:__each_int__:${i}`);
 
-/** Results vary little between runs. */
+/**
+ * The maximum number of runs on each server. It is low because results vary little between runs.
+ */
 const pairsMax = 3;
 
 export async function measureDeletion({ keyShare, pairs }: BenchOptions): Promise<Figure[]> {

@@ -1,6 +1,6 @@
 /**
- * The `guarded` benchmark group: a memory limit, ACL checks, TLS, memory after mass deletion, and
- * Pub/Sub fan-out.
+ * The `guarded` benchmark group. It measures throughput with a memory limit, with ACL checks and
+ * over TLS. It also measures the cache hit rate, memory after mass deletion, and Pub/Sub fan-out.
  */
 import { type Attempt, measureFigures } from './attempt.ts';
 import { deletionRow, measureDeletion } from './deletion.ts';
@@ -18,7 +18,10 @@ interface Guard {
   readonly name: string;
   readonly target: number;
   readonly server: ServerOptions;
-  /** Whether a million keys are also loaded before each SET run. */
+  /**
+   * If true, a million keys are loaded before each SET run, so that the server is at its memory
+   * limit.
+   */
   readonly isFull?: boolean;
   readonly client?: Workload['client'];
 }
@@ -39,7 +42,7 @@ const guards: readonly Guard[] = [
     target: 1.2,
     server: { args: ['--user', 'default', 'on', 'nopass', ...rules] },
   },
-  // A client in JavaScript would be slower than both servers.
+  // Uses redis-benchmark, because a TLS client in JavaScript would be slower than both servers.
   { name: 'over TLS', target: 0.7, server: { usesTls: true }, client: 'benchmark' },
 ];
 

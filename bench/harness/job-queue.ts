@@ -1,7 +1,8 @@
 /**
  * Adds and processes BullMQ jobs on one queue, 50 at a time. Each job takes two scripts, which run
- * 30 commands. The library does more work per job than the server, so jobs per second show what an
- * application sees, and the server's CPU time shows how many such applications it can serve.
+ * 30 commands. BullMQ does more work per job than the server does. Jobs per second therefore show
+ * the throughput that one application gets, while the server's CPU time shows how many such
+ * applications the server can serve.
  */
 import { randomUUID } from 'node:crypto';
 import { createIORedisClient, Queue, Worker } from 'bullmq';
@@ -14,7 +15,9 @@ import { inPairs, pairsOf } from './statistics.ts';
 export const jobQueueRow = 'bullmq';
 
 const jobsPerRun = 10_000;
-/** Not scaled down for short runs, which would otherwise measure unoptimized code. */
+/**
+ * The warm-up is not shortened for short runs, because they would then measure unoptimized code.
+ */
 const warmUpJobs = 20_000;
 const concurrency = 50;
 const data = { user: 42, text: 'x'.repeat(64) };

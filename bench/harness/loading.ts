@@ -1,12 +1,12 @@
 /**
- * Measures resident memory per key, and the maximum latency of a second connection while the keys
- * are loaded in one long pipeline. Each run uses a new server, warmed up by loading and deleting
- * some keys. The pings come from a separate process, so that the loader's work does not count as
- * server latency.
+ * Measures resident memory per key. Also measures the maximum PING latency on a second connection
+ * while the keys are loaded in one long pipeline. Each run uses a new server, warmed up by loading
+ * and deleting some keys. The pings come from a separate process, so that the loading client's own
+ * work does not count as server latency.
  *
- * During incremental rehashing, both hash tables are allocated. Memory is therefore read after
- * every key has been looked up once, which completes the rehash on both servers, and after usage
- * has stabilized.
+ * During incremental rehashing, both the old and the new hash table are allocated. Every key is
+ * therefore looked up once after loading, which completes the rehash on both servers. Memory usage
+ * is then read once it has stabilized.
  */
 
 import { spawn } from 'node:child_process';
@@ -25,14 +25,14 @@ import { inPairs } from './statistics.ts';
 export interface Loading {
   /** The label in the report, without the key count. */
   readonly name: string;
-  /** The name for `--rows`. */
+  /** The name that selects this measurement in the `--rows` option. */
   readonly row: string;
   readonly keys: number;
   readonly command: Command;
   readonly lookUp: Command;
-  /** Bytes per key, as a ratio to Redis's. */
+  /** The maximum ratio of Starling's bytes per key to Redis's. */
   readonly target: number;
-  /** Maximum latency as a ratio to Redis's, if the row has such a target. */
+  /** If set, an upper bound on Starling's maximum latency divided by Redis's. */
   readonly pauseTarget?: number;
 }
 
@@ -69,13 +69,16 @@ const warmUpKeysMax = 500_000;
 
 const pingerPath = fileURLToPath(new URL('../pinger.js', import.meta.url));
 const settleEachMs = 500;
-/** Memory is stable if it changes by less than this fraction in one step. */
+/** Memory usage is stable if it changes by less than this fraction between two readings. */
 const settledShare = 0.0005;
-/** A server may wait several seconds before it releases unused memory. */
+/**
+ * The number of consecutive stable readings required. It is high because a server may wait several
+ * seconds before it releases unused memory.
+ */
 const settledSteps = 28;
 const settleStepsMax = 120;
 
-/** Each run with 10 million keys takes 30 seconds to load. */
+/** The maximum number of runs on each server. Loading 10 million keys takes 30 seconds per run. */
 const pairsMax = 5;
 
 export async function measureLoadings(
@@ -132,7 +135,10 @@ async function bytesWhenEmpty(name: ServerName): Promise<number> {
   return bytes;
 }
 
-/** The pinger reports when it starts measuring, and prints its result when its input closes. */
+/**
+ * Starts a process that pings the server. `ready` resolves when the process starts measuring.
+ * `stop` closes the process's input and returns the maximum latency that the process then prints.
+ */
 export function startPinger(port: number): {
   readonly ready: Promise<void>;
   readonly stop: () => Promise<number>;

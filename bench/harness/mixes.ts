@@ -10,11 +10,17 @@ export interface Mix {
   readonly shares: readonly (readonly [share: number, make: MakeCommand])[];
 }
 
-/** Lower `key` numbers are more frequent. `size` is fixed for each key. */
+/**
+ * Builds a command for the key with the number `key`. Lower numbers occur more often. `size` is the
+ * value size, which is always the same for a given key.
+ */
 type MakeCommand = (key: number, size: number, random: () => number) => readonly string[];
 
 const keys = 100_000;
-/** Long enough that repeating the cycle does not affect the results. */
+/**
+ * The number of requests that are generated and then sent in a cycle. There are enough that the
+ * repetition does not affect the results.
+ */
 const requests = 60_000;
 const randomBelow = 1_000_000;
 const sizeMin = 20;
@@ -93,7 +99,9 @@ export class MixedRequests {
     this.bytes = Buffer.from(pieces.join(''), 'latin1');
   }
 
-  /** Returns a source of batches of `pipeline` requests, starting at `from` in the cycle. */
+  /**
+   * Returns a function that gives the next `pipeline` requests, starting at request number `from`.
+   */
   batches(pipeline: number, from: number): () => Buffer {
     const last = requests - pipeline;
     let at = from % last;

@@ -1,19 +1,21 @@
 /**
- * The options of `npm run bench -- …`.
+ * The options of `npm run bench -- …`. A row is one measurement in the report. A pair is one run on
+ * Starling and one on the server that it is compared with. Defaults are in parentheses.
  *
  *   --group NAME               commands, applications, guarded, persistence, replication, cluster,
  *                              sentinel, cpu
- *   --rows get@16,set,memory   only these rows; a name without a depth selects every depth
- *   --pairs N                  pairs per row (7; 3 with --quick and for saves and full syncs),
- *                              tripled for rows without pipelining
- *   --requests N               requests per unpipelined run (24000); others scale with it
- *   --minutes N                skip rows that would start later than this (60)
- *   --client NAME              `loop` or `benchmark`, for all rows that support both
- *   --peer PROGRAM             the server to compare with (redis-server), and its arguments; the
+ *   --rows get@16,set,memory   only these rows; `@16` selects one pipeline depth instead of all
+ *   --pairs N                  pairs per row (3 to 31, depending on the group; 3 with --quick);
+ *                              tripled for unpipelined rows of basic commands such as GET
+ *   --requests N               requests per unpipelined run (24000); other runs scale in proportion
+ *   --minutes N                skip rows that would start after N minutes (60)
+ *   --client NAME              the load generator: `loop` (our own) or `benchmark`
+ *                              (redis-benchmark), for all rows that support both
+ *   --peer PROGRAM             the server to compare with, and its arguments (redis-server); the
  *                              `cpu` group accepts several
- *   --node PATH                the Node.js binary that runs Starling (the one that runs this)
+ *   --node PATH                the Node.js binary for Starling (the one that runs the benchmark)
  *   --quick                    half the requests and a tenth of the keys
- *   --json FILE                write all samples
+ *   --json FILE                write all samples to FILE
  *   --write FILE               insert the table between the group's markers in a Markdown file
  */
 import type { Workload } from './workloads.ts';
@@ -24,7 +26,7 @@ export interface BenchOptions {
   readonly pairs: number;
   /** Multiplier for the request count of every row. */
   readonly requestShare: number;
-  /** Multiplier for the key count of the loading rows. */
+  /** Multiplier for the key count of the rows that load a large data set. */
   readonly keyShare: number;
   readonly minutes: number;
   readonly client: Workload['client'] | undefined;
@@ -38,7 +40,7 @@ export interface BenchOptions {
 
 const clients = ['benchmark', 'loop'] as const;
 
-/** `commands` measures throughput and memory. */
+/** The first group, `commands`, is the default. It measures throughput and memory. */
 const groups = [
   'commands',
   'applications',
@@ -51,7 +53,9 @@ const groups = [
 ] as const;
 export type Group = (typeof groups)[number];
 
-/** Groups that save or sync 5 million keys are slow, so they use fewer pairs. */
+/**
+ * The default number of pairs. Groups that save or sync 5 million keys are slow, so they use fewer.
+ */
 const pairsOf: Readonly<Record<Group, number>> = {
   commands: 7,
   applications: 5,
@@ -119,7 +123,8 @@ export function parseOptions(args: readonly string[]): BenchOptions {
 }
 
 /**
- * Returns true if a row is selected. `get` selects every depth, `get@16` one, and `[]` all rows.
+ * Returns true if the `--rows` list selects a row. `get` selects GET at every pipeline depth, and
+ * `get@16` only at depth 16. An empty list selects all rows.
  */
 export function isWanted(rows: readonly string[], name: string, pipeline?: number): boolean {
   const row = name.toLowerCase();

@@ -1,10 +1,12 @@
 /**
- * The `persistence` benchmark group. Redis generates and saves each data set once. Both servers
- * load that file repeatedly, and then save what they loaded.
+ * The `persistence` benchmark group. Redis generates and saves each data set once. Redis and
+ * Starling then load the saved files repeatedly, and save the data that they loaded. Each
+ * measurement is a row of the report.
  *
- * While loading or saving, a server may use both cores, because Redis's child process and
- * Starling's worker thread need a second one. The client stays on core 1. The AOF rows run like all
- * other throughput rows.
+ * Servers normally run on core 0 and the client on core 1. In the load and save measurements, a
+ * server is allowed to use both cores, because Redis's child process and Starling's worker thread
+ * need a second core. Throughput with the AOF enabled is measured on core 0 alone, like any other
+ * throughput.
  */
 import { type Attempt, measureFigures } from './attempt.ts';
 import { forget, mixed, type SavedDataSet, save, strings } from './data-sets.ts';
@@ -48,7 +50,8 @@ export async function measurePersistence(
   options: BenchOptions,
   attempt: Attempt,
 ): Promise<RowResult[]> {
-  // The first row measures memory, so it needs servers that have not saved yet.
+  // `pauseRow` comes first because it also measures memory, which needs servers that have not saved
+  // yet.
   const busy = [pauseRow, idleRow, throughputRow];
   const ofStrings = { dataSet: strings, keys: stringKeys, saveRows: busy };
   const ofMixed = { dataSet: mixed, keys: mixedKeys, saveRows: [idleRow] };
@@ -126,7 +129,8 @@ async function throughput(scene: Scene, servers: Pair<Server>): Promise<Figure[]
 
 async function underWrites(scene: Scene, servers: Pair<Server>): Promise<Figure[]> {
   const { data, keys, pairs } = scene;
-  // A server may retain memory copied during a save, so the baseline precedes all saves.
+  // A server may retain memory that was copied during a save, so measure the baseline before any
+  // save.
   const before = await inPairs(1, async (server) => familyBytes(servers[server].pid));
   const saves = await inPairs(pairs, async (name) => {
     const { firstPauseMs, mostBytes } = await saveUnderWrites(servers[name], keys);
@@ -154,11 +158,16 @@ interface LogRow {
   readonly policy: string;
   readonly pipeline: number;
   readonly target: number;
-  /** The fraction of the row's usual request count, because fsync is slow. */
+  /**
+   * Multiplier for the usual request count of SET. It is below 1 if fsync makes the requests slow.
+   */
   readonly share: number;
 }
 
-/** Throughput runs are much shorter than saves and just as noisy, so they get more pairs. */
+/**
+ * Multiplier for the number of runs. Throughput runs are much shorter than saves and just as noisy,
+ * so they are repeated more often.
+ */
 const pairsPerSave = 3;
 
 const rowsOfLogs: readonly LogRow[] = [
@@ -167,7 +176,10 @@ const rowsOfLogs: readonly LogRow[] = [
   { row: 'aof-always', policy: 'always', pipeline: 1, target: 1, share: 0.5 },
 ];
 
-/** Each row uses new servers, so that it does not inherit another row's AOF. */
+/**
+ * Measures SET throughput with the AOF enabled. Each row uses new servers, so that it does not
+ * inherit another row's AOF.
+ */
 async function logRows(options: BenchOptions, attempt: Attempt): Promise<RowResult[]> {
   const results: RowResult[] = [];
   for (const { pipeline, policy, row, share, target } of rowsOfLogs) {

@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 /**
  * Returns the user and system CPU seconds of a process's threads. Threads that have exited are not
- * counted; neither server ends one during a measurement.
+ * counted, but no thread of Redis or Starling exits during a measurement.
  */
 export function cpuSeconds(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
@@ -52,7 +52,7 @@ export function parseResidentBytes(status: string): number {
   return Number(kib) * 1024;
 }
 
-/** The proportional set size. */
+/** Returns the proportional set size (PSS), which splits each shared page among its processes. */
 export function parseShareBytes(rollup: string): number {
   const kib = /^Pss:\s+(\d+) kB$/m.exec(rollup)?.[1];
   if (kib === undefined) throw new Error('/proc/PID/smaps_rollup has no Pss');
@@ -64,7 +64,7 @@ export function bytesSent(ports: ReadonlySet<number>): number {
   return parseBytesSent(spawnSync('ss', ['-tinHO'], { encoding: 'utf8' }).stdout, ports);
 }
 
-/** A local connection has two lines, one for each end. */
+/** Parses the output of `ss`, which has two lines for a local connection, one for each end. */
 export function parseBytesSent(lines: string, ports: ReadonlySet<number>): number {
   const rows = [...lines.matchAll(/^ESTAB +\d+ +\d+ +\S+:(\d+) +\S+:(\d+) .* bytes_acked:(\d+)/gm)];
   return rows

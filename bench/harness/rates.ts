@@ -1,6 +1,7 @@
 /**
- * Measures throughput rows that share a pair of servers. A server that crashes is restarted for the
- * next row.
+ * Measures the throughput of several workloads on the same Redis server and Starling server. If a
+ * measurement fails, for example because a server crashed, both servers are restarted for the next
+ * workload.
  */
 import type { Attempt } from './attempt.ts';
 import { type BenchOptions, isWanted } from './options.ts';

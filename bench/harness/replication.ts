@@ -1,8 +1,8 @@
 /**
- * The `replication` benchmark group: a primary and a replica of the same kind. The primary runs on
- * core 0 and the client on core 1, as in the other groups; the replica uses both. During a full
- * sync the primary may also use both, because Redis's child process and Starling's worker thread
- * need a second core.
+ * The `replication` benchmark group, which compares a Redis primary and replica with a Starling
+ * primary and replica. The primary runs on core 0 and the client on core 1, as in the other groups.
+ * The replica uses both cores. During a full sync the primary is also allowed to use both, because
+ * Redis's child process and Starling's worker thread need a second core.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,7 +38,7 @@ class ReplicaPair {
     [this.#toPrimary, this.#toReplica] = connections;
   }
 
-  /** Starts both servers, without connecting them. */
+  /** Starts both servers. Replication does not begin until `join` is called. */
   static async start(name: ServerName, options: ServerOptions): Promise<ReplicaPair> {
     const all = { ...options, args: [...args, ...(options.args ?? [])] };
     const primary = await Server.start(name, all);
@@ -79,7 +79,10 @@ class ReplicaPair {
     return performance.now() - startMs;
   }
 
-  /** Cuts the network for `outageMs`, and returns the time from its repair to the resync. */
+  /**
+   * Cuts the network for `outageMs`. Returns the time from the end of the outage until the replica
+   * has completed a partial resync.
+   */
   async outlast(wire: Wire, outageMs: number): Promise<number> {
     const before = await this.#partialSyncs();
     wire.cut();
@@ -132,7 +135,10 @@ interface Attached {
   readonly without: Sample;
 }
 
-/** Throughput runs are much shorter than full syncs and just as noisy, so they get more pairs. */
+/**
+ * Multiplier for the number of runs. Throughput runs are much shorter than full syncs and just as
+ * noisy, so they are repeated more often.
+ */
 const pairsPerCopy = 3;
 
 /** Measures the same writes with and without a replica, in consecutive runs. */
@@ -219,7 +225,10 @@ async function fullSync({ keyShare, pairs }: BenchOptions): Promise<Figure[]> {
   ];
 }
 
-/** Measures a full sync. If `keys` is given, a client writes to them at a fixed rate meanwhile. */
+/**
+ * Measures a full sync. If `keys` is given, a client writes to that many keys at a fixed rate
+ * during the sync.
+ */
 async function copy(
   name: ServerName,
   data: SavedDataSet,
@@ -241,7 +250,10 @@ const missedBytes = 1_000_000_000;
 const missedRequest = ['SET', 'key:__rand_int__', 'x'.repeat(valueBytes)];
 const missedRequestBytes = 117;
 
-/** Measures catching up after the replica's process was stopped while the primary took writes. */
+/**
+ * Suspends the replica's process while the primary takes writes, then resumes it and measures how
+ * fast it catches up.
+ */
 async function catchUp({ keyShare, pairs }: BenchOptions): Promise<Figure[]> {
   const count = Math.ceil((missedBytes * keyShare) / missedRequestBytes);
   const megabytes = (count * missedRequestBytes) / 1e6;
@@ -266,7 +278,7 @@ async function catchUp({ keyShare, pairs }: BenchOptions): Promise<Figure[]> {
 }
 
 const cuts = 20;
-/** Warm-up disconnections, so that V8 has optimized the resync path. */
+/** The number of disconnections before the measurement, which let V8 optimize the resync code. */
 const cutsBefore = 2000;
 
 async function partialSync({ pairs }: BenchOptions): Promise<Figure[]> {
@@ -289,7 +301,10 @@ async function partialSync({ pairs }: BenchOptions): Promise<Figure[]> {
 }
 
 const outages = 9;
-/** The length varies, because replicas reconnect at fixed intervals. */
+/**
+ * Outages differ in length, so that they end at different points in the replica's reconnect
+ * interval.
+ */
 const outageMs = (number: number): number => 1000 + 110 * number;
 
 async function linkBack({ pairs }: BenchOptions): Promise<Figure[]> {

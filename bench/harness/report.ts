@@ -1,7 +1,8 @@
 /**
- * Formats the results as Markdown. A server's result is the median of its runs. A ratio is
- * Starling's result divided by Redis's, shown as the median, minimum and maximum over the pairs. A
- * row that misses its target is marked in the table and listed below it.
+ * Formats the benchmark results as Markdown, with one table row for each measurement. A server's
+ * result is the median of its runs. Runs come in pairs, one on each server, and the ratio of a pair
+ * is Starling's result divided by Redis's. The table shows the median, minimum and maximum of these
+ * ratios. A row that misses its target is marked in the table and also listed below the table.
  */
 import type { Loading, LoadingSample } from './loading.ts';
 import { medianOf, type Pair, pairsOf, ratios, type Spread, spreadOf } from './statistics.ts';
@@ -19,8 +20,9 @@ export interface Figure {
   readonly name: string;
   readonly unit: string;
   /**
-   * A bound on the ratio to Redis's result, or, in the metric's unit, on the lead over Redis or on
-   * Starling's result alone.
+   * `ratioMax` and `ratioMin` limit Starling's result divided by Redis's. `leadMin` is the minimum
+   * for Starling's result minus Redis's. `ownMax` is the maximum for Starling's result itself. The
+   * last two are in the metric's unit.
    */
   readonly target:
     | { readonly ratioMax: number }
@@ -34,14 +36,14 @@ export interface Figure {
 export interface Report {
   /** Lines about the machine, the versions and the run. */
   readonly about: readonly string[];
-  /** The name of the peer server in column headings. */
+  /** The name of the server that Starling is compared with, for the column headings. */
   readonly peer: string;
   readonly rows: readonly RowResult[];
 }
 
 type Cells = readonly string[];
 
-/** A verdict on one target. */
+/** The outcome of comparing one result with its target. */
 interface Verdict {
   readonly name: string;
   readonly target: string;
@@ -161,7 +163,10 @@ function loadFigures({ row, pairs }: Load): Figure[] {
   return [memory, pause];
 }
 
-/** A lead target is judged by the difference between the results, not by their ratio. */
+/**
+ * Compares a metric with its target. For a `leadMin` target, the verdict's `ratio` holds the
+ * difference between the two servers' results. For an `ownMax` target, it holds Starling's result.
+ */
 function figureVerdict({ name, pairs, target, unit }: Figure): Verdict {
   if (target === 'none') {
     return { name, target: '–', ratio: ratios(pairs, (figure) => figure), isReached: undefined };

@@ -2,8 +2,9 @@
  * Measures the cost of BGSAVE: its duration on an idle server, the throughput during a save, and
  * the latency and copy-on-write memory at a fixed write rate.
  *
- * A save lasts from the request until the new file has replaced the old one. This is observed in
- * the file system, because the servers differ in how soon they notice that the save has finished.
+ * A save is timed from the request until the new file has replaced the old one. The benchmark polls
+ * the file system for the replacement instead of asking the server, because the servers differ in
+ * how soon they notice that a save has finished.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,7 +35,7 @@ export async function idleSaveMs(server: Server): Promise<number> {
 const steadyMs = 1000;
 const comparedMs = 2000;
 
-/** Returns the throughput at full load during a save, as a fraction of that before it. */
+/** Returns the throughput at full load during a save, divided by the throughput before the save. */
 export async function shareWhileSaving(server: Server, keys: number): Promise<number> {
   const client = startFullLoad(server.port, keys);
   const connection = await Connection.open(server.port);
@@ -54,9 +55,9 @@ export async function shareWhileSaving(server: Server, keys: number): Promise<nu
 }
 
 export interface SaveUnderWrites {
-  /** The maximum latency in the first second. */
+  /** The maximum latency in the first second of the save. */
   readonly firstPauseMs: number;
-  /** The peak memory of the server and its child. */
+  /** The peak combined memory of the server and its child process, if it has one. */
   readonly mostBytes: number;
 }
 
@@ -134,7 +135,10 @@ function startFullLoad(port: number, keys: number): ChildProcess {
 
 const openLoopPath = fileURLToPath(new URL('../open-loop.js', import.meta.url));
 
-/** Controls the open-loop client, which runs in a separate process. */
+/**
+ * Controls the process of an open-loop client, which sends SETs at a fixed rate without waiting for
+ * replies.
+ */
 export class OpenLoop {
   readonly #child: ChildProcess;
   readonly #lines: Interface;

@@ -1,10 +1,12 @@
 /**
- * The `sentinel` benchmark group: three Starling Sentinels versus three redis-sentinels with the
+ * The `sentinel` benchmark group: three Starling Sentinels versus three Redis Sentinels with the
  * same configuration. Servers run on core 0. Sentinels share core 1 with the client, which is
  * mostly idle.
  *
- * (1) For automatic failover times, both kinds monitor Redis servers, so only the Sentinels differ.
- * (2) Each run uses new servers and Sentinels, which discover each other before any failure.
+ * (1) When automatic failover is timed, both kinds of Sentinel monitor Redis servers, so that only
+ *     the Sentinels differ.
+ * (2) Each run uses new servers and Sentinels. The Sentinels have discovered each other before the
+ *     primary is made to fail.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -78,7 +80,10 @@ class Sentinel {
     this.#kill();
   }
 
-  /** Sentinels lack ECHO, which `Connection` needs to find the end of a reply. */
+  /**
+   * Sends a command on a new socket. `Connection` cannot be used, because it finds the end of a
+   * reply with ECHO, which Sentinels do not support.
+   */
   async ask(command: Command): Promise<string> {
     const socket = connect({ port: this.port, host: '127.0.0.1', noDelay: true });
     socket.setEncoding('latin1');
@@ -113,7 +118,7 @@ class Sentinel {
   };
 }
 
-/** A primary, its replica, and three Sentinels that have discovered them and each other. */
+/** A primary, its replica, and three Sentinels that have discovered both servers and each other. */
 class Group {
   readonly primary: Server;
   readonly replica: Server;
@@ -158,7 +163,10 @@ export async function measureSentinels(
 
 // Automatic failover.
 
-/** Each pair starts at a different point in the Sentinels' polling interval. */
+/**
+ * The delay before the primary fails. It grows with each pair of runs (one Redis, one Starling), so
+ * that failures occur at different points in the Sentinels' polling interval.
+ */
 const restMs = (pair: number): number => 2000 + 170 * pair;
 
 async function failover(what: string, signal: NodeJS.Signals, count: number): Promise<Figure[]> {
@@ -195,10 +203,16 @@ async function takesWrites({ port }: Server): Promise<boolean> {
 
 const writers = 10;
 const writesBeforeMs = 500;
-/** At the end of a failover, the clients of both servers are disconnected. */
+/**
+ * The wait before lost writes are counted. It is needed because the clients of both servers are
+ * disconnected at the end of a failover.
+ */
 const settleMs = 500;
 
-/** Sentinels and servers are of the same kind here, because the servers perform the handover. */
+/**
+ * Counts the acknowledged writes that SENTINEL FAILOVER loses. Starling Sentinels monitor Starling
+ * servers here, because the servers themselves hand over the primary role.
+ */
 async function plannedFailover(count: number): Promise<Figure[]> {
   const lost = await inPairs(count, async (name) => {
     const group = await Group.start(name, name);
@@ -252,10 +266,13 @@ async function missingOf(server: Server, written: readonly string[][]): Promise<
 
 // Manual failover while the primary fails.
 
-/** Delays after the failure, one per pair. The failure is detected after 1 to 2 seconds. */
+/**
+ * The delays from the primary's failure to SENTINEL FAILOVER, one for each pair of runs. -1 sends
+ * the command just before the failure. The Sentinels detect the failure after 1 to 2 seconds.
+ */
 const askedAfterMs = [-1, 0, 300, 700, 1100];
 
-/** Sentinels and servers are of the same kind, as in `plannedFailover`. */
+/** Starling Sentinels monitor Starling servers here, as in `plannedFailover`. */
 async function askedFailover(what: string, signal: NodeJS.Signals): Promise<Figure[]> {
   let runs = 0;
   const times = await inPairs(askedAfterMs.length, async (name) => {
@@ -282,7 +299,7 @@ async function askedFailover(what: string, signal: NodeJS.Signals): Promise<Figu
   return [{ name, unit: 'ms', target: { ratioMax: 1 }, pairs: times }];
 }
 
-// One Sentinel and one server.
+// Memory and startup time of a Sentinel, compared with those of a server.
 
 interface Size {
   readonly startMs: number;

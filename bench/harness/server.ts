@@ -1,10 +1,11 @@
 /**
- * Starts the two servers under comparison. Each is a process on core 0 with its own port on
- * 127.0.0.1, its own directory, and persistence disabled. The clients run on core 1. On a
- * single-core machine, or without `taskset`, nothing is pinned, and the report says so.
+ * Starts the two servers under comparison: Starling and a peer, which is Redis by default. Each is
+ * a process on core 0 with its own port on 127.0.0.1, its own directory, and persistence disabled.
+ * The clients run on core 1. On a single-core machine, or without `taskset`, nothing is pinned, and
+ * the report says so.
  *
- * A save needs a second core for its child process or thread, so in those rows both servers may use
- * both cores.
+ * A save needs a second core for its child process or thread, so benchmarks that save allow each
+ * server to use both cores.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,7 +26,9 @@ const clientCore = 1;
 const startDeadlineMs = 120_000;
 const retryMs = 5;
 
-/** Users run the bundle, which is about 10% faster than the modules that it is made of. */
+/**
+ * The benchmark runs the bundle, as users do. It is about 10% faster than the unbundled modules.
+ */
 const starlingPath = fileURLToPath(
   new URL('../../package/bin/starling-server.js', import.meta.url),
 );
@@ -34,7 +37,7 @@ const programs: Record<ServerName, readonly string[]> = {
   starling: [process.execPath, starlingPath],
 };
 
-/** Sets the program for servers named `redis`. */
+/** Sets the peer's command line. The harness calls the peer `redis`, whichever program it is. */
 export function compareWith(peer: readonly string[]): void {
   programs.redis = peer;
 }
@@ -51,7 +54,10 @@ export function peerVersion(peer = programs.redis): string {
   return parseVersion(stdout ?? '');
 }
 
-/** Starling identifies itself as a Redis server and appends its own version. */
+/**
+ * Parses the output of `--version`. Checks for Starling first, because Starling identifies itself
+ * as a Redis server and then appends its own version.
+ */
 export function parseVersion(line: string): string {
   const starling = /\bstarling=(\S+)/.exec(line);
   if (starling !== null) return `other Starling ${starling[1]}`;
@@ -86,7 +92,10 @@ export function moveToClientCore(): void {
   if (isPinned) spawnSync('taskset', ['-apc', String(clientCore), String(process.pid)]);
 }
 
-/** Without this, a child would inherit this process's affinity for the client core. */
+/**
+ * Returns a command line that runs `words` on both cores. Otherwise a child would inherit this
+ * process's affinity and run only on the client core.
+ */
 function onBothCores(words: readonly string[]): readonly string[] {
   return isPinned ? ['taskset', '-c', `${serverCore},${clientCore}`, ...words] : words;
 }
@@ -100,11 +109,14 @@ export interface ServerOptions {
   readonly program?: readonly string[];
   /** Directives on the command line. */
   readonly args?: readonly string[];
-  /** Whether it may use the client's core too. */
+  /** If true, the server is allowed to use the client's core too. */
   readonly usesBothCores?: boolean;
-  /** Whether it also listens on a TLS port. */
+  /** If true, the server also listens on a TLS port. */
   readonly usesTls?: boolean;
-  /** Files in this directory are linked into the server's, so they must not be modified. */
+  /**
+   * A directory of files to start the server with. They are hard-linked into the server's
+   * directory, so the server must not modify them.
+   */
   readonly files?: string;
   /** By default, the system chooses a free port. */
   readonly port?: number;
@@ -121,7 +133,10 @@ export class Server {
   tlsPort: number | undefined;
   readonly pid: number;
   readonly directory: string;
-  /** The time from accepting connections to the first reply, which is spent loading data. */
+  /**
+   * The time that the server spent loading data: from the first accepted connection to the first
+   * successful PING.
+   */
   loadingMs = 0;
   readonly #child: ChildProcess;
 

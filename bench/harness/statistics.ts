@@ -1,7 +1,7 @@
 /**
- * Statistics over paired samples. A pair is one run of each server, back to back, so its ratio
- * cancels out changes in machine load. The result is the median of the ratios, and the spread is
- * their minimum and maximum.
+ * Statistics over paired samples. A pair is one run on each server, back to back. Both runs see
+ * about the same machine load, so changes in load cancel out in the ratio of their results. The
+ * overall result is the median of the ratios, and the spread is their minimum and maximum.
  */
 
 /** One sample from each server, measured back to back. */
@@ -36,7 +36,7 @@ export function pairsOf<T>(
   return pairs.map(({ redis, starling }) => ({ redis: figure(redis), starling: figure(starling) }));
 }
 
-/** Runs both servers `count` times, alternating which goes first. */
+/** Calls `run` for each of the two servers, `count` times, alternating which server goes first. */
 export async function inPairs<T>(
   count: number,
   run: (server: keyof Pair<T>) => Promise<T>,

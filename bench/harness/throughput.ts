@@ -1,7 +1,8 @@
 /**
- * Measures one throughput row: the same workload on both servers, in pairs of alternating order.
- * The servers are reused across rows, so that neither is optimized for a single command. Each gets
- * an unmeasured warm-up run first.
+ * Measures the throughput of one workload on Redis and Starling. Runs come in pairs, one on each
+ * server, and the server that goes first alternates. Each server gets an unmeasured warm-up run
+ * first. The servers are reused across workloads, so that neither is optimized for a single
+ * command.
  */
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
@@ -34,9 +35,11 @@ export async function measureThroughput(
   return inPairs(pairs * workload.pairsTimes, (server) => measureRun(servers[server], workload));
 }
 
-/** Loads the data, checks that the command does not return an error, and warms it up. */
+/**
+ * Loads the data, checks that the command does not return an error, and sends the warm-up requests.
+ */
 export async function warmUp(server: Server, workload: Workload): Promise<void> {
-  // One extra request, for the check.
+  // Load data for one extra request, because the error check also runs the command.
   await load(server, { ...workload, requests: workload.warmUp + 1 });
   const connection = await Connection.open(server.port);
   await connection.run(firstOf(workload.command));
@@ -72,7 +75,9 @@ function runClient(server: Server, workload: Workload, requests: number): Promis
   return runBenchmark(server, workload, requests);
 }
 
-/** Both servers get the same cycles of requests. */
+/**
+ * Caches the generated requests of each mixed workload, so that both servers get the same requests.
+ */
 const mixed = new Map<Mix, MixedRequests>();
 
 function runMix(
@@ -143,7 +148,10 @@ async function runLoop(
   return runClosedLoop({ port, connections, pipeline, requests, batches, reply });
 }
 
-/** If the line count is not given, all replies are assumed to be as long as a sample reply. */
+/**
+ * Returns how the client recognizes that all replies to a batch have arrived. If `replyLines` is
+ * not set, every reply is assumed to be as long as one sample reply.
+ */
 async function replySize(server: Server, workload: Workload): Promise<ReplySize> {
   const { command, pipeline, replyLines } = workload;
   if (replyLines === 'any') return { replies: pipeline };

@@ -1,6 +1,7 @@
 /**
- * The vector set rows of the `cpu` group: VADD and VSIM with 768 dimensions and default options.
- * The recall of each server is printed, because a speed means little without it.
+ * The vector set workloads of the `cpu` benchmark group: VADD and VSIM with 768 dimensions and
+ * default options. The recall of each server is printed, because search speeds are comparable only
+ * at similar recall.
  */
 import { encode, randomSequence } from './commands.ts';
 import { Connection } from './connection.ts';
@@ -10,7 +11,7 @@ const dimension = 768;
 /** Like text embeddings, the vectors lie near a subspace with far fewer dimensions. */
 const latentDimension = 32;
 const noise = 0.3;
-/** The size of the set at the start. */
+/** The number of elements that are added to the vector set before the measurement. */
 const elements = Number(process.env.BENCH_VECTORS ?? 10_000);
 const queries = 500;
 const recallQueries = 100;
@@ -20,7 +21,10 @@ const uniform = (): number => (random() % 20_001) / 10_000 - 1;
 const basis = Float32Array.from({ length: latentDimension * dimension }, uniform);
 const blobs: string[] = [];
 
-/** Returns the same vector for every server. The first `queries` are not added. */
+/**
+ * Returns the vector with the given number, which is the same for every server. Vectors numbered
+ * below `queries` are used only as queries and are never added to the set.
+ */
 function blob(number: number): string {
   while (blobs.length <= number) {
     const vector = Float32Array.from({ length: dimension }, () => noise * uniform());
@@ -37,7 +41,7 @@ const vadd = (number: number) => ['VADD', 'v', 'FP32', blob(queries + number), `
 /** NOTHREAD saves Redis the cost of starting a thread. */
 const vsim = (number: number) => ['VSIM', 'v', 'FP32', blob(number % queries), 'NOTHREAD'];
 
-/** Returns a client that sends the commands numbered from `first` on. */
+/** Returns a client that sends `command(first)`, `command(first + 1)` and so on. */
 function clientOf(connection: Connection, command: (n: number) => string[], first = 0): Clients {
   let next = first;
   const request = () => Buffer.from(encode(command(next++)), 'latin1');

@@ -14,26 +14,45 @@ export interface Workload {
   /** The label in the report. `--rows` selects by this name and the pipeline depth: `get@16`. */
   readonly name: string;
   readonly pipeline: number;
-  /** Requests per second, as a ratio to Redis's. */
+  /** The minimum ratio of Starling's requests per second to Redis's. */
   readonly target: number;
   readonly requests: number;
-  /** Multiplier for the number of pairs. Short runs are less exposed to changes in machine load. */
+  /**
+   * Multiplier for the number of runs on each server. Many short runs are less affected by changes
+   * in machine load than a few long ones.
+   */
   readonly pairsTimes: number;
-  /** Warm-up requests. Not scaled down for short runs, which would measure unoptimized code. */
+  /**
+   * The number of warm-up requests. It is not reduced for short runs, because they would then
+   * measure unoptimized code.
+   */
   readonly warmUp: number;
   readonly command: Command;
-  /** redis-benchmark, or our closed-loop client, which is never the bottleneck. */
+  /**
+   * The load generator: `benchmark` is redis-benchmark, and `loop` is our own closed-loop client,
+   * which is never the bottleneck.
+   */
   readonly client: 'benchmark' | 'loop';
   /**
-   * Lines per reply, if the length varies or requesting a sample would change the data. 'any' means
-   * that the line count varies too.
+   * The number of lines in each reply. Set this if replies vary in length, or if requesting a
+   * sample reply to learn its length would change the data. 'any' means that the line count varies
+   * too.
    */
   readonly replyLines?: number | 'any';
-  /** A range at random ranks of this length, sent by the closed loop instead of the command. */
+  /**
+   * If set, the closed-loop client replaces the range in `command` with ranges of this length that
+   * start at random ranks.
+   */
   readonly rangeLength?: number;
-  /** A mixed workload to send instead of the command, which is then only tried once. */
+  /**
+   * If set, this mixed workload is sent. `command` then runs only once, as a check before the
+   * warm-up.
+   */
   readonly mix?: Mix;
-  /** What each connection sends instead of the command, which is then only tried once. */
+  /**
+   * If set, generates the requests of each connection. `command` then runs only once, as a check
+   * before the warm-up.
+   */
   readonly batches?: (pipeline: number, connection: number) => BatchSource;
   readonly isRead: boolean;
   /** Returns the commands that load the data needed for `requests` requests. */
@@ -51,7 +70,7 @@ function filled(command: Command, count: number): () => readonly CommandStream[]
   return () => [{ command, count }];
 }
 
-/** Loads one element for each request that will pop one. */
+/** Returns a `load` function that adds one element per request, for workloads that pop elements. */
 function perRequest(command: Command): (requests: number) => readonly CommandStream[] {
   return (requests) => [{ command, count: requests }];
 }
@@ -125,7 +144,10 @@ export function at(depth: Depth, contents: readonly Content[]): Workload[] {
   return contents.map((content) => ({ client: 'loop', pairsTimes, ...depth, warmUp, ...content }));
 }
 
-/** Here both servers are nearly equal, and a few percent decide. */
+/**
+ * Without pipelining, the servers are nearly equally fast. A few percent decide whether the target
+ * is met, so these workloads get more runs.
+ */
 const alone: Depth = { pipeline: 1, target: 0.97, requests: 24_000, pairsTimes: 3 };
 const batched: Depth = { pipeline: 16, target: 1.35, requests: 1_600_000 };
 const deep: Depth = { pipeline: 100, target: 1.6, requests: 2_000_000 };
@@ -138,7 +160,10 @@ function replies(requests: number, contents: readonly Content[]): Workload[] {
   return [...at({ ...depth, pipeline: 1 }, contents), ...at({ ...depth, pipeline: 16 }, contents)];
 }
 
-/** The warm-up creates their data, so they are treated as reads and have no load step. */
+/**
+ * The mixed workloads create their own data during the warm-up. They have no load step, and are
+ * marked as reads so that the data is not flushed between runs.
+ */
 const mixedTraffic: readonly Content[] = mixes.map((mix) => ({
   name: mix.name,
   command: ['PING'],
@@ -149,7 +174,7 @@ const mixedTraffic: readonly Content[] = mixes.map((mix) => ({
 const mixedAlone: Depth = { pipeline: 1, target: 0.85, requests: 60_000 };
 const mixedBatched: Depth = { pipeline: 16, target: 1.2, requests: 400_000 };
 
-/** Shorter runs cannot be timed accurately. */
+/** The minimum number of requests in a run. Shorter runs cannot be timed accurately. */
 const requestsMin = 15_000;
 
 export function shareOf(requests: number, share: number): number {

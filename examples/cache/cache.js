@@ -1,4 +1,6 @@
-/** A cache in front of something slow: values are kept for a time, and loaded again after it. */
+/**
+ * Caches the results of a slow operation. A value expires after `ttlMs` and is then loaded again.
+ */
 export class Cache {
   #redis;
   #ttlMs;
@@ -8,7 +10,10 @@ export class Cache {
     this.#ttlMs = ttlMs;
   }
 
-  /** The value, from the cache if it is there. Without Redis the application is slow, not down. */
+  /**
+   * Returns the cached value, or calls `load` and caches its result. Redis errors are ignored, so a
+   * Redis outage only slows the application down.
+   */
   async get(key, load) {
     const kept = await this.#redis.get(key).catch(() => null);
     if (kept !== null) return JSON.parse(kept);

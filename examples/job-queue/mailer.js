@@ -1,4 +1,4 @@
-/** Sends mails in the background: orders are jobs in a queue of BullMQ. */
+/** Sends emails in the background. Each email is a job in a BullMQ queue. */
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 
@@ -9,13 +9,15 @@ export class Mailer {
   #queue;
   #worker;
 
-  /** `redis`: the options of ioredis. `send` is called for each mail, again if it fails. */
+  /**
+   * `redis` holds the ioredis options. `send` is called for each email, and is retried if it fails.
+   */
   constructor(redis, send) {
     this.#connection = new Redis({ ...redis, maxRetriesPerRequest: null });
     const connection = this.#connection;
     this.#queue = new Queue(name, { connection });
     this.#worker = new Worker(name, ({ data }) => send(data), { connection });
-    // They connect again by themselves.
+    // Ignore errors: the connection, the queue and the worker reconnect automatically.
     for (const each of [connection, this.#queue, this.#worker]) each.on('error', () => {});
   }
 

@@ -1,7 +1,8 @@
 /**
- * A lock as many applications have it: a key with a time limit, at the primary. It holds as long as
- * the primary does. Its replicas hear of the key a moment later, so after a failover the lock may be
- * free while somebody still works under it; `lock.test.js` finds the order of events.
+ * A lock of the kind that many applications use: a key with a TTL on the primary. It is safe only
+ * as long as the primary does not fail. Replication is asynchronous, so the new primary may not
+ * have the key after a failover. A second client can then acquire the lock while the first still
+ * holds it. `lock.test.js` finds a sequence of events in which this happens.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** Lets each user do something `limit` times in a window of time. */
+/** Allows each user at most `limit` requests in a window of `windowMs` milliseconds. */
 export class RateLimiter {
   #redis;
   #limit;
@@ -10,10 +10,13 @@ export class RateLimiter {
     this.#windowMs = windowMs;
   }
 
-  /** Whether the user may; if not, after how many milliseconds. */
+  /**
+   * Counts a request and returns whether it is allowed. If it is not, `retryAfterMs` is the time
+   * until the user can try again.
+   */
   async take(user) {
     const key = `limit:${user}`;
-    // The window begins with the first request, in one step with counting it.
+    // The first request starts the window. One transaction both starts it and counts the request.
     const [, [, count], [, leftMs]] = await this.#redis
       .multi()
       .set(key, 0, 'PX', this.#windowMs, 'NX')

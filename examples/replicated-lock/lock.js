@@ -1,4 +1,4 @@
-/** A lock that one process holds at a time, also when a replica has taken over. */
+/** A lock that only one process holds at a time, even after a failover to the replica. */
 import { randomUUID } from 'node:crypto';
 
 const release = `
@@ -16,8 +16,9 @@ export class Lock {
   }
 
   /**
-   * Whether we hold the lock from now on, for `ttlMs`. A replica has to know of it: otherwise its
-   * clients could get the lock, too, once it has taken over.
+   * Tries to acquire the lock for `ttlMs`, and returns true on success. The lock counts as acquired
+   * only after a replica has acknowledged the write. Otherwise another client could acquire the
+   * same lock after that replica is promoted.
    */
   async acquire(ttlMs) {
     const made = await this.#redis.set(this.#name, this.#token, 'PX', ttlMs, 'NX');

@@ -1,4 +1,4 @@
-/** An application that counts visits, in the Redis that its environment names. */
+/** An application that counts page visits in the Redis server at `REDIS_URL`. */
 import { Redis } from 'ioredis';
 
 export const redis = new Redis(process.env.REDIS_URL);

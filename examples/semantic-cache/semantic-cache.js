@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-/** Caches the answers of a language model, and reuses them for questions with a similar meaning. */
+/** Caches a language model's answers, and reuses them for questions with a similar meaning. */
 export class SemanticCache {
   #redis;
   #options;
@@ -36,9 +36,12 @@ export class SemanticCache {
     }
   }
 
-  /** Returns the answer to the most similar question of this user, or else calls `ask`. */
+  /**
+   * Returns the cached answer to this user's most similar earlier question. If no question is
+   * similar enough, calls `ask` and caches its answer.
+   */
   async answer(userId, question, ask) {
-    // A digest contains no tag separator, so one user's ID cannot match another's.
+    // Hash the user ID: a raw ID could contain a tag separator and so match another user's entries.
     const user = digest(userId);
     const embedding = Buffer.from(new Float32Array(await this.#options.embed(question)).buffer);
     const cached = await this.#nearest(user, embedding);

@@ -1,4 +1,4 @@
-/** The sessions of a web application, on a cluster. */
+/** Stores the sessions of a web application in a Redis cluster. */
 import { randomUUID } from 'node:crypto';
 
 const ttlSeconds = 3600;
@@ -17,7 +17,10 @@ export class Sessions {
     return id;
   }
 
-  /** Counts a visit; the session, or undefined where it is over. */
+  /**
+   * Counts a visit and returns the session. Returns undefined if the session is unknown or has
+   * expired.
+   */
   async visit(id) {
     const session = await this.#cluster.hgetall(key(id));
     if (session.user === undefined) return undefined;

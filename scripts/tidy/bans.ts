@@ -1,7 +1,8 @@
 /**
- * APIs that the pure layers must not use, each with its alternative. The compiler already rejects
- * Node's globals there (`tsconfig.pure.json`); this list adds standard JavaScript APIs and better
- * messages.
+ * Checks for banned APIs and words. Most bans apply to the pure layers: the directories of `src/`
+ * that must not use the clock, I/O or randomness directly. Each ban names an alternative. The
+ * compiler already rejects Node's globals in those layers (`tsconfig.pure.json`). The checks here
+ * also cover standard JavaScript APIs, and give better messages.
  */
 import { isExcepted, layerOf, wireWords } from '../layers.ts';
 import { isTest, lineAt, type Source } from './source.ts';
@@ -95,7 +96,10 @@ export function checkBans(source: Source): string[] {
   ];
 }
 
-/** The type declarations are for the latest Node 20, but the package also runs on 20.0. */
+/**
+ * Reports APIs that Node 20.0 lacks. The package runs on 20.0, but the compiler accepts these APIs
+ * because the type declarations are for the latest Node 20.
+ */
 function newApis(source: Source): string[] {
   if (!source.path.startsWith('src/') || isTest(source.path)) return [];
   const say = (): string => 'getBuiltinModule needs Node 20.16: use src/node/builtin.ts';

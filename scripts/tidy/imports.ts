@@ -1,7 +1,10 @@
 /**
- * Checks that files import only from lower layers. A regular expression over the source without
- * comments finds `import`, `export … from` and `import('…')` in types. The check for unused files
- * also counts any string that is a relative file name, because workers are started by URL.
+ * Checks that files import only from their own directory and from lower layers
+ * (`scripts/layers.ts`). Imports are found by running a regular expression over the source with its
+ * comments removed. It matches `import`, `export … from`, and the `import('…')` that types use.
+ *
+ * The check for unused files also treats any string that is a relative file name as a reference to
+ * that file, because workers are started by URL.
  */
 import { exceptions, isExcepted, layerOf, pureDirectories } from '../layers.ts';
 import { isCode, isTest, lineAt, type Source } from './source.ts';
@@ -18,7 +21,7 @@ const fileNames = /['"`](\.{1,2}\/[^'"`\n]+\.[jt]sx?)['"`]/g;
 /** Packages that only tests may use. */
 const testPackages: ReadonlySet<string> = new Set(['fast-check']);
 
-/** Gives property tests their seed. */
+/** The module that property tests must import fast-check from, because it sets the random seed. */
 const seededFastCheck = 'src/base/fast-check.conformance.ts';
 
 /** The console's libraries, which are included in its bundle. */

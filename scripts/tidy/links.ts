@@ -1,6 +1,6 @@
 /**
- * Checks that the files, directories and sections that the docs link to exist, as well as the paths
- * in their code spans.
+ * Checks that the files, directories and sections that the docs link to exist. Also checks that the
+ * project paths in the docs' code spans exist.
  */
 import { posix } from 'node:path';
 
@@ -10,7 +10,10 @@ const heading = /^#{1,6} +(.+)$/gm;
 /** URLs with a scheme are not checked. */
 const isOutside = (target: string): boolean => /^[a-z]+:/.test(target);
 
-/** The package has the manual and the documents at the top, but no sources, tests or examples. */
+/**
+ * Returns true if the npm package includes the path. The package has `docs/` and the top-level
+ * documents, but no sources, tests or examples.
+ */
 const isShipped = (path: string): boolean => /^(?:docs(?:\/|$)|[A-Z]+(?:\.md)?$)/.test(path);
 
 /** `paths` lists all files of the project. */

@@ -1,6 +1,6 @@
 /**
- * Checks the list of settings that the log reports as having no effect. No code may read a listed
- * setting, and every other setting must be read somewhere.
+ * Checks the list of settings that the server logs as having no effect. A listed setting must not
+ * be read by any code, and every other setting must be read somewhere.
  */
 import { isTest, type Source } from './source.ts';
 

@@ -1,7 +1,10 @@
 /**
- * Checks the size of files, functions and lines, the design note at the top of each file, the
- * benchmarks of hot functions, and the member limit of `engine/context.ts`. Functions are found by
- * counting braces: a `{` after `=>`, or after the `)` of a parameter list, opens one.
+ * Checks the size of files, functions and lines, and the number of members of `Context` in
+ * `engine/context.ts`. Also checks that each file starts with a comment (its design note) and that
+ * each hot function has a benchmark.
+ *
+ * Functions are found by counting braces. A `{` opens a function if it follows `=>` or the `)` of a
+ * parameter list.
  */
 import { isExcepted, limits } from '../layers.ts';
 import { isTest, lineAt, type Source } from './source.ts';
@@ -17,7 +20,7 @@ export function checkShape(source: Source, exists: (path: string) => boolean): s
   ];
 }
 
-/** Test titles already describe a test file. */
+/** Test files need no design note, because their test titles already describe them. */
 function designNote(source: Source): string[] {
   if (source.path.endsWith('.test.ts')) return [];
   const start = source.text.startsWith('#!') ? source.text.indexOf('\n') + 1 : 0;
@@ -34,7 +37,10 @@ function fileSize(source: Source): string[] {
   ];
 }
 
-/** A line that is mostly one literal or a long URL cannot be wrapped. */
+/**
+ * Reports overlong lines. A line is exempt if it contains a URL or is mostly one literal, because
+ * such a line cannot be wrapped.
+ */
 function longLines(source: Source): string[] {
   if (isExcepted('line-length', source.path)) return [];
   const code = source.code.split('\n');
@@ -126,11 +132,12 @@ function longFunctions(source: Source): string[] {
   });
 }
 
-/** Matches the mark, and the benchmark that the rest of its comment names. */
+/** Matches the tag of a hot function and the rest of its comment, which may name a benchmark. */
 const hotMark = /(?<!`)@hot\b((?:(?!\*\/)[\s\S]){0,300})/g;
 
 /**
- * A `@hot` function needs a benchmark: the one that its comment names, or one named after its file.
+ * Checks that each `@hot` function has a benchmark. If the function's comment names none, `bench/`
+ * must have a file with the same name as the source file.
  */
 function hotLeaves(source: Source, exists: (path: string) => boolean): string[] {
   return [...source.comments.matchAll(hotMark)].flatMap((match) => {
@@ -170,7 +177,7 @@ export function membersOf(code: string, name: string): number {
   return names.size;
 }
 
-/** Tests do not count. */
+/** Reports directories of `src/` that have too many source files. Test files do not count. */
 export function checkDirectorySizes(sources: readonly Source[]): string[] {
   const counts = new Map<string, number>();
   for (const { path } of sources) {

@@ -1,6 +1,7 @@
 /**
- * Rejects words that stand in for an established technical term: phrases in the docs, comments and
- * test titles, and words in names. Only those without a legitimate use in this project are listed.
+ * Rejects words that stand in for an established technical term. Phrases are checked in the docs,
+ * comments and test titles, and single words are checked in identifiers. The lists contain only
+ * wording that has no legitimate use in this project.
  */
 import { lineAt, type Source } from './source.ts';
 
@@ -25,7 +26,7 @@ const replacements: readonly (readonly [phrase: string, instead: string])[] = [
   ['in vain', 'without success, timed out'],
 ];
 
-/** Words of an identifier, in lower case. */
+/** Words that must not be part of an identifier, in lower case, each with its replacement. */
 const nameReplacements: ReadonlyMap<string, string> = new Map([
   ['folder', 'directory'],
   ['heir', 'successor'],
@@ -46,7 +47,9 @@ const namePattern = new RegExp(
 
 const titlePattern = /(?<![\w.])(?:test|it|describe)\(\s*(['"`]).*?\1/g;
 
-/** A phrase may continue on the next line of a comment. */
+/**
+ * A space in a phrase also matches comment markers, because the phrase may span two comment lines.
+ */
 const patterns = replacements.map(
   ([phrase, instead]) =>
     [new RegExp(`\\b${phrase.replaceAll(' ', '[\\s*/]+')}\\b`, 'gi'), instead] as const,
@@ -60,7 +63,9 @@ export function checkSourceWording({ code, comments, path, strings }: Source): s
   return [...checkWording(path, comments), ...checkWording(path, titlesOf(strings)), ...names];
 }
 
-/** Returns only the test titles and the line breaks of a file. */
+/**
+ * Returns the test titles of a file. All line breaks are kept, so that line numbers stay correct.
+ */
 function titlesOf(code: string): string {
   let titles = '';
   let end = 0;
@@ -71,7 +76,10 @@ function titlesOf(code: string): string {
   return titles;
 }
 
-/** `prose` has the line breaks of the file at `path`. */
+/**
+ * Reports the banned phrases in `prose`, which must have the same line breaks as the file at `path`
+ * so that line numbers are correct.
+ */
 export function checkWording(path: string, prose: string): string[] {
   return patterns.flatMap(([pattern, instead]) =>
     [...prose.matchAll(pattern)].map(({ 0: found, index }) => {
