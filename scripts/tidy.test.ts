@@ -14,7 +14,7 @@ function importer(...paths: string[]): [string, string] {
   return ['test/all.ts', note + paths.map((path) => `import '../${path}';\n`).join('')];
 }
 
-/** Returns the violations in one file of src/ that is in use. */
+/** Returns the violations in a tree that has the file at `path`, `others` and their importer. */
 function problemsOf(path: string, code: string, ...others: [string, string][]): string[] {
   const files = new Map<string, string>([
     [path, note + code],

@@ -1,4 +1,4 @@
-/** Assertions: what passes, what stops. */
+/** Tests which conditions pass an assertion and which throw. */
 import assertNode from 'node:assert/strict';
 import { test } from 'node:test';
 import { assert, Bug, unreachable } from './assert.ts';

@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { andWords, countOnes, findBit, notWords, orWords, readBits, xorWords } from './bits.ts';
 import { fc } from './fast-check.conformance.ts';
 
-/** The range as text of 0 and 1. */
+/** Returns the bits of the byte range as a string of `0` and `1` characters. */
 function bitText(bytes: Uint8Array, start: number, end: number): string {
   return Array.from(bytes.subarray(start, end), (byte) => byte.toString(2).padStart(8, '0')).join(
     '',
   );
 }
 
-/** Mostly long runs of one byte, so that words are skipped. */
+/** Generates mostly long runs of one byte value, so that searches can skip whole words. */
 const content = fc
   .array(
     fc.record({

@@ -16,7 +16,7 @@ test('random strings are encoded and decoded as Node does it', () => {
     const length = random.below(6);
     let bytes = '';
     for (let i = 0; i < length; i++) {
-      // Mostly bytes of the kind that UTF-8 is made of.
+      // Mostly use bytes from 0x80 up, which occur in multi-byte UTF-8 sequences.
       const from = random.chance(0.5) ? 0x80 : 0xc0;
       bytes += String.fromCharCode(
         random.chance(0.2) ? random.below(0x80) : from + random.below(64),

@@ -13,7 +13,10 @@ import {
 } from './bytes.ts';
 import { fc } from './fast-check.conformance.ts';
 
-/** Bytes with a range in them; few byte values, so that equal ranges are common. */
+/**
+ * Generates a byte array and a range within it. It uses few byte values, so that two ranges are
+ * often equal.
+ */
 const range = fc
   .tuple(
     fc.oneof(

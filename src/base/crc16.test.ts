@@ -6,7 +6,7 @@ import { fc } from './fast-check.conformance.ts';
 
 const slotOf = (key: string) => keySlot(latin1Bytes(`{${key}}`), 1, 1 + key.length);
 
-/** The definition: the remainder of a division by the polynomial, bit by bit. */
+/** The reference implementation: computes the remainder of the polynomial division bit by bit. */
 function twin(bytes: Uint8Array): number {
   let remainder = 0n;
   for (const byte of bytes) remainder = (remainder << 8n) | BigInt(byte);

@@ -4,7 +4,10 @@ import { latin1Bytes } from './bytes.ts';
 import { Crc64 } from './crc64.ts';
 import { fc } from './fast-check.conformance.ts';
 
-/** The definition, bit by bit, most significant bit of the polynomial first, bytes reflected. */
+/**
+ * The reference implementation, which works bit by bit. The polynomial is written with its most
+ * significant bit first, and the input bytes are reflected.
+ */
 function twin(bytes: Uint8Array): bigint {
   let crc = 0n;
   for (const byte of bytes) {

@@ -4,13 +4,13 @@ import { latin1Bytes } from './bytes.ts';
 import { fc } from './fast-check.conformance.ts';
 import { globMatch } from './glob.ts';
 
-/** A token eats one byte if its set has it; 'star' eats any run. */
+/** A token is either a test that matches one byte, or 'star', which matches any number of bytes. */
 type Token = 'star' | ((byte: number) => boolean);
 
 const lower = (byte: number) => (byte >= 65 && byte <= 90 ? byte + 32 : byte);
 const signed = (byte: number) => (byte > 127 ? byte - 256 : byte);
 
-/** Reads a bracket's inside from the pattern; returns its set and what is left. */
+/** Parses the contents of a `[…]` class. Returns its token and the rest of the pattern. */
 function bracket(rest: number[], fold: (byte: number) => number): [Token, number[]] {
   let left = rest;
   const negate = left[0] === 94;
@@ -56,7 +56,10 @@ function tokens(pattern: number[], fold: (byte: number) => number): Token[] {
   return found;
 }
 
-/** The reference implementation: tracks which prefixes of the input the tokens so far match. */
+/**
+ * The reference implementation. After each token, it records which prefixes of `text` match the
+ * pattern up to that token.
+ */
 function twin(pattern: string, text: string, ignoreCase: boolean): boolean {
   const p = [...latin1Bytes(pattern)];
   const t = [...latin1Bytes(text)];

@@ -4,7 +4,7 @@ import { latin1Bytes } from './bytes.ts';
 import { globMatch } from './glob.ts';
 
 function matches(pattern: string, text: string, ignoreCase = false): boolean {
-  // Inside longer buffers, so that reading past an end shows.
+  // Embed the pattern and the text in longer buffers, to detect reads past either end.
   const p = latin1Bytes(`*${pattern}*`);
   const t = latin1Bytes(`x${text}x`);
   return globMatch(p, 1, 1 + pattern.length, t, 1, 1 + text.length, ignoreCase);
@@ -111,7 +111,7 @@ test('ignoring case folds A-Z only, and not an escaped byte in a bracket (5)', (
 });
 
 test('ends of a range are ordered before they are folded (5)', () => {
-  // 'C' < 'a', so the range is C … a, folded c … a: empty.
+  // 'C' sorts before 'a', so the range is C to a. Case folding makes it c to a, which is empty.
   for (const text of ['a', 'b', 'c', 'C', 'A']) assert.ok(!matches('[a-C]', text, true));
   assert.ok(matches('[a-C]', 'Z'));
 });

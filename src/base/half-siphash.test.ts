@@ -9,7 +9,7 @@ function rotate(value: bigint, by: bigint): bigint {
   return ((value << by) | (value >> (32n - by))) & mask;
 }
 
-/** HalfSipHash with any number of rounds, as its authors define it, on BigInt. */
+/** The reference implementation of HalfSipHash, using BigInt, for any number of rounds. */
 function twin(bytes: number[], key: [bigint, bigint], perWord: number, atEnd: number): bigint {
   const v = [key[0], key[1], 0x6c796765n ^ key[0], 0x74656462n ^ key[1]];
   const round = () => {

@@ -27,7 +27,7 @@ function sum(a: string, b: string): string | undefined {
   return value && formatLongDouble(value);
 }
 
-/** value = over / under, without the sign. */
+/** The absolute value of a number, as the fraction `over / under`. */
 type Ratio = readonly [over: bigint, under: bigint];
 
 function ratioOf(value: LongDouble): Ratio {
@@ -40,16 +40,17 @@ function magnitude(value: bigint): bigint {
 }
 
 /**
- * Asserts that no other long double is nearer to the ratio, and that a tie went to the even one.
+ * Asserts that `value` is the long double nearest to the ratio, and that a tie was rounded to an
+ * even mantissa.
  */
 function assertNearest(value: LongDouble, [over, under]: Ratio): void {
   assert.ok(value.mantissa < 1n << 64n, 'a mantissa of 64 bits');
   assert.ok(value.mantissa >= 1n << 63n || value.exponent === -16445, 'normalized');
   const [n, d] = ratioOf(value);
-  // The distance in halves of the last bit: |over/under - n/d| × 2 <= 2^exponent.
+  // The error must be at most half of the last bit: |over/under - n/d| × 2 <= 2^exponent.
   const distance = magnitude(over * d - n * under) * 2n;
   const last = value.exponent >= 0 ? (1n << BigInt(value.exponent)) * under * d : under;
-  // From a power of two the lower neighbour is only half as far.
+  // At a power of two, the next lower long double is only half as far away as the next higher.
   const isBelow = over * d < n * under;
   const isPower = value.mantissa === 1n << 63n && value.exponent > -16445;
   const bound = isBelow && isPower ? last / 2n : last;
@@ -183,7 +184,7 @@ test('every double is a long double of the same value', () => {
       const value = longDoubleOf(number);
       assert.ok(value !== undefined);
       const { mantissa, exponent, negative } = value;
-      // In two steps, because 2^exponent alone may be too small.
+      // Multiply in two steps, because 2^exponent alone can underflow to 0.
       const half = Math.trunc(exponent / 2);
       const magnitude = Number(mantissa) * 2 ** half * 2 ** (exponent - half);
       assert.equal(negative ? -magnitude : magnitude, number === 0 ? 0 : number);

@@ -12,7 +12,9 @@ function compress(text: string, room = text.length): Uint8Array | undefined {
   return end < 0 ? undefined : target.subarray(0, end);
 }
 
-/** Decompresses to text of the length given; undefined when refused. */
+/**
+ * Decompresses `bytes` to a string of `length` bytes. Returns undefined if the input is invalid.
+ */
 function decompress(bytes: readonly number[], length: number): string | undefined {
   const target = new Uint8Array(length);
   const isWhole = lzfDecompress(Uint8Array.from(bytes), 0, bytes.length, target, 0, length);
@@ -20,7 +22,7 @@ function decompress(bytes: readonly number[], length: number): string | undefine
 }
 
 test('output is that of Redis, byte for byte', () => {
-  // From DUMP of a real server (7.2.6), where the value is the text.
+  // Each pair is a string and its compressed bytes, in hex, from the DUMP reply of Redis 7.2.6.
   const rows: [string, string][] = [
     ['a'.repeat(30), '016161e01100016161'],
     ['abc'.repeat(20), '0361626361e02d02016263'],
@@ -55,14 +57,14 @@ test('literals and copies are read, overlapping ones too', () => {
 
 test('hostile input is refused', () => {
   const rows: [number[], number][] = [
-    [[2, 97, 98], 3], // The run ends after the input.
+    [[2, 97, 98], 3], // The literal run extends past the end of the input.
     [[2, 97, 98, 99], 2], // The output is too long.
     [[2, 97, 98, 99], 4], // The output is too short.
-    [[0x20, 0], 3], // A copy from before the beginning.
+    [[0x20, 0], 3], // A back reference to before the start of the output.
     [[0, 97, 0x20, 1], 4],
     [[0, 97, 0x3f, 255], 4],
-    [[0, 97, 0x20], 4], // A copy without its offset.
-    [[0, 97, 0xe0], 10], // Without its length.
+    [[0, 97, 0x20], 4], // A back reference without its offset.
+    [[0, 97, 0xe0], 10], // A back reference without its length.
     [[0, 97, 0xe0, 0], 10],
     [[0, 97, 0x20, 0], 3], // The output is too long.
     [[0], 1],

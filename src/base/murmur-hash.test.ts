@@ -7,7 +7,7 @@ import { murmurHalves, murmurHash } from './murmur-hash.ts';
 const bits64 = 2n ** 64n - 1n;
 const factor = 0xc6a4a7935bd1e995n;
 
-/** The definition, on integers of 64 bits. */
+/** The reference implementation, which uses 64-bit integers. */
 function twin(bytes: Uint8Array, seed: number): bigint {
   const product = (value: bigint) => (value * factor) & bits64;
   let hash = BigInt(seed) ^ product(BigInt(bytes.length));

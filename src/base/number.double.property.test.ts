@@ -8,8 +8,8 @@ const anyDouble = fc.double({ noNaN: true });
 const bitsOf = new DataView(new ArrayBuffer(8));
 
 /**
- * Doubles of all exponents alike, which `fc.double` also gives, and short decimals as people use
- * them.
+ * Generates doubles from `fc.double` and from random bits, which cover all exponents evenly, as
+ * well as the short decimals that people typically write.
  */
 const anyScore = fc.oneof(
   anyDouble,
@@ -27,7 +27,7 @@ function parse(text: string): number | undefined {
   return parseDouble(latin1Bytes(`9${text}9`), 1, 1 + text.length);
 }
 
-/** Exact notation in hex: every finite double has one. */
+/** Returns the hexadecimal notation of `value`, which is exact for every finite double. */
 function hexOf(value: number): string {
   bitsOf.setFloat64(0, value);
   const bits = bitsOf.getBigUint64(0);
@@ -83,7 +83,7 @@ test('text of the right characters is accepted exactly when its grammar is right
   const hexadecimal = /^[+-]?0x([0-9a-f]+\.?[0-9a-f]*|\.[0-9a-f]+)(p[+-]?[0-9]+)?$/i;
   fc.assert(
     fc.property(soup, (text) => {
-      // Exponents are too short here to go out of range, but for three digits.
+      // Skip exponents of three or more digits. Shorter ones cannot go out of range here.
       fc.pre(!/[ep][+-]?[0-9]{3}/i.test(text));
       assert.equal(parse(text) !== undefined, decimal.test(text) || hexadecimal.test(text), text);
     }),

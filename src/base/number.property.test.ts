@@ -35,7 +35,7 @@ const integerLike = fc.string({
   maxLength: 22,
 });
 
-/** The definition: what the text means, by way of a regular expression and BigInt. */
+/** The reference implementation: parses a 64-bit integer with a regular expression and BigInt. */
 function meaning(text: string): bigint | undefined {
   if (!/^(0|-?[1-9][0-9]*)$/.test(text)) return undefined;
   const value = BigInt(text);

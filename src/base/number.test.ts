@@ -41,7 +41,7 @@ const notIntegers = [
   '\xb1',
 ];
 
-/** Parses inside a longer buffer of digits, so that reading past either end shows. */
+/** Parses `text` inside a longer buffer of digits, to detect reads past either end. */
 function inside<T>(text: string, parse: (bytes: Uint8Array, start: number, end: number) => T): T {
   return parse(latin1Bytes(`77${text}77`), 2, 2 + text.length);
 }

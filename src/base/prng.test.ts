@@ -5,7 +5,7 @@ import { Prng } from './prng.ts';
 
 const anySeed = fc.maxSafeInteger();
 
-/** sfc32 as published, on BigInt, from a state given by hand. */
+/** The published sfc32 algorithm, implemented with BigInt and run on an explicit state. */
 function sfc32(state: [bigint, bigint, bigint, bigint]): bigint {
   const mask = 0xffff_ffffn;
   const [a, b, c, counter] = state;
@@ -69,7 +69,7 @@ test('below reaches every value about equally often', () => {
   const random = new Prng(7);
   const counts = new Array<number>(10).fill(0);
   for (let i = 0; i < 20_000; i++) counts[random.below(10)]++;
-  // Standard deviation is 42; five of them.
+  // Allow five standard deviations. One standard deviation is 42.
   for (const count of counts) assert.ok(Math.abs(count - 2000) < 210, `${counts}`);
 });
 

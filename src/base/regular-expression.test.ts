@@ -9,7 +9,7 @@ function compiled(source: string, ignoresCase = false, budget = new Budget()): R
   return new RegularExpression(latin1Bytes(source), ignoresCase, budget);
 }
 
-/** Which of the words have a match. */
+/** Returns the words in which the regular expression `source` finds a match. */
 function found(source: string, words: string, ignoresCase = false): string {
   const expression = compiled(source, ignoresCase);
   const isFound = (word: string) => expression.matches(latin1Bytes(word), 0, word.length);

@@ -10,7 +10,7 @@ const [a, b] = ['a', 'b'].map((name) => name.repeat(40));
 
 interface Member {
   readonly node: LabNode;
-  /** Commands propagated to its replicas and its AOF. */
+  /** The commands that the node has propagated to its replicas and its AOF. */
   readonly propagated: readonly string[];
   run(...words: string[]): Plain;
   /** Runs a command as if it came from the node's primary. */
@@ -19,7 +19,7 @@ interface Member {
   marks(): string[];
 }
 
-/** `a` and `b` have the slots, `d` is a replica of `b`. */
+/** Creates three nodes. `a` and `b` own the slots, and `d` is a replica of `b`. */
 function threeNodes(): { readonly lab: Lab; readonly members: readonly Member[] } {
   const lab = new Lab();
   const nodes = ['a', 'b', 'd'].map((name) => lab.add(name));

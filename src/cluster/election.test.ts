@@ -27,7 +27,7 @@ function found(...replicas: string[]): { lab: Lab; nodes: LabNode[] } {
   return { lab, nodes };
 }
 
-/** Only b receives d's vote request, and then a fails. */
+/** Makes node d request votes while it can reach only node b, and then kills node a. */
 function wasteVote(lab: Lab): void {
   const d = lab.get('d');
   lab.cuts.add('da').add('dc');

@@ -53,7 +53,7 @@ test('slots that migrate one by one do not push out earlier entries', () => {
       ],
     );
   }
-  // A much later loss counts as a separate migration.
+  // Slots that are lost much later count as a separate migration.
   add({ event: 'slots-lost', atMs: record.atMs + 10_000_000, detail: lost('b') });
   assert.equal(journal.latest(1)[0].entryId, 3);
 });

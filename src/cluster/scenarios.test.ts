@@ -42,7 +42,10 @@ function cut(lab: Lab, one: string, other: string): void {
   if (!one.endsWith('>')) lab.cuts.add(other + one[0]);
 }
 
-/** Creates a cluster: `a=0-5460` owns those slots, `d=a` is a replica of a, `e=` is empty. */
+/**
+ * Creates a cluster with one node for each word. `a=0-5460` is a primary that owns those slots,
+ * `d=a` is a replica of node a, and `e=` is a node without slots.
+ */
 function found(lab: Lab, words: readonly string[]): void {
   const rows = words.map((word) => word.split('='));
   for (const [i, [name]] of rows.entries()) {
@@ -106,7 +109,7 @@ function journalOf(lab: Lab, { cluster }: LabNode): string[] {
   );
 }
 
-/** Returns the open slots of each running node. */
+/** Returns the slots that each running node is importing or migrating. */
 function openSlotsOf(lab: Lab): string[] {
   return [...lab.nodes.values()]
     .filter(({ cluster, isAlive }) => isAlive && openSlotWords(cluster.slots).length > 0)

@@ -1,4 +1,7 @@
-/** The WebAssembly output must equal the reply writer's output for each element. */
+/**
+ * Tests the WebAssembly code that writes many listpack entries as bulk strings. Its output must
+ * equal what the reply writer produces when it writes the elements one at a time.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';

@@ -1,6 +1,7 @@
 /**
- * Bulk replies must equal element-by-element replies, for strings of every boundary length and for
- * integers, in every encoding and across reply chunks.
+ * A reply whose elements are written all at once must equal one that is written element by element.
+ * The tests cover strings of every boundary length, integers, every encoding, and replies that span
+ * several output buffers.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

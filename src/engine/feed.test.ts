@@ -1,4 +1,7 @@
-/** The bytes that a feed stream contains after commands and units. */
+/**
+ * Tests the bytes that the change feed buffers for the AOF and for replicas. The feed groups
+ * commands into units. A unit holds the changes of one command, transaction or script.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';

@@ -10,7 +10,7 @@ import { type Part, TestEngine } from './testing.ts';
 
 const common = { group: 'string', categories: 'string', since: '1.0.0' } as const;
 const rows = {
-  /** nest word…: runs each word as a command of its own, its arguments joined by commas. */
+  /** `NEST arg…` runs each argument as a nested command, whose words are separated by commas. */
   nest: { ...common, arity: -1, flags: 'write' },
   change: { ...common, arity: -2, flags: 'write' },
   broken: { ...common, arity: 1, flags: 'write' },
@@ -64,7 +64,7 @@ const commands = family(rows, {
   },
 });
 
-/** An engine whose feed records where units end. */
+/** Creates an engine that adds `|` to `propagated` after each atomic group of changes (a unit). */
 function made(): TestEngine {
   const test = new TestEngine([commands]);
   const { feed } = test.engine;

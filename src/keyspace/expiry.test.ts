@@ -8,7 +8,7 @@ import { Keyspace } from './keyspace.ts';
 
 const start = 1_700_000_000_000;
 
-/** Keys that expire after these milliseconds, and as many that do not. */
+/** Creates a key for each TTL in `ttls` (in milliseconds), and equally many keys without a TTL. */
 function keyspaceWith(ttls: readonly number[], database = 0): Keyspace {
   const keyspace = new Keyspace({ databases: 20, random: new Prng(3), arena: new PoisonedArena() });
   keyspace.setTime(start);
@@ -63,7 +63,7 @@ test('no key is deleted twice when few are left', () => {
     const keyspace = keyspaceWith(ttls);
     for (let ms = 10; ms <= 200; ms += 10) {
       keyspace.setTime(start + ms);
-      // Each ends after a few keys.
+      // This clock runs so fast that each cycle reaches its time limit after a few keys.
       let us = 0;
       keyspace.activeExpiry.slowCycle(() => (us += 10_000));
     }

@@ -100,7 +100,7 @@ test('a test can partition, pause and restart servers itself', async () => {
     assert.equal(await ask(socket, 'SET lost write'), '+OK\r\n', 'clients still reach it');
     await group.heal();
     await once(socket, 'close');
-    // It takes the data of the other one over.
+    // Give the old primary time to sync from its successor.
     await sleep(1000);
     await successor.pause();
     const third = await group.waitForPrimary();
@@ -130,7 +130,7 @@ test('every fault can hit a standalone server, and ends', async () => {
   assert.equal(reported.size, 5, [...reported].join());
 });
 
-/** Sends commands without waiting for replies or minding errors. */
+/** Sends commands without waiting for replies, and ignores errors. */
 async function increments(world: Lab, count: number): Promise<RunningServer> {
   const server = await world.startServer();
   for (let i = 0; i < count; i++) {

@@ -7,7 +7,7 @@ const { globals, heap } = newLua({});
 globals.isReadOnly = true;
 const script = { globals, inputs: ['x'] };
 
-/** Every word that the templates have, besides numbered names. */
+/** Every word that the compiler's code templates contain, except numbered names such as `l5`. */
 const words = new Set(
   (
     'const var new return function try catch throw finally let if else while for break void typeof ' +

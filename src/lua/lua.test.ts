@@ -4,7 +4,7 @@ import { getHeapStatistics } from 'node:v8';
 import { LuaError } from './error.ts';
 import { newLua, type Printed, print } from './testing.ts';
 
-/** Programs with what PUC Lua 5.1 prints for them. */
+/** Lua programs, each with the output that PUC Lua 5.1 prints for it. */
 const programs: readonly (readonly [program: string, output: string])[] = [
   [
     'print(1/3, 1e15, 2^53, 123456789012345, 1e100, 0.1, 3.0)',
@@ -63,7 +63,7 @@ const programs: readonly (readonly [program: string, output: string])[] = [
     "false\ttest.lua:1: attempt to index global 'undefined' (a nil value)",
   ],
   [
-    // An error has the line at which the value is looked up: that of the next token.
+    // The error reports the line on which the value is looked up, which is the next token's line.
     'print(pcall(function() return print(\nundefined.field\n) end))',
     "false\ttest.lua:3: attempt to index global 'undefined' (a nil value)",
   ],

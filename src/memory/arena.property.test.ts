@@ -23,7 +23,7 @@ function pattern(block: Block): Uint8Array {
   return Uint8Array.from({ length: block.filled }, () => random.below(256));
 }
 
-/** Mostly small lengths, some of several pages, and a few that need a dedicated run. */
+/** Mostly small lengths, some of several pages, and a few that need their own run of pages. */
 const lengths = fc.oneof(
   { weight: 8, arbitrary: fc.integer({ min: 1, max: 700 }) },
   { weight: 2, arbitrary: fc.integer({ min: 701, max: 40_000 }) },
@@ -209,7 +209,8 @@ test('free pages between blocks are released, and blocks keep their bytes and re
       for (const ref of others) arena.free(ref);
       const before = arena.residentBytes;
       arena.purge();
-      // Everything except the small fine chunk, which has nothing to release.
+      // Every chunk is released except the small chunk for 8-byte-aligned blocks (the fine chunk),
+      // which has no pages to release.
       assert.ok(arena.droppedBytes >= 21 * mebibyte);
       assert.ok(before - arena.droppedBytes < 2 * mebibyte);
       arena.droppedBytes = 0;

@@ -6,7 +6,11 @@ import { PageCopies } from './pages.ts';
 
 const blockBytes = 40_000;
 
-/** An arena that has begun to renew its half-empty chunk, and the expected bytes of its blocks. */
+/**
+ * Returns an arena that has begun to renew its half-empty chunk, and the expected bytes of its
+ * blocks. A renewal copies the chunk's used pages to new memory, so that the old memory can be
+ * released.
+ */
 function renewing(): { arena: Arena; blocks: Map<number, Uint8Array> } {
   const arena = new Arena();
   const blocks = new Map<number, Uint8Array>();

@@ -19,7 +19,7 @@ function pattern({ length, seed }: Block): Uint8Array {
   return bytes;
 }
 
-/** Mostly small lengths, some of several pages, and a few that need a dedicated run. */
+/** Mostly small lengths, some of several pages, and a few that need their own run of pages. */
 const lengths = fc.oneof(
   { weight: 8, arbitrary: fc.integer({ min: 1, max: 700 }) },
   { weight: 2, arbitrary: fc.integer({ min: 701, max: 40_000 }) },
@@ -70,7 +70,7 @@ function sized(heap: Heap): Sized[] {
   return heap.blocks.map((block) => ({ ...block, size: heap.arena.sizeOf(block.ref) }));
 }
 
-/** All ways to read a block. */
+/** Reads the block through each of the view's methods and checks the results. */
 function check(view: SnapshotView, block: Sized, random: Prng): void {
   const expected = pattern(block);
   const { length, ref } = block;

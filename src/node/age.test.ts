@@ -55,7 +55,7 @@ test('an invalid key, an invalid file or the wrong key gives a Failure', () => {
   assert(!(encryptor instanceof Failure));
   assert(nodeEncryption.decrypt([secretKeys[1]], encryptor.head) instanceof Failure);
   assert(nodeEncryption.decrypt([secretKeys[0]], Buffer.from('REDIS0011')) instanceof Failure);
-  // An all-zero share yields no valid shared secret with any key.
+  // An ephemeral X25519 public key of all zeros yields no valid shared secret with any key.
   const text = Buffer.from(encryptor.head).toString('latin1');
   const zeros = text.replace(/X25519 \S+/, `X25519 ${'A'.repeat(43)}`);
   assert(nodeEncryption.decrypt([secretKeys[0]], Buffer.from(zeros, 'latin1')) instanceof Failure);

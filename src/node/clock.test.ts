@@ -1,6 +1,4 @@
-/**
- * Node's clock.
- */
+/** Runs the clock conformance suite on the Node.js implementation. */
 import { clockConformance } from '../platform/clock.conformance.ts';
 import { nodeTrial } from './trial.conformance.ts';
 

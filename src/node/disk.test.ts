@@ -1,6 +1,4 @@
-/**
- * Node's disk.
- */
+/** Runs the disk conformance suite on the Node.js implementation. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

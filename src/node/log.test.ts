@@ -1,6 +1,4 @@
-/**
- * The real log.
- */
+/** Tests the Node.js implementation of the log. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, renameSync } from 'node:fs';

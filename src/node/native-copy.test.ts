@@ -1,4 +1,4 @@
-/** Tests the native copy of this version of Node against `set`. */
+/** Compares copying with `memcpy`, as this version of Node provides it, with `Uint8Array.set`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { copyFromShared, copyShared, copySlackBytes } from '../base/shared-copy.ts';

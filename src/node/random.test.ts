@@ -1,6 +1,4 @@
-/**
- * Node's random.
- */
+/** Runs the conformance suite for random numbers on the Node.js implementation. */
 import { randomConformance } from '../platform/random.conformance.ts';
 import { nodeTrial } from './trial.conformance.ts';
 

@@ -1,6 +1,4 @@
-/**
- * Snapshots, read by Node's threads.
- */
+/** Runs the snapshot conformance suite with Node.js threads as the readers. */
 import { snapshotConformance } from '../memory/snapshot.conformance.ts';
 import { nodeTrial } from './trial.conformance.ts';
 

@@ -1,6 +1,4 @@
-/**
- * Node's threads.
- */
+/** Runs the thread conformance suite on the Node.js implementation. */
 import { threadsConformance } from '../platform/threads.conformance.ts';
 import { nodeTrial } from './trial.conformance.ts';
 

@@ -23,7 +23,7 @@ function recordOf({ keyspace }: TestEngine, name: string): number {
   return keyspace.databases[0].find(key, 0, key.length);
 }
 
-/** Builds a payload of this type with a checksum that is not verified. */
+/** Builds a DUMP payload of this type, and turns off checksum verification in the engine. */
 function payload(tested: TestEngine, type: number, bytes: string): string {
   tested.engine.switches.skipsChecksums = true;
   return `${String.fromCharCode(type)}${bytes}\x0b\x00${'\x00'.repeat(8)}`;

@@ -1,9 +1,9 @@
-/** When a group commit keeps collecting changes, and when it ends. */
+/** Tests when a group commit keeps collecting changes for one fsync, and when it stops. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GroupCommit } from './group-commit.ts';
 
-/** The last turn replied to ten clients after an fsync of 800 µs. */
+/** Returns a group commit whose last fsync took 800 µs and released replies to ten clients. */
 function afterTen(): GroupCommit {
   const groupCommit = new GroupCommit();
   groupCommit.ends(10, 800);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Backlog } from './backlog.ts';
 
-/** All that a reader at `from` gets. */
+/** Returns all bytes of the backlog from offset `from` onward. */
 function rest(backlog: Backlog, from: number): number[] {
   const bytes: number[] = [];
   for (let at = from; at < backlog.end; ) {

@@ -1,4 +1,6 @@
-/** Tests which replica takes over in a FAILOVER and when, and when it is aborted. */
+/**
+ * Tests which replica takes over in a FAILOVER, when it does so, and when the failover is aborted.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Failover, type FailoverPlan, type Successor } from './failover.ts';

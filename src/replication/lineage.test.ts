@@ -1,4 +1,7 @@
-/** Tests finding the divergence point, and parsing a primary's lineage from INFO. */
+/**
+ * Tests finding the offset at which two replication histories diverged, and parsing a primary's
+ * lineage (its current and previous replication IDs and offsets) from INFO.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noId } from './history.ts';

@@ -6,7 +6,7 @@ import { type LinkEffect, LinkStateMachine } from './link-state-machine.ts';
 const nowMs = 1_000_000;
 const timeoutMs = 60_000;
 
-/** The effects without the log lines. */
+/** Returns the actions that the state machine requested, except for log lines. */
 function acts(effects: readonly LinkEffect[]): string[] {
   return effects.flatMap((effect) => {
     if (effect.do === 'log') return [];

@@ -1,4 +1,6 @@
-/** Tests recovering lost writes from the AOF. */
+/**
+ * Tests extracting lost writes, which the new primary never received, from a former primary's AOF.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
@@ -12,7 +14,7 @@ import { lostInLog } from './lost-log.ts';
 const [first, second] = ['a', 'b'].map((letter) => letter.repeat(40));
 const registry = new Registry([stringCommands, transactionCommands]);
 
-/** A feed with an AOF and a replication stream that starts at offset 5000. */
+/** Propagates commands to an AOF and to a replication stream that starts at offset 5000. */
 class Feeding {
   readonly feed = new ChangeFeed();
   readonly log = new FeedStream({ nowMs: 0 });
@@ -30,14 +32,14 @@ class Feeding {
     return 5000 + this.stream.length;
   }
 
-  /** The stream position after the unit. */
+  /** Propagates the commands as one atomic write, and returns the replication offset after it. */
   unit(database: number, ...commands: readonly (readonly string[])[]): number {
     for (const words of commands) this.feed.command(database, words);
     this.feed.unitEnds(true);
     return this.offset;
   }
 
-  /** Something that is in the stream only. */
+  /** Adds a PING, which goes to the replication stream but not to the AOF. */
   ping(): void {
     this.stream.addParts(this.stream.database, ['PING']);
     this.stream.unitEnds(false);

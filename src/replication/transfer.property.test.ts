@@ -13,7 +13,7 @@ interface Taken {
   readonly rest: number;
 }
 
-/** Takes `text` in reads that end at `cuts`. */
+/** Receives `text` in several reads, which end at the offsets in `cuts`. */
 function take(text: string, cuts: readonly number[]): Taken {
   const bytes = latin1Bytes(text);
   let payload = '';

@@ -45,7 +45,7 @@ test('slow clients get every byte, and blocks that the network keeps are not reu
       writer.bulkText(text);
       writer.closeArray(mark, 2);
       client.expected += `*2\r\n${`$${text.length}\r\n${text}\r\n`.repeat(2)}`;
-      // The first chunk is copied, the second is kept.
+      // The sink alternates between copying a chunk and keeping a reference to it.
       let isTaken = false;
       writer.send({
         write: (bytes, start, end) => {

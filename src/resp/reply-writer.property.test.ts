@@ -33,7 +33,10 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 class Twins {
   readonly #writer = new ReplyWriter(new ReplyBuffers());
-  /** The expected output, and the open gaps with their marks and header positions. */
+  /**
+   * The expected output. `#gaps` lists the deferred array headers that are still open, each with
+   * the writer's handle for it (its mark) and its position in this text.
+   */
   #text = '';
   readonly #gaps: { mark: number; at: number }[] = [];
   readonly #marks: { mark: number; at: number; gaps: number }[] = [];
@@ -86,7 +89,7 @@ class Twins {
     if (gap === undefined) return;
     this.#writer.closeArray(gap.mark, count);
     this.#text = `${this.#text.slice(0, gap.at)}*${count}\r\n${this.#text.slice(gap.at)}`;
-    // Closing a gap invalidates the marks after it.
+    // Filling in a deferred header invalidates the marks that were taken after it.
     while ((this.#marks.at(-1)?.mark ?? -1) > gap.mark) this.#marks.pop();
   }
 

@@ -18,7 +18,10 @@ import { type TestClient, TestServer } from './testing.ts';
 const mebibyte = 1024 * 1024;
 const large = ['list', 'set', 'hash', 'timed', 'zset', 'stream', 'array', 'vectors'];
 
-/** Commands on values of every encoding. `n` is below 1,000; small keys have it in their name. */
+/**
+ * Returns commands that write values of every encoding. `n` is below 1,000. The names of the keys
+ * with small values are derived from `n`.
+ */
 function writes(n: number, id: number): Part[][] {
   const text = `${n}`.repeat(n % 50 === 0 ? 600 : 4);
   const small = n % 40;
@@ -100,9 +103,11 @@ function filled(): TestEngine {
   return engine;
 }
 
-/** Leaves holes in the chunks that are in use, so that a cycle evacuates them. */
+/**
+ * Leaves holes in the memory chunks in use, so that a defrag cycle moves their blocks elsewhere.
+ */
 function makeHoles(arena: Arena): number[] {
-  // The blocks take turns between regular, fine and kernel chunks.
+  // Allocate in turn from each kind of chunk: 16-byte aligned, 8-byte aligned, and for WebAssembly.
   const blocks = Array.from({ length: 1200 }, (_, i) =>
     i % 3 === 2 ? arena.allocForKernels(496) : arena.alloc(i % 3 === 0 ? 496 : 488),
   );
@@ -126,7 +131,8 @@ test('a cycle moves the blocks of every type of value, in bounded steps', () => 
   }
   for (const block of holders) arena.free(block);
   const leftBytes = chunks.reduce((sum, at) => sum + arena.compaction.slabUse(at).usedBytes, 0);
-  // The roots of the databases' tables and the shared forms of hashes stay.
+  // The roots of the databases' tables are not moved, nor are the field name lists that hashes
+  // share.
   assert.ok(leftBytes < 8192, `${leftBytes} bytes were left`);
   assert.equal(digestOf(engine), digest);
 });
@@ -199,7 +205,7 @@ function keysIn(view: View, { databases }: Keyspace): string[] {
   return keys;
 }
 
-/** A server with 1,000 keys of 1 KB, the remainder of 10,000. */
+/** Creates a server with 10,000 keys of 1 KB, and then deletes nine of every ten. */
 function fragmented(directives: Record<string, string>): {
   server: TestServer;
   client: TestClient;
@@ -216,7 +222,10 @@ function fragmented(directives: Record<string, string>): {
   return { server, client };
 }
 
-/** Virtual time stands still within a slice, so only small slices make a cycle last. */
+/**
+ * Settings that make a defrag cycle take many small steps. Virtual time does not advance within a
+ * step, so a cycle with large steps would end almost at once.
+ */
 const slowly = { 'active-defrag-cycle-us': '0', 'active-defrag-max-scan-fields': '4' };
 
 function field(client: TestClient, name: string): number {

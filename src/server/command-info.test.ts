@@ -59,7 +59,9 @@ function golden(name: string): Readonly<Record<string, Facts>> {
   return JSON.parse(readFileSync(path, 'utf8')) as Readonly<Record<string, Facts>>;
 }
 
-/** Converts to JSON: sets become arrays, maps objects, and statuses strings. */
+/**
+ * Converts a reply to JSON. Sets become arrays, maps become objects, and statuses become strings.
+ */
 function plain(tree: ReplyTree): unknown {
   if (typeof tree !== 'object') return tree;
   if (tree instanceof Map) {
@@ -69,7 +71,10 @@ function plain(tree: ReplyTree): unknown {
   return [...(tree as Iterable<ReplyTree>)].map(plain);
 }
 
-/** Notes use our own wording, so only their presence is compared. */
+/**
+ * Returns the COMMAND INFO fields to compare. The notes of key specs use our own wording, so only
+ * their presence is compared.
+ */
 function infoFacts(command: Command): Facts {
   const info = plain(commandInfo(command)) as unknown[];
   const specs = info[8] as Facts[];
@@ -101,7 +106,10 @@ test('ACL rules may name every subcommand of Redis 7.2', () => {
   assert.deepEqual(missing, []);
 });
 
-/** Summaries, complexity notes and history entries also use our own wording. */
+/**
+ * Returns the COMMAND DOCS fields to compare. The text of summaries, complexity notes and history
+ * entries is left out, because it uses our own wording.
+ */
 function docFacts(command: Command): Facts {
   const { summary, complexity, replaced_by, subcommands, history, ...facts } = plain(
     commandDocs(command, docOf(command)),

@@ -20,7 +20,7 @@ test('keys that expire together are deleted in consecutive short slices', () => 
     longestUs = Math.max(longestUs, us);
   }
   assert.ok(databases[0].size < 20_000, 'some are gone');
-  // A cycle of a quarter of the tick would take 25 ms.
+  // An uninterrupted cycle that used a quarter of the 100 ms cron period would take 25 ms.
   assert.ok(longestUs <= 10_000, `no piece is long: ${longestUs}`);
   assert.ok(pieces > 10, `more pieces than ticks: ${pieces}`);
 });

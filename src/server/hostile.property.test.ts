@@ -100,7 +100,8 @@ class Witness {
   ask(...words: readonly string[][]): void {
     for (const request of words) {
       const [name] = request;
-      // A repeated MONITOR gets no reply. In a transaction, pushes do not count as replies.
+      // Skip requests whose replies cannot be counted. A repeated MONITOR gets no reply, and a
+      // subscription inside a transaction is answered with pushes instead of a reply.
       if (name === 'MONITOR' && this.asked.includes(name)) continue;
       if (this.#isSubscriber ? name === 'MULTI' : repliesAreMessages.has(name)) continue;
       if (!repliesAreMessages.has(name)) this.asked.push(name);
@@ -169,7 +170,10 @@ function finish(server: TestServer, witnesses: readonly Witness[]): void {
   helper.link.hangUp();
 }
 
-/** One reply for each request, in order; fewer only when the connection ended. */
+/**
+ * Checks that each request got one reply, in order. Replies can be missing only if the connection
+ * was closed.
+ */
 function checkReplies(witness: Witness): void {
   const { asked, client } = witness;
   const replies = witness.replies();

@@ -68,7 +68,7 @@ class BrowserSession {
     return this.ask('/api/commands', { commands }).body.replies;
   }
 
-  /** Whether there is a session. */
+  /** True if this client is logged in to the console. */
   get isIn(): boolean {
     return this.ask('/api/session').status === 200;
   }

@@ -29,7 +29,9 @@ function filled(): { readonly test: TestServer; readonly client: TestClient } {
   return { test: server, client };
 }
 
-/** An independent copy of an image. */
+/**
+ * Returns an independent copy of the server's image, which is the state that clients have created.
+ */
 function keptImage({ server }: TestServer): ServerImage {
   const keyspace = new Keyspace({ databases: 16, random: new Prng(5) });
   keyspace.become(server.engine.keyspace);

@@ -1,4 +1,7 @@
-/** An observer that relies only on its notifications must always agree with the keyspace. */
+/**
+ * A key observer that tracks the keys only through the notifications it receives must always agree
+ * with the keyspace.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';

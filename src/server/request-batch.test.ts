@@ -67,7 +67,8 @@ test('a cached hash is valid only for its byte range, until it is cleared', () =
 test("a blocked client's key is not mistaken for that of the next client", () => {
   const server = new TestServer();
   const [waiting, next] = [server.connect(), server.connect()];
-  // Reuse one receive buffer, as the real platform does. Short reads would be copied.
+  // Reuse one receive buffer, as the real platform does. The ECHO pads each read, because a short
+  // read would be copied out of that buffer.
   const rest = requestOf('ECHO', 'x'.repeat(shortReadBytesMax));
   const received = latin1Bytes(requestOf('BLPOP', 'a', '0') + rest);
   waiting.link.arrive(received);
@@ -84,7 +85,9 @@ const anyRun = fc.record({
   ),
   key: fc.constantFrom('a', 'b'),
   value: fc.constantFrom('1', '-70000', 'x'.repeat(20), 'y'.repeat(64), 'z'.repeat(900)),
-  /** A run of one value followed by a run of another. */
+  /**
+   * The request is sent `times` times with the same value, then `others` times with other values.
+   */
   times: fc.nat(30),
   others: fc.nat(10),
 });
@@ -121,7 +124,9 @@ test('a batch of similar requests has the same replies, counts and data as singl
   );
 });
 
-/** Calls of each command, those that failed, errors, and changes of the data. */
+/**
+ * Returns the counts of calls and failed calls for each command, of errors, and of data changes.
+ */
 function counts(client: TestClient): readonly string[] {
   const sections = ['commandstats', 'errorstats', 'persistence', 'stats'];
   const reported = sections.map((section) => client.ask('INFO', section)).join('');
@@ -137,7 +142,7 @@ const rowOfOneCommand = fc.record({
   name: fc.constantFrom('INCR', 'GET', 'SET', 'INCRBY', 'SADD', 'RPUSH', 'LPOP', 'TYPE', 'OBJECT'),
   keys: fc.array(numbered, { minLength: 1, maxLength: 40 }),
   value: fc.constantFrom('12', '7', 'text', 'x'.repeat(3000)),
-  /** Requests with one argument too many, or with nothing before them. */
+  /** Alters the request at index `at`: it gets an extra argument, or follows an empty request. */
   strange: fc.option(fc.record({ at: fc.nat(40), isEmpty: fc.boolean() })),
 });
 

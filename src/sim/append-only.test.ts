@@ -1,7 +1,9 @@
 /**
- * The AOF of a complete server, on a disk that loses unsynced data.
+ * Tests the AOF of a complete server, on a disk that loses unsynced data. A *unit* is one atomic
+ * write: a single command, or a transaction from MULTI to EXEC.
  *
- * AOFs are truncated at offsets up to STARLING_CUT_STEP bytes apart; 1 tests every offset.
+ * The tests truncate AOFs at offsets that are up to STARLING_CUT_STEP bytes apart. Set it to 1 to
+ * test every offset.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -26,7 +28,7 @@ interface Recorded {
   readonly lengths: readonly number[];
 }
 
-/** Runs `units` units on a server and records its AOF. */
+/** Sends `units` random units to a server and records its AOF. */
 function record(seed: number, units: number, ...directives: string[]): Recorded {
   const server = new SimServer(seed);
   const random = new Prng(seed);

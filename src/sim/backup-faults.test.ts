@@ -1,4 +1,7 @@
-/** Faults in a replication group leave no gap in its backups. SEEDS and ROUNDS extend the test. */
+/**
+ * Faults among a primary and its replicas must leave no gap in their backups. The environment
+ * variables SEEDS and ROUNDS make the test run longer.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';

@@ -1,4 +1,4 @@
-/** What a server reports about its backups when they fail, and BGBACKUP. */
+/** Tests BGBACKUP, and what a server reports when its backups fail. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
@@ -16,7 +16,7 @@ const toBucket = [
 const named = [...toBucket, '--backup-name', 'one'];
 const continuous = [...named, '--backup-changes-every', '1'];
 
-/** A primary, its bucket, and replicas on demand. */
+/** A primary and its backup bucket. Tests can add replicas. */
 class Group {
   readonly bucket = new SimBucket(1);
   readonly primary = new SimServer(1);

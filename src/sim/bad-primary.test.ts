@@ -18,17 +18,18 @@ const timeoutMs = 130_000;
 
 interface Misbehaviour {
   readonly what: string;
-  /** What it sends on a new connection, before it goes silent or closes the connection. */
+  /** The data that the primary sends on a new connection, before it goes silent or disconnects. */
   readonly sends: readonly string[];
   readonly hangsUp?: boolean;
-  /** What it sends on later connections; by default the same. */
+  /** The data that the primary sends on later connections. The default is `sends`. */
   readonly sendsAgain?: readonly string[];
   /** The log line expected from the replica. */
   readonly log: RegExp;
   /**
-   * The reply for an existing key afterwards, by `repl-diskless-load` mode, if it is not the old
-   * value. A complete file replaces the data, and a data set is not served while one from another
-   * history is loading.
+   * For each `repl-diskless-load` mode, the replica's reply for an existing key afterwards, if that
+   * reply is not the key's old value. The reply can change for two reasons. A complete RDB file
+   * replaces the data. Also, the replica does not serve its data while it loads a data set from
+   * another replication history.
    */
   readonly answers?: Readonly<Record<string, string | null>>;
 }
@@ -205,7 +206,8 @@ test('an earlier state of the same history is served unchanged during a full syn
   const primary = new BadPrimary({
     what: '',
     sends: [full + copy()],
-    // The replica also asks for the primary's history, which it refuses.
+    // The replica also asks for the primary's replication history. The primary replies with an
+    // error.
     sendsAgain: [`${handshake}-ERR no\r\n+FULLRESYNC ${id} 100\r\n$1000\r\nREDIS0011`],
     log: /./,
   });
@@ -290,7 +292,8 @@ for (const [what, request] of [
 ]) {
   test(`a replica stops before ${what}`, () => {
     const sends = [goOn, before + request + after];
-    // On reconnecting, the replica also asks for the primary's history, which it refuses.
+    // On reconnecting, the replica also asks for the primary's replication history, and gets an
+    // error.
     const sendsAgain = [`${handshake}-ERR no\r\n+CONTINUE ${id}\r\n${request}${after}`];
     const primary = new BadPrimary({ what: '', sends, sendsAgain, log: /./ });
     const { server } = primary;

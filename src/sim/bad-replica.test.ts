@@ -203,9 +203,9 @@ test('FLUSHALL aborts a full sync', () => {
   assert.match(again.heard, /REDIS/);
 });
 
-/** What a replica announces, and the RDB version that it gets. */
+/** Pairs of the REPLCONF arguments that a replica sends and the RDB version that it then gets. */
 const versions: readonly (readonly [readonly string[], string])[] = [
-  // Redis 7.0 and 7.2 announce only this, and 7.0 cannot load a newer version.
+  // Redis 7.0 and 7.2 announce only these capabilities, and 7.0 cannot load RDB version 11.
   [['capa', 'eof', 'capa', 'psync2'], 'REDIS0010'],
   [['capa', 'eof', 'capa', 'psync2', 'capa', 'rdb11'], 'REDIS0011'],
   [['capa', 'eof', 'version', '8.0.1'], 'REDIS0011'],
@@ -288,7 +288,10 @@ for (const [what, ...made] of [
   });
 }
 
-/** For each newer type: a command that creates it, and the announcement of a replica without it. */
+/**
+ * The newer data types. Each entry includes a command that creates a value of the type, and the
+ * REPLCONF arguments of a replica that does not support the type.
+ */
 const newerTypes = [
   ['vector sets', 'vectorset', ['VADD', 'k', 'VALUES', 1, 1, 'e'], ['version', '9.1.2']],
   [

@@ -10,7 +10,7 @@ import { threadsConformance } from '../platform/threads.conformance.ts';
 import type { Trial } from '../platform/trial.conformance.ts';
 import { simTrial } from './trial.conformance.ts';
 
-/** A trial in which I/O threads serve all accepted TCP connections. */
+/** Returns a test fixture in which I/O threads serve all accepted TCP connections. */
 function withThreads(seed: number): Trial {
   const trial = simTrial(seed);
   const { network } = trial.platform;

@@ -2,8 +2,8 @@
  * Checks hash field expiration against a plain-object model: on a server, after reloading from each
  * kind of file, and on a replica.
  *
- * Expiry times are whole seconds and no request runs close to one, so it is unambiguous which
- * fields have expired. STARLING_FIELD_SEEDS sets the number of seeds.
+ * Fields expire at whole seconds, and no request runs close to a whole second, so it is always
+ * clear which fields have expired. STARLING_FIELD_SEEDS sets the number of seeds.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

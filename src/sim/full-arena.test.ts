@@ -1,10 +1,13 @@
-/** A server whose data set has exhausted the address space of arena references. */
+/**
+ * Tests a server whose data set has used up all memory that the allocator (the arena) can address
+ * with its 32-bit references.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Arena } from '../memory/arena.ts';
 import { SimServer } from './testing.ts';
 
-/** Size of a value that gets its own chunk. */
+/** A value of this size gets a memory chunk of its own. */
 const bigBytes = 33 * 2 ** 20;
 const chunksMax = 6;
 const refusal = /^-OOM command not allowed: the data set has reached the limit/;

@@ -1,4 +1,7 @@
-/** A `Link` to a real server: requests, messages, limits and reconnection. */
+/**
+ * Tests `Link`, a server's outgoing connection, against a complete server: requests, messages,
+ * limits and reconnection.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1 } from '../base/bytes.ts';

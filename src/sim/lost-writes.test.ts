@@ -1,6 +1,7 @@
 /**
- * The ledger of lost writes. It must hold exactly the writes that a former primary discards when it
- * becomes a replica, or the server must report how much is unknown.
+ * Tests the ledger, the files in which a former primary saves the writes that the new primary never
+ * received. The ledger must hold exactly the writes that the server discards when it becomes a
+ * replica. Otherwise the server must report how much is missing from the ledger.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -65,7 +66,10 @@ function membersOf(commands: readonly (readonly string[])[]): Set<string> {
   return found;
 }
 
-/** The client keeps writing until the end, so more may be lost than was missing. */
+/**
+ * Checks that the ledger reports every `missing` member and none that the new primary has (`kept`).
+ * The ledger can have additional members, because the client kept writing after `missing` was read.
+ */
 function compare(
   missing: readonly string[],
   kept: ReadonlySet<string>,
@@ -228,7 +232,7 @@ test('a primary that lost nothing, and a replica that changes its primary, leave
   asked(shard, shard.connect(former), 'SET', 'k', '1');
   shard.advance(1000);
   shard.promote(promoted);
-  // The former primary has sent a PING that the promoted server does not know.
+  // The former primary sends a PING meanwhile, which the promoted server never receives.
   shard.advance(15_000);
   for (const machine of [former, sibling]) {
     shard.replicateFrom(machine, promoted);

@@ -1,6 +1,7 @@
 /**
- * Replay of lost writes. Each write is applied once, regardless of which ledgers contain it and
- * where or when they are replayed. Newer data is overwritten only on request.
+ * Tests replaying lost writes from ledgers, the files in which a former primary saves the writes
+ * that the new primary never received. Each write must be applied once, whichever ledgers contain
+ * it and wherever or whenever they are replayed. Newer data is overwritten only on request.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -44,7 +45,10 @@ function join(shard: Shard, primary: Machine, ...replicas: readonly Machine[]): 
   shard.until('they follow', () => replicas.every((replica) => shard.isLinked(replica)));
 }
 
-/** Partitions the first two servers and promotes the third, which all then replicate from. */
+/**
+ * Promotes the third server while the first still accepts writes and replicates them to the second.
+ * Then makes the first two servers replicas of the third.
+ */
 function part(shard: Shard, write: (primary: Machine) => void, meanwhile: () => void): void {
   const [former, sibling, promoted] = shard.machines;
   shard.promote(promoted);
@@ -78,7 +82,7 @@ test('a write that is in two ledgers is replayed once, across restarts and failo
       }
       join(shard, promoted, former, sibling);
     }
-    // The server has since either continued the stream or received a full sync.
+    // Give `sibling` time to complete either a partial resync or a full sync.
     shard.advance(2000);
     shard.promote(sibling);
     assert.equal(replay(shard, sibling, first, true), 0);
@@ -162,9 +166,12 @@ test('a server without history since the divergence replays only keys that it la
 });
 
 /**
- * Repeatedly increments counters on both sides of partitions, while servers are killed and ledgers
- * are gradually replayed, some on a side that later loses too. Without an AOF to restart from,
- * disks fill up instead: for the full sync, for the ledger, or for both.
+ * Repeatedly promotes a second primary, increments counters on both primaries, and discards one
+ * side's writes. Meanwhile, ledgers are replayed a few at a time, sometimes on the side whose
+ * writes will be discarded.
+ *
+ * If the servers have an AOF, they are also killed and restarted. If they have none, their disks
+ * fill up instead, leaving no room for the full sync, the ledger, or both.
  */
 function runScenario(seed: number): { readonly lost: number; readonly findings: string[] } {
   const random = new Prng(seed);
@@ -194,7 +201,7 @@ function runScenario(seed: number): { readonly lost: number; readonly findings: 
     if (random.chance(0.5)) shard.advance(random.below(1500));
     const next = pick(shard.machines.filter((machine) => machine !== leader));
     shard.promote(next);
-    // Some stay with the side that will lose.
+    // Some replicas stay with the old primary, whose writes will be discarded.
     const movers = shard.machines.filter((each) => each !== leader && each !== next);
     join(shard, next, ...movers.filter(() => random.chance(0.5)));
     for (let i = random.below(4); i > 0; i--) {

@@ -1,4 +1,7 @@
-/** A replica with its own clients: their writes, and how they block replication. */
+/**
+ * Tests how clients interact with replication: writes on a replica, pauses, FAILOVER, WAIT and
+ * redirects.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Server } from '../server/server.ts';

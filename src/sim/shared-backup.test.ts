@@ -22,7 +22,10 @@ const args = [
   ...['--backup-to', 's3://bucket', '--backup-name', 'orders', '--backup-changes-every', '2'],
 ];
 
-/** Returns the change streams that got a new file in the last few seconds. */
+/**
+ * Returns the backup streams that got a new file in the last few seconds. A stream is one server's
+ * sequence of change files.
+ */
 function liveStreams(bucket: SimBucket, nowMs: number): string[] {
   const names = [...bucket.files.keys()].map((key) => key.slice('orders/'.length));
   const files = backupFiles(names.map((name) => ({ name, sizeBytes: 0 })));

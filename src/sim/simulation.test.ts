@@ -8,7 +8,7 @@ import type { Platform } from '../platform/platform.ts';
 import { ReplyParser } from '../resp/reply-parser.ts';
 import { type SimulationEnd, serverPort, simulate } from './simulation.ts';
 
-/** Draws from its platform, then replies with the number of requests so far. */
+/** Replies to each request with the next value of the server's counter. */
 class CountingSession implements ConnectionHandler {
   readonly #parser = new ReplyParser();
   readonly #connection: Connection;
@@ -31,7 +31,9 @@ class CountingSession implements ConnectionHandler {
   closed(): void {}
 }
 
-/** `steps`: the number that the server adds for each request. */
+/**
+ * Starts a server that, for each request, adds the result of `steps` to a counter and logs the sum.
+ */
 function countingServer(platform: Platform, steps: (platform: Platform) => number): void {
   let requests = 0;
   const log = platform.disk.openNow('/requests', 'append');

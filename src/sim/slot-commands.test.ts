@@ -36,7 +36,7 @@ test('CLUSTERSCAN returns every key once, and filters by slot and type', () => {
   assert.equal(scan(server, 'SLOT', slot, 'COUNT', '2').length, 6);
   assert.match(String(server.ask('CLUSTERSCAN', 'abc-def')), /Invalid cursor/);
   assert.match(String(server.ask('CLUSTERSCAN', '0-{7}-0', 'SLOT', '1')), /slot mismatch/);
-  // A cursor with another server's mark restarts the slot.
+  // A cursor whose prefix comes from another server restarts the scan of the slot.
   const [, keys] = server.ask('CLUSTERSCAN', 'zzzzzz-{7}-77', 'SLOT', slot) as [string, string[]];
   assert.equal(keys.length, 6);
 });

@@ -126,7 +126,10 @@ class Scene {
     return /rdb_bgsave_in_progress:1/.test(this.talker.ask('INFO', 'persistence'));
   }
 
-  /** Starts a snapshot of the given kind and waits until one has ended. */
+  /**
+   * Starts a snapshot for an RDB file (`file`), an AOF rewrite (`base`) or a full sync (`copy`).
+   * Then waits until any snapshot has ended.
+   */
   take(kind: 'file' | 'base' | 'copy'): void {
     const { ended } = this.watch;
     const isOver = (): boolean => this.watch.ended > ended;
@@ -204,7 +207,7 @@ test('data flushed during an AOF rewrite is freed afterwards, and few pages are 
   const scene = new Scene(1, 0);
   const { program, talker: client, watch } = scene;
   client.ask('DEBUG', 'POPULATE', 20_000, 'key', 100);
-  // Half a microsecond for each key, so that the rewrite lasts longer than the replies.
+  // Delay each key by half a microsecond, so that the rewrite is still running after both replies.
   assert.equal(client.ask('CONFIG', 'SET', 'rdb-key-save-delay', -2), 'OK');
   client.send(['BGREWRITEAOF'], ['FLUSHDB']);
   assert.equal(client.next(), 'Background append only file rewriting started');

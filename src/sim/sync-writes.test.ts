@@ -216,7 +216,7 @@ function struggle(shard: Shard): SimClient[] {
     });
   }
   shard.advance(100 + random.below(3000));
-  // Its last writes reach no replica, but it still serves its clients.
+  // The primary's last writes reach no replica, but the primary still serves its clients.
   for (const replica of replicas) shard.cut(primary, replica);
   shard.advance(random.below(50));
   primary.stop();

@@ -19,7 +19,10 @@ const arena = testArena();
 const listpacks = new Listpacks(arena);
 const floating = new FloatingListpacks(arena, listpacks, 0.25);
 
-/** As in a list, spare room is limited to this size, but a single element may exceed it. */
+/**
+ * The size up to which a listpack's block gets spare room, as in a list node. A single element can
+ * be larger than this.
+ */
 const bytesMax = 1200;
 
 interface Step {

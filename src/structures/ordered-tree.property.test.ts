@@ -126,7 +126,9 @@ class Twin {
     assert.equal(isThere, false);
   }
 
-  /** Returns the first entry of the subtree and its number of entries. */
+  /**
+   * Checks a subtree. Returns the score and record of its first entry, and its number of entries.
+   */
   #checkNode(node: number, levels: number, isTop: boolean): [number, number, number] {
     const { arena } = this;
     const own = entriesOf(arena, node);

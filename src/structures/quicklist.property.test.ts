@@ -39,7 +39,9 @@ const quicklists = new Quicklists(arena, listpacks);
 const element = new Element();
 const cursor = new QuicklistCursor(arena);
 
-/** Elements of each node; that of a plain node is a string. */
+/**
+ * Returns the elements of each node: an array for a packed node, or one string for a plain node.
+ */
 function nodesOf(ref: number): (string | string[])[] {
   const nodes: (string | string[])[] = [];
   let previous = 0;
@@ -157,7 +159,10 @@ class Pair {
     }
   }
 
-  /** Like LREM, removes elements of one length, so that several and adjacent ones are removed. */
+  /**
+   * Removes elements as LREM does, but matches them by length. Several elements therefore match,
+   * including adjacent ones.
+   */
   #removeEqual(isForward: boolean, most: number): void {
     const order = [...this.texts.keys()];
     if (!isForward) order.reverse();
@@ -234,7 +239,10 @@ test('any operations match the model when nodes are limited by bytes', () => {
   quicklists.setPackedThreshold(0);
 });
 
-/** Steps and the nodes of Redis 7.2 after each, with fill 3 and a packed threshold of 8 bytes. */
+/**
+ * A sequence of operations, each with the nodes that Redis 7.2 has after it. The fill is 3 and the
+ * packed threshold is 8 bytes.
+ */
 const nodeHistory: [step: string, nodes: string][] = [
   ['push abcdefghi', 'abc def ghi'],
   ['after 4 x', 'abc de xf ghi'],

@@ -1,4 +1,4 @@
-/** Tests a group's clock on top of an underlying clock that the test controls. */
+/** Tests the clock that a group of nodes shares, on top of a clock that the test controls. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Clock } from '../platform/clock.ts';

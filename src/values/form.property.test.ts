@@ -1,6 +1,6 @@
 /**
- * Compares many small hashes with Maps. Most start with the same fields in the same order, so that
- * they share forms, and then diverge.
+ * Compares many small hashes with Maps. Most hashes start with the same fields in the same order,
+ * so they share one stored list of field names (a form). Later changes make their fields differ.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -188,7 +188,8 @@ test('hashes with the same fields behave like Maps, and leak nothing', () => {
         assert.equal(pairs, latin1(arena.bytes(plain), start, start + byteLength(arena, plain)));
         world.look(ref, twin);
       }
-      // Shares of forms are rounded.
+      // Each hash reports a rounded share of its form's memory, so allow one byte of error per
+      // hash.
       const reported = [...twins.keys()].reduce((sum, ref) => sum + values.bytesUsed(ref, 0), 0);
       assert(Math.abs(reported - (arena.usedBytes - world.bytesBefore)) <= twins.size);
       for (const ref of [...twins.keys()]) world.delete(ref);

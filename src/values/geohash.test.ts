@@ -9,7 +9,7 @@ function between(min: number, max: number): number {
   return min + ((max - min) * random.below(1_000_000)) / 1_000_000;
 }
 
-/** From a few metres to more than the Earth's circumference. */
+/** Returns a random distance, from a few metres to more than the Earth's circumference. */
 function size(): number {
   return 10 ** between(0, 8);
 }

@@ -88,7 +88,7 @@ class TestHash {
     assert.equal(this.values.bytesUsed(this.ref, 0), this.arena.usedBytes - this.bytesBefore);
   }
 
-  /** Frees the hash in slices of `items` and checks for leaks. */
+  /** Frees the hash incrementally, `items` items at a time, and checks for leaks. */
   end(items: number): void {
     while (!this.values.freeSlice(this.ref, items));
     assert.equal(this.arena.usedBytes, this.bytesBefore);

@@ -84,7 +84,7 @@ describe('HyperLogLog values', () => {
       for (let i = 0; i < 3; i++) value[16 + prng.below(value.length - 16)] = prng.below(256);
       assert.equal(hllEncoding(value, 0, value.length), hllEncodings.sparse);
       const isWhole = new HllUnion().add(value, 0, value.length);
-      // Values after the last register are ignored, except by the count.
+      // A union ignores data after the last register, but `estimate` treats it as corruption.
       assert.ok(isWhole || Number.isNaN(estimate(value, 0, value.length)));
       assert.ok(editor.load(value, 0, value.length));
       for (let i = 0; i < 20; i++) editor.raise(prng.below(registerCount), 1 + prng.below(40));

@@ -146,7 +146,9 @@ function playRemove(ref: number, twin: string[], text: string, isForward: boolea
   twin.splice(0, twin.length, ...kept);
 }
 
-/** Searches some elements from an index, then continues after the match. */
+/**
+ * Searches at most `most` elements for `text`, starting at `index` and resuming after each match.
+ */
 function playSearch(
   ref: number,
   twin: string[],
@@ -172,12 +174,12 @@ function playSearch(
   assert.deepEqual(found, expected);
 }
 
-/** The encoding is one that Redis could have at this size. */
+/** Asserts that Redis could use the same encoding for a list of this size. */
 function assertEncoding(ref: number, fill: number): void {
   const root = rootOf(arena, ref);
   if (encodingOf(arena, ref) === encodings.listpack) {
     assert.ok(listLength(arena, ref) <= nodeElementsMax(fill));
-    // An entry's overhead is not counted until it is added.
+    // The limit is checked without the new entry's overhead, which can add up to 11 bytes.
     assert.ok(listpack.byteLength(arena, root) <= nodeBytesMax(fill) + 11);
     return;
   }

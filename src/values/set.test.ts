@@ -90,7 +90,7 @@ class TestSets {
     assert.equal(this.values.bytesUsed(this.ref, 0), this.arena.usedBytes - this.bytesBefore);
   }
 
-  /** Frees the set in slices of `items` and checks for leaks. */
+  /** Frees the set incrementally, `items` items at a time, and checks for leaks. */
   end(items: number): void {
     while (!this.values.freeSlice(this.ref, items));
     assert.equal(this.arena.usedBytes, this.bytesBefore);

@@ -1,8 +1,8 @@
 /**
  * Tests BullMQ as its guide uses it, with both of the Node clients that it supports.
  *
- * (1) Each test has its own queue, so they run concurrently on one server. They spend most of their
- *     time waiting for delays.
+ * (1) Each test has its own queue, so the tests can run concurrently on one server. They spend most
+ *     of their time waiting for delays.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -44,7 +44,7 @@ class Fixture {
     this.queue = new Queue(name, { connection });
     this.queue.setMaxListeners(0);
     this.events = new QueueEvents(name, { connection });
-    // Without a listener, they log to standard error while the server is down.
+    // Without a listener, both objects log to standard error while the server is down.
     this.queue.on('error', () => {});
     this.events.on('error', () => {});
     t.after(async () => {

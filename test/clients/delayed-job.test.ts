@@ -1,4 +1,4 @@
-/** A BullMQ job that is due in seven days, reached with `clock.travel`. */
+/** Tests a BullMQ job that is delayed by seven days, using `clock.travel` to skip the wait. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';

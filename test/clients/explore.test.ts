@@ -20,7 +20,7 @@ type Connect = (group: RunningSentinelGroup) => Promise<Locks>;
 
 /** Longer than any worker holds the lock. */
 const limitMs = 5000;
-/** Without these timeouts, a client waits on a partitioned connection until it heals. */
+/** Without these timeouts, a client waits on its connection until the network partition heals. */
 const timeouts = { connectTimeout: 1000, socketTimeout: 1000 };
 
 async function nodeRedis(group: RunningSentinelGroup): Promise<Locks> {

@@ -211,8 +211,8 @@ const cases: Readonly<Record<string, (connect: Connect) => Promise<void>>> = {
     assert.equal(await redis.publish('news', 'hello'), 2);
     assert.deepEqual(await message, ['news', 'hello']);
     assert.deepEqual(await byPattern, ['n*', 'news', 'hello']);
-    // ioredis completes a bare UNSUBSCRIBE only when no subscription remains. A remaining pattern
-    // would make it hang, with Redis too.
+    // ioredis completes an UNSUBSCRIBE without arguments only when no subscription remains. If a
+    // pattern subscription remained, the call would hang, as it does with Redis.
     assert.equal(await listener.punsubscribe('n*'), 2);
     assert.equal(await listener.unsubscribe(), 0);
     assert.equal(await listener.ping(), 'PONG');

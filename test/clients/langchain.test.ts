@@ -53,7 +53,8 @@ test('documents are ranked by distance, filtered and deleted', limit, async (t) 
 
   const ids = async (filter?: string[]) =>
     (await store.similaritySearch(query, 10, filter)).map(({ metadata }) => metadata.id).sort();
-  // The library escapes quotes and colons in the metadata, so a member is indexed as one word.
+  // The library escapes quotes and colons in the metadata, so each JSON name and value pair is
+  // indexed as one word.
   assert.deepEqual(await ids(['"topic":"birds"']), ['a-1', 'a-2']);
   await store.delete({ ids: ['0'] });
   assert.deepEqual(await ids(), ['a-2', 'b-1', 'b-2']);

@@ -278,7 +278,7 @@ const cases: Readonly<Record<string, (connect: Connect, version: Version) => Pro
     await listener.pUnsubscribe();
     await listener.sUnsubscribe();
     assert.equal(await redis.publish('news', 'nobody'), 0);
-    // In RESP2, node-redis returns buffers permanently once it has subscribed, with Redis too.
+    // In RESP2, a node-redis client that has ever subscribed returns Buffers, even with Redis.
     assert.equal(String(await listener.ping()), 'PONG');
     assert.equal(String(await listener.set('k', 'v')), 'OK');
   },
@@ -330,7 +330,7 @@ const cases: Readonly<Record<string, (connect: Connect, version: Version) => Pro
     const redis = await connect({ password: 'secret', name: 'me', database: 3 });
     const { db, libName, name } = await redis.clientInfo();
     assert.deepEqual({ db, name }, { db: 3, name: 'me' });
-    // The peer may be Redis 7.0, which does not record library names.
+    // `CLIENTS_PEER` might name Redis 7.0, which does not record library names.
     if (peer === undefined) assert.equal(libName, 'node-redis');
     const { proto } = await redis.hello(version);
     assert.equal(proto, version);

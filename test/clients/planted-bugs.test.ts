@@ -1,6 +1,7 @@
 /**
- * Four common application bugs. The explorer has to find each one with its default options, and to
- * pass the corrected versions.
+ * Four common application bugs. `lab.explore`, which runs a test many times with different
+ * simulated faults, must find each bug with its default options. It must find no failure in the
+ * corrected versions.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -9,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { type Lab, type LabTest, lab } from '../../src/lab/index.ts';
 
-/** Set it to repeat the searches with other seeds. */
+/** Set STARLING_FIRST_SEED to repeat the searches with other seeds. */
 const firstSeed = Number(process.env.STARLING_FIRST_SEED ?? 1);
 
 function connect(options: Omit<RedisOptions, 'replyMapping'>): Redis {

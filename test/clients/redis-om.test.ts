@@ -53,7 +53,7 @@ for (const dataStructure of ['HASH', 'JSON'] as const) {
     const { port } = await Server.start(t);
     const client = await connectFor<RedisConnection>(t, 'redis-om', port);
     const repository = new Repository(new Schema('hotel', fields, { dataStructure }), client);
-    // This first drops the index, and recognizes a missing one by the exact error text.
+    // `createIndex` first drops the index. It recognizes a missing index by the exact error text.
     await repository.createIndex();
     for (const [id, hotel] of Object.entries(hotels)) await repository.save(id, hotel);
     const all = () => repository.search().sortAscending('rooms') as Search;

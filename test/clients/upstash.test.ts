@@ -48,7 +48,7 @@ test('each algorithm of the rate limiter refuses, and recovers in time', limit, 
     Ratelimit.slidingWindow(2, '1 d'),
     Ratelimit.tokenBucket(2, '1 d', 2),
   ];
-  // Stopped, so that no window ends in the middle of the test.
+  // Freeze the clock, so that no rate limit window ends in the middle of the test.
   await server.clock.freeze();
   await server.clock.travel(1);
   for (const [i, limiter] of limiters.entries()) {

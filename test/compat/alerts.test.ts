@@ -57,7 +57,10 @@ const healthy: Series = {
   redis_sentinel_tilt: 0,
 };
 
-/** The only alert that fires, after how many minutes, and what differs from a healthy node. */
+/**
+ * Each case gives the one alert that must fire (or undefined for none), the minute at which it is
+ * checked, and the metrics that differ from those of a healthy node.
+ */
 const cases: readonly (readonly [string | undefined, number, Series])[] = [
   [undefined, minutes, {}],
   ['NodeDown', 10, { up: '1 1 0x20', redis_up: '1 1' }],

@@ -1,6 +1,6 @@
 /**
- * Exchanges AOFs with a real Redis in both directions: each server loads and appends to the
- * other's. `COMPAT_REDIS` lists servers to test in addition to the one in PATH.
+ * Exchanges AOFs with a real Redis in both directions: each server loads the other's AOF and
+ * appends to it. `COMPAT_REDIS` lists servers to test in addition to the one in PATH.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
-/** `starling-backup` beside real Redis and Valkey servers: backing them up, and restoring keys. */
+/**
+ * Tests `starling-backup` with real Redis and Valkey servers: backing them up, and restoring keys.
+ */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -45,7 +47,7 @@ function filesIn(destination: string, ending: string): string[] {
   return paths.filter((path) => path.endsWith(ending)).map((path) => join(destination, path));
 }
 
-/** Stops it once `count` change files contain the last write. */
+/** Stops the backup tool once `count` change files contain `word`, which was written last. */
 async function stopRun(
   run: Program,
   destination: string,

@@ -10,7 +10,7 @@ import { nodeOf } from './nodes.ts';
 
 const ownPath = await shippedProgram('starling-benchmark');
 const waitMs = 60_000;
-// The tests of Redis 7.0: XADD is newer.
+// The benchmark tests that Redis 7.0 has. The XADD test was added later.
 const tests =
   'ping,set,get,incr,lpush,rpush,lpop,rpop,sadd,hset,spop,zadd,zpopmin,lrange,mset'.split(',');
 

@@ -82,8 +82,9 @@ async function madeFile(t: TestContext, seed: number): Promise<{ path: string; b
 }
 
 /**
- * A stored output of `madeFile`. Redis writes hash tables in a different order on every run, so
- * only a stored file makes a seed damage the same bytes each time.
+ * Returns a file that `madeFile` once created and that is stored in the repository. Redis writes
+ * hash tables in a different order on every run, so a seed damages the same bytes each time only if
+ * the file is fixed.
  */
 function storedFile(t: TestContext, name: string): { path: string; bytes: Buffer } {
   const stored = new URL(`../../../test/golden/rdb/redis-7.0-${name}.rdb.gz`, import.meta.url);

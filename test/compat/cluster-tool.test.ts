@@ -86,7 +86,7 @@ async function succeed(tool: Tool, ...words: readonly string[]): Promise<string>
 async function create(nodes: readonly Node[], ...options: readonly string[]): Promise<void> {
   const places = nodes.map(({ place }) => place);
   await succeed('starling-cli', 'create', ...places, ...options, '--cluster-yes');
-  // The tool has waited for it.
+  // No polling is needed, because the tool has waited for the cluster state to be `ok`.
   for (const { peer } of nodes) {
     assert.match(await peer.text('CLUSTER', 'INFO'), /cluster_state:ok/);
   }

@@ -11,7 +11,7 @@ import { linked, type Node, nodeOf, until } from './nodes.ts';
 import { starling } from './peer.ts';
 
 const real = 'redis-server';
-/** Writes acknowledged this shortly before a primary fails may not have been replicated. */
+/** A write that is acknowledged less than this long before its primary fails can be lost. */
 const unsureMs = 500;
 
 interface ClusterNode extends Node {
@@ -37,7 +37,7 @@ async function isWhole(nodes: readonly ClusterNode[]): Promise<boolean> {
   return true;
 }
 
-/** Creates three primaries, each with a replica of the other kind. */
+/** Creates three primaries. A Starling primary gets a Redis replica, and vice versa. */
 async function found(t: TestContext): Promise<readonly ClusterNode[]> {
   const kinds = [starling, real, starling, real, starling, real];
   const nodes: ClusterNode[] = [];
@@ -75,7 +75,8 @@ function writer(
         await set(key, key);
         written.set(key, Date.now());
       } catch {
-        // The slot is unavailable, but the next key's may not be. Yield to the other writers.
+        // This key's slot is unavailable, but the next key's slot might be available. Yield to the
+        // other writers.
         await new Promise(setImmediate);
       }
     }

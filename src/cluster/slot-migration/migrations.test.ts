@@ -1,4 +1,7 @@
-/** The state machines of a migration's source and target, and when the slots change owner. */
+/**
+ * Tests the state machines of a slot migration's source and target, including the moment at which
+ * the slots change owner.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Lab, type LabNode } from '../testing.ts';
@@ -12,7 +15,7 @@ interface Pair {
   readonly target: LabNode;
   readonly sent: SlotJob;
   readonly taken: SlotJob;
-  /** Delivers messages to one end as if from the other. */
+  /** Delivers a message to `node` as if the other node of the migration had sent it. */
   deliver(node: LabNode, ...words: string[]): void;
 }
 
@@ -62,7 +65,10 @@ function begin(lab: Lab, source: LabNode, target: LabNode): Pair {
   return { lab, source, target, sent, taken, deliver };
 }
 
-/** The source has granted the slots, but the target has not received the grant yet. */
+/**
+ * Returns a migration in which the source has allowed the target to take over the slots, but the
+ * target has not received that message yet.
+ */
 function granted(): Pair {
   const ends = pair();
   const { lab, sent, source, target, deliver } = ends;

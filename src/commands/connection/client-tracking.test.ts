@@ -125,7 +125,10 @@ test('at the key limit the oldest keys are dropped and invalidated', () => {
   assert.deepEqual(reader.received(), [invalid('a')]);
 });
 
-/** A broadcast client of a user with these rules, and a function that returns its next messages. */
+/**
+ * Creates a user with these ACL rules, and a client of that user with tracking in BCAST mode. The
+ * returned `messages` function reads the client's new messages.
+ */
 function restricted(...rules: string[]) {
   const { reader: admin, test } = made('BCAST');
   assert.equal(test.run('ACL', 'SETUSER', 'bob', 'on', 'nopass', '+@all', ...rules), 'OK');

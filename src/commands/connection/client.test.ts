@@ -10,7 +10,7 @@ import { stringCommands } from '../string/string.ts';
 import { transactionCommands } from '../transactions/transactions.ts';
 import { connectionCommands } from './connection.ts';
 
-/** `session` can be destructured from the result. */
+/** Creates a test engine whose `session` method still works after it is destructured. */
 function made() {
   const made = testEngine([
     connectionCommands,
@@ -143,7 +143,7 @@ test('RESET restores the initial state of a session, except for its library info
   run('MONITOR');
   send('CLIENT', 'REPLY', 'OFF');
   assert.equal(run('RESET'), 'RESET');
-  // The library name is charged to the session, which adds three bytes.
+  // `tot-mem` includes the three bytes of the library name.
   assert.equal(
     engine.describe(inner).replace(/^.*? name=/, 'name='),
     'name= age=0 idle=0 flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 ' +

@@ -1,9 +1,11 @@
 /**
- * Runs commands of all families on a poisoned arena. After any sequence of commands, a flushed
- * server must use exactly its initial memory, and no block may have been misused.
+ * Runs commands of all kinds on a poisoned arena, which is a memory allocator that detects misuse
+ * of its blocks. After any sequence of commands and a flush, the server must use exactly as much
+ * memory as it did at the start, and must not have misused any block.
  *
- * Template placeholders: k key, v value, i integer, s score, m member, d database, t time in
- * milliseconds; V, M, P and S are many values, members, pairs and scored members.
+ * In the command templates, k is a key, v a value, i an integer, s a score, m a member, d a
+ * database and t a time in milliseconds. V, M, P and S stand for many values, members, pairs and
+ * scored members, respectively.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -10,7 +10,7 @@ function listening(flags: string, pattern = '*') {
   config.set([['notify-keyspace-events', flags]], { isLocal: true, isLoading: false });
   const listener = server.session();
   listener.run('PSUBSCRIBE', pattern);
-  /** Channels and messages since the last call. */
+  /** Returns the channels and messages that were published since the last call. */
   const received = (): string[] =>
     listener.received().map((message) => (message as string[]).slice(2).join(' '));
   return { server, run: server.run, heard: received };

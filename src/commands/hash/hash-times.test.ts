@@ -13,7 +13,7 @@ function engine(): TestEngine {
   return testEngine([hashCommands, genericCommands]);
 }
 
-/** A hash `h` with the fields a, b and c, of which a has 100 ms to live. */
+/** Creates a hash `h` with the fields `a`, `b` and `c`. Field `a` has a TTL of 100 ms. */
 function engineWithHash(): TestEngine {
   const tested = engine();
   tested.run('HSET', 'h', 'a', 1, 'b', 2, 'c', 3);

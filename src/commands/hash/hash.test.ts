@@ -14,7 +14,7 @@ function engine(): TestEngine {
   return testEngine([hashCommands, genericCommands, stringCommands]);
 }
 
-/** Hashes of more than `entries` fields are tables. */
+/** Creates an engine that encodes hashes of more than `entries` fields as hash tables. */
 function engineWithTablesAbove(entries: number): TestEngine {
   const test = engine();
   test.keyspace.values.hashes.maxListpackEntries = entries;

@@ -48,7 +48,10 @@ function server(): Registry {
   return new Registry([commandFamily(() => docs), commands]);
 }
 
-/** The RESP3 reply to `COMMAND …`, with spaces for line endings. An error starts with `-`. */
+/**
+ * Returns the RESP3 reply to `COMMAND …`, with each line ending replaced by a space. An error
+ * starts with `-`.
+ */
 function command(line: string, registry: Registry = server()): string {
   const words = `COMMAND ${line}`.trimEnd().split(' ');
   const bytes = latin1Bytes(words.join(''));

@@ -10,7 +10,10 @@ const caller = { isLocal: true, isLoading: false };
 const value = 'x'.repeat(200);
 const keys = 1000;
 
-/** Keys k0 to k999, accessed a second apart. Odd keys have a TTL; the last expires first. */
+/**
+ * Creates the keys k0 to k999, one second apart. Odd-numbered keys have a TTL, and the higher the
+ * number, the sooner the key expires.
+ */
 function filled(policy: string): TestEngine {
   const test = testEngine([genericCommands, stringCommands, transactionCommands]);
   const { engine, run } = test;
@@ -31,7 +34,7 @@ function lower(test: TestEngine, bytes: number): void {
   assert.equal(test.engine.config.set([['maxmemory', String(limit)]], caller), undefined);
 }
 
-/** Returns the numbers of the evicted keys. */
+/** Forces evictions under `policy`, and returns the number in the name of each evicted key. */
 function evictedBy(policy: string): number[] {
   const test = filled(policy);
   lower(test, 40_000);

@@ -109,7 +109,7 @@ test('both ways of subtracting agree', () => {
   run('ZADD', 'c', 0, 'm1');
   const odd = Array.from({ length: 49 }, (_, i) => `m${2 * i + 3}`);
   assert.deepEqual(run('ZDIFF', 3, 'a', 'b', 'c'), odd);
-  // With many small inputs, their members are removed from a copy of the first.
+  // With many small inputs, ZDIFF copies the first input and removes the others' members from it.
   const small = Array.from({ length: 30 }, () => 'c');
   assert.deepEqual(run('ZDIFF', 32, 'a', 'b', ...small), odd);
 });

@@ -177,7 +177,7 @@ for (const [encoding, maxListpackEntries] of [
       cursor = next;
     } while (cursor !== '0');
     assert.equal(met.size, 60);
-    // The score as it is stored, or as C prints a long double.
+    // A listpack returns the score as stored. A skiplist formats it as C prints a long double.
     assert.equal(met.get('m3'), encoding === 'listpack' ? '3.1' : '3.1000000000000001');
     assert.deepEqual(run('ZSCAN', 'k', 0, 'MATCH', 'm1', 'COUNT', 10000), [
       '0',

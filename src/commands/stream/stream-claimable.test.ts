@@ -8,7 +8,9 @@ import { streamCommands } from './stream.ts';
 
 const most = 9_223_372_036_854_775_807n;
 
-/** Entries 1-0 to 4-0, of which the first three went to the consumer `old` a second apart. */
+/**
+ * Creates entries 1-0 to 4-0, and delivers the first three to the consumer `old`, one second apart.
+ */
 function delivered(): TestEngine {
   const server = testEngine([streamCommands, genericCommands]);
   const { run } = server;

@@ -166,7 +166,7 @@ test('an idempotent entry from a Redis primary is propagated, and its duplicate 
   primary.session.isPrimary = true;
   primary.run('XADD', 's', 'IDMP', 'p', 'm', '5-1', 'f', 'v');
   assert.equal(server.feed()[0], 'XADD s 5-1 f v');
-  // The record of the original has long expired, as when an old AOF is loaded.
+  // A duplicate whose original is no longer remembered, as happens when an old AOF is loaded.
   primary.run('XADD', 's', 'IDMP', 'p', 'm', '*', 'f', 'v');
   assert.equal(server.run('XLEN', 's'), 1);
 });

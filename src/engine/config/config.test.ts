@@ -10,7 +10,7 @@ const local: Caller = { isLocal: true, isLoading: false };
 interface Bench {
   readonly config: Config;
   readonly logged: string[];
-  /** Sets pairs given as one flat list. */
+  /** Runs CONFIG SET with `words`, which are alternating names and values. */
   set(...words: string[]): string | undefined;
   value(name: string): string | undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * The defaults of Redis 7.2.6, recorded from a real server without a configuration file: CONFIG GET
- * * (except `dir`) and the hidden directives, one per line.
+ * The defaults of Redis 7.2.6, recorded from a real server without a configuration file. Each line
+ * has one directive. The lists cover the reply to `CONFIG GET *` (except `dir`) and the hidden
+ * directives.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -286,7 +287,10 @@ stream-idmp-duration 100
 stream-idmp-maxsize 100
 `;
 
-/** Modules. Two defaults of search differ from Redis's, so that no result is silently partial. */
+/**
+ * Directives of the modules. Two search directives have other defaults than in Redis, so that a
+ * query never returns a partial result silently.
+ */
 const modules = `
 bf-error-rate 0.01
 bf-expansion-factor 2
@@ -404,7 +408,10 @@ function linesOf(pairs: readonly (readonly [string, string])[]): string[] {
   return pairs.map(([name, value]) => `${name} ${value}`.trimEnd()).sort();
 }
 
-/** `propagation-error-behavior` is `ignore` in Redis, which lets data diverge silently. */
+/**
+ * The default of `propagation-error-behavior` differs, because Redis's default, `ignore`, lets data
+ * diverge silently.
+ */
 test('every directive has the name and the default of Redis 7.2, or is one of ours', () => {
   const answered = newConfig().get(['*']);
   const withoutDir = answered.filter(([name]) => name !== 'dir');

@@ -1,4 +1,4 @@
-/** Letters of notify-keyspace-events and their mask. */
+/** Tests the conversion between the letters of `notify-keyspace-events` and a bit mask. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';

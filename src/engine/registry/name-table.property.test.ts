@@ -1,4 +1,4 @@
-/** The name table against a Map of lower-case strings. */
+/** Compares the name table with a Map of lower-case strings. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,7 +7,10 @@ import { latin1Bytes } from '../../base/bytes.ts';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { NameTable } from './name-table.ts';
 
-/** Few letters and their neighbours in the case bit, so that near misses are common. */
+/**
+ * Names use a few letters, and pairs of other characters that differ only in the case bit (0x20).
+ * Names that almost match are therefore common.
+ */
 const name = fc.string({
   unit: fc.constantFrom(
     'a',

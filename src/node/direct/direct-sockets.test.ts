@@ -1,6 +1,7 @@
 /**
- * Tests direct sockets where the runtime has them, and the fallback elsewhere. On Node 26 with
- * Linux they must exist. The kernel may still forbid io_uring; aio is then tested twice.
+ * Tests direct sockets, which are served by direct system calls. On runtimes that lack them, it
+ * tests the fallback instead. Node 26 on Linux must have them. If the kernel forbids io_uring, the
+ * io_uring tests use the aio backend, so that backend is tested twice.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -21,7 +22,7 @@ const isExpected =
 const host = '127.0.0.1';
 const ignoring = { received() {}, drained() {}, closed() {} };
 
-/** Returns a function that makes trials on one shared network. */
+/** Returns a function that creates test fixtures (trials), which all share one network. */
 function trials(backend: NetworkBackend, threads = 0): () => Promise<Trial> {
   const start = async () => {
     const turn = new Turn();

@@ -25,7 +25,7 @@ interface Setup {
   readonly tls?: () => Tls;
 }
 
-/** `/upload` takes a body of up to 10 bytes. Returns the port. */
+/** Starts a server and returns its port. The path `/upload` accepts a body of up to 10 bytes. */
 async function serve(t: TestContext, { handle = echo, limits, tls }: Setup = {}): Promise<number> {
   const http = nodeHttp({
     tls: () => tls?.(),
@@ -156,7 +156,10 @@ test('pipelined requests are handled one at a time, and their number is limited'
   await new RawClient(port).ask(requests(3), '/2||>');
 });
 
-/** A server that hands its first reply to the test, and a client that has made the request. */
+/**
+ * Starts a server and sends it a request. Returns the reply object, to which nothing has been
+ * written yet, and the client.
+ */
 async function pending(t: TestContext): Promise<[HttpReply, RawClient]> {
   let take = (_: HttpReply): void => {};
   const reply = new Promise<HttpReply>((done) => {

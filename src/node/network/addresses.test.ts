@@ -31,8 +31,8 @@ const farMs = 400;
 const tooLongMs = 100;
 
 /**
- * Starts a stopped server with a full backlog. A connection succeeds only after the server resumes
- * and the kernel retransmits the SYN, after 1 s.
+ * Starts a server process, suspends it and fills its listen backlog. A new connection succeeds only
+ * after the server resumes and the kernel retransmits the SYN, which it does after 1 s.
  */
 async function farServer(t: TestContext): Promise<{ port: number; goesOn: () => void }> {
   const program = `require('net').createServer((socket) => socket.on('error', () => {}))

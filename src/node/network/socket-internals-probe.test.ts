@@ -1,4 +1,7 @@
-/** Tests the probe against Node internals that exist but behave differently. */
+/**
+ * Tests the probe that checks Node's internal socket API before it is used. The tests give the
+ * probe internals that exist but behave differently than expected.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -82,7 +85,7 @@ for (const [name, [group, change]] of Object.entries(changes)) {
     client.write('hello');
     const [received] = await once(client, 'data');
     assert.equal(String(received), 'hello');
-    // A handle-based connection would have a descriptor.
+    // A connection that used the internal socket API would have a file descriptor.
     assert.equal(accepted[0].descriptor, -1);
   });
 }

@@ -6,7 +6,7 @@ import { encodeRequest } from '../../resp/request-writer.ts';
 import { isCommandPrefix, likelyCause } from './command-prefix.ts';
 
 function begins(text: string): boolean {
-  // Bytes around the range do not count.
+  // Surround the range with other bytes, which must not affect the result.
   const bytes = latin1Bytes(`$1${text}\r\n`);
   return isCommandPrefix(bytes, 2, 2 + text.length);
 }

@@ -1,4 +1,4 @@
-/** The manifest's file names, changes and Redis-compatible format. */
+/** Tests the AOF manifest: its file names, changes to it, and its Redis-compatible format. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';

@@ -1,4 +1,4 @@
-/** The writer on a disk that is slow, full or broken. */
+/** Tests the AOF writer on a disk that is slow, full or broken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
@@ -82,7 +82,7 @@ interface Made {
   readonly log: string[];
   readonly exits: number[];
   readonly woken: string[];
-  /** Feeds a command, and flushes as at the end of a turn. */
+  /** Appends a command, and flushes as the server does at the end of an event loop iteration. */
   change(word: string): void;
 }
 

@@ -1,4 +1,4 @@
-/** Which strings are compressed. */
+/** Tests which strings are compressed in RDB output. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';

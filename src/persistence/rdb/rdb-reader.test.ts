@@ -173,7 +173,7 @@ test('hints are skipped', () => {
 });
 
 test('module and function data is refused by name', () => {
-  // The id of the type "abcdefghi", version 1, ten bits of it.
+  // The module ID of the type "abcdefghi". Its low ten bits hold the version, which is 1.
   const id = 'abcdefghi'.split('').reduce((sum, letter) => {
     return (sum << 6n) | BigInt(26 + letter.charCodeAt(0) - 97);
   }, 0n);

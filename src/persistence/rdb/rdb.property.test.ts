@@ -27,7 +27,7 @@ function smallOfAllTypes(): Small {
   }
 }
 
-/** `fillAtRandom` makes the core types and arrays. */
+/** The number of value types that `fillAtRandom` creates: the core types, plus arrays. */
 const typesAtRandom = Object.keys(types).length + 1;
 
 function typesIn(keyspace: Keyspace): ReadonlySet<ValueType> {

@@ -22,7 +22,7 @@ function int64(value: number): string {
   return latin1(bytes, 0, 8);
 }
 
-/** A length of eight bytes. */
+/** Encodes `value` as a 64-bit RDB length. */
 function longLength(value: number): string {
   return `\x81${Array.from(int64(value)).reverse().join('')}`;
 }

@@ -1,4 +1,4 @@
-/** Reading layouts that this server never writes. */
+/** Tests reading RDB value encodings that Starling never writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';

@@ -14,7 +14,7 @@ function guarded(isAuthenticated: boolean): { server: TestServer; client: TestCl
   return { server, client };
 }
 
-/** In one packet, and one byte per packet. */
+/** Packet sizes that deliver the input all at once, and one byte at a time. */
 const packets = [64 * 1024, 1];
 
 describe('accepting clients', () => {
@@ -337,7 +337,7 @@ describe('memory retained for clients', () => {
       take(modest, 100);
       take(half, 900);
       assert.deepEqual([modest.isOpen, half.isOpen], [true, true]);
-      // The largest client is closed, whichever one asks for more.
+      // The client that uses the most memory is closed, whichever client exceeded the limit.
       take(more, 1200);
       assert.deepEqual([modest.isOpen, half.isOpen, more.isOpen], [true, true, false]);
       const others = [server.connect(), server.connect()];

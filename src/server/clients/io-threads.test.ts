@@ -4,7 +4,7 @@ import { Config } from '../../engine/config/config.ts';
 import type { Runtime } from '../runtime.ts';
 import { startIoThreads } from './io-threads.ts';
 
-/** How threads are started for a given number of cores and `io-threads` value. */
+/** Reports how I/O threads are started for a given number of cores and `io-threads` value. */
 function startedWith(cpus: number, ioThreads?: string): readonly string[] {
   const config = new Config({ directory: '/', changeDirectory: (path) => ({ path }), log() {} });
   if (ioThreads !== undefined) {

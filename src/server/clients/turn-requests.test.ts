@@ -8,7 +8,10 @@ const long = 'x'.repeat(600);
 const key = fc.constantFrom('a', 'b');
 const word = fc.constantFrom('1', '2', long);
 
-/** What one client sends at once: mostly a request, sometimes two, half of one, or none at all. */
+/**
+ * The data that one client sends in one step. It is usually one request, but can be two requests,
+ * half of a request, or no request.
+ */
 const sent = fc.oneof(
   { weight: 6, arbitrary: fc.tuple(fc.constantFrom('SET', 'APPEND', 'RPUSH'), key, word) },
   { weight: 6, arbitrary: fc.tuple(fc.constantFrom('GET', 'INCR', 'LPOP', 'DEL', 'WATCH'), key) },
@@ -23,7 +26,10 @@ const step = fc.record({
   cutBytes: fc.oneof({ weight: 4, arbitrary: fc.constant(0) }, fc.nat(12)),
 });
 
-/** Returns each client's replies. `each` wraps every step, and `all` wraps the whole run. */
+/**
+ * Runs the steps and returns each client's replies. With `together`, all steps run in one event
+ * loop iteration.
+ */
 function receivedBy(
   steps: readonly { client: number; requests: string[][]; cutBytes: number }[],
   together: boolean,

@@ -1,4 +1,7 @@
-/** Replicas at different speeds must each send every piece unchanged. */
+/**
+ * Tests sharing one RDB payload among replicas that read at different speeds. Each replica must be
+ * sent every piece (byte range) of the payload unchanged.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';
@@ -19,7 +22,7 @@ class Maker {
   }
 }
 
-/** A connection that has sent a piece only when it asks for the next one. */
+/** A connection to a replica. It finishes sending a piece only when it asks for the next piece. */
 class Sender {
   readonly reader: PieceReader;
   readonly sent: number[] = [];

@@ -15,7 +15,10 @@ interface Applied {
   readonly pendingBytes: number;
 }
 
-/** Gives the stream to a replica in reads that end at `cuts`; each read is overwritten after it. */
+/**
+ * Feeds the stream to a replica in reads that end at the offsets in `cuts`. The buffer of each read
+ * is overwritten once the replica has processed it.
+ */
 function apply(text: string, cuts: readonly number[]): Applied {
   const { server } = new TestServer();
   const { engine } = server;
@@ -66,7 +69,7 @@ test('a stream is applied and forwarded identically however it is split', () => 
       const whole = apply(text, []);
       assert.equal(whole.bytes, text);
       assert.deepEqual(apply(text, at), whole);
-      // When cut off midway, only complete units are applied.
+      // If the stream is cut short, only complete commands and transactions are applied.
       const short = text.slice(0, Math.max(0, text.length - missing));
       const applied = apply(short, at);
       let good = '';

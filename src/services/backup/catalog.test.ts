@@ -51,7 +51,7 @@ test('a second is restored from the latest snapshot that reaches it without a ga
   assert.deepEqual(names(16), [1, 2]);
   assert.deepEqual(names(18), [2, 1]);
   assert.deepEqual(names(undefined), [2, 1]);
-  // A file that ends within a second does not complete that second.
+  // A change file that ends partway through a second is not enough to restore that second.
   assert.deepEqual(names(20), { before: 19, after: undefined });
   assert.deepEqual(names(9), { before: undefined, after: 10 });
 });
@@ -77,7 +77,7 @@ test("another server's change log continues after the same mark", () => {
     snapshot(17_000, 1, third),
     marked(18_010, 1, third, 4),
     marked(20_000, 2, third, 5),
-    // The files before these are missing.
+    // Change files 3 to 6 of this sequence are missing.
     marked(24_000, 7, stream, 8),
     marked(26_000, 8, stream, 9),
   );

@@ -21,7 +21,7 @@ function filesOf(names: readonly string[]) {
   return backupFiles(names.map((name) => ({ name, sizeBytes: 1 })));
 }
 
-/** The second that a restore reaches, or the code of its failure. */
+/** Returns the time, in seconds, that a restore from these files reaches, or its error code. */
 function reached(names: readonly string[], second?: number, allowsGaps = false): number | string {
   const plan = planFor(filesOf(names), second, allowsGaps);
   return plan instanceof Failure ? plan.code : Math.floor(recoveryPointMs(plan) / 1000);

@@ -15,7 +15,7 @@ test('a command is found after a snapshot whose own change log ended before it',
   };
   add(snapshotName({ atMs: 10_000, stream: first, number: 1, keys: 1 }), 'PING');
   add(changesName({ atMs: 12_000, stream: first, number: 1 }), 'PING');
-  // Another server started a stream and died.
+  // Another server started its own sequence of backup files, and then died.
   add(snapshotName({ atMs: 13_000, stream: second, number: 1, keys: 1 }), 'PING');
   add(changesName({ atMs: 15_000, stream: second, number: 1 }), 'PING');
   add(changesName({ atMs: 20_000, stream: first, number: 2 }), 'PING');

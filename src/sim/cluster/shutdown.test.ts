@@ -50,7 +50,7 @@ for (const end of ['exits', 'stays if it is safe', 'is aborted']) {
     cluster.advance(5000);
     assert.equal(primary.machine.isRunning, end !== 'exits');
     if (end === 'exits') return;
-    // The request arrives late, and must not cost the writes that were accepted since.
+    // The replica gets the failover request late. Writes accepted in the meantime must survive.
     assert.equal(cluster.ask(primary, 'SET', firstShardKey, 'later'), 'OK');
     replica.machine.resume();
     cluster.advance(1000);

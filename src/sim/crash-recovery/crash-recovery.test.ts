@@ -1,6 +1,6 @@
 /**
- * Servers that crash on faulty disks must recover what they guaranteed. `SEEDS` runs more than the
- * few seeds used in CI, and prints statistics.
+ * A server that crashes on a faulty disk must recover all data that it promised was durable. CI
+ * runs a few seeds. Set `SEEDS` to run more and to print statistics.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

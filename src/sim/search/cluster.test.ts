@@ -1,4 +1,7 @@
-/** Search in a simulated cluster: queries cover all shards, and all shards have the definitions. */
+/**
+ * Tests search in a simulated cluster. Queries must cover all shards, and every shard must have the
+ * index definitions.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -21,7 +24,10 @@ class SearchCluster extends TestCluster {
   readonly #platform = this.world.addMachine('client').boot();
   #requestClient = new RequestClient(this.#platform);
 
-  /** A client of one node. A new `requestClient` is a new connection. */
+  /**
+   * Returns a function that sends commands to one node. To use a separate connection, pass a new
+   * `requestClient`.
+   */
   on({ machine }: ClusterMember, requestClient = this.#requestClient): Ask {
     return (...words) => {
       let response: Answer | undefined;
@@ -41,7 +47,7 @@ class SearchCluster extends TestCluster {
     assert.equal(this.run(member, line, ...more), 'OK', line);
   }
 
-  /** Sends a command without waiting. The list receives its reply. */
+  /** Sends a command without waiting. The reply is added to the returned array when it arrives. */
   start({ machine }: ClusterMember, line: string): Answer[] {
     const responses: Answer[] = [];
     new RequestClient(this.#platform).ask(machine.address, line.split(' '), (reply) => {
@@ -73,7 +79,10 @@ class SearchCluster extends TestCluster {
     }
   };
 
-  /** Moves a slot. Key by key, `between` is called after each key. */
+  /**
+   * Migrates a slot. If `between` is given, the keys are moved one at a time and `between` is
+   * called after each. Otherwise the slot is migrated atomically.
+   */
   move(slot: number, [from, to]: ClusterMember[], between?: () => void): void {
     const [source, target] = [from, to].map(({ cluster }) => cluster!.myself.id);
     if (between === undefined) {
@@ -100,10 +109,10 @@ const schema = 't TEXT c TAG n NUMERIC v VECTOR FLAT 6 TYPE INT8 DIM 2 DISTANCE_
 const create = `FT.CREATE idx SCHEMA ${schema}`;
 const countAll = 'FT.SEARCH idx * LIMIT 0 0';
 const origin = ['PARAMS', 2, 'v', Uint8Array.of(0, 0)];
-/** The tags are in slots 3300, 7365 and 15495: one for each shard. */
+/** The hash tags map to slots 3300, 7365 and 15495, one in each shard. */
 const keyOf = (n: number): string => `{${'bca'[n % 3]}}${n}`;
 
-/** Twelve documents, dealt to the shards in turn. */
+/** Creates a cluster with twelve documents, distributed round-robin over the shards. */
 function filled(replicasEach = 0): SearchCluster {
   const cluster = new SearchCluster(replicasEach);
   cluster.ok(cluster.members[1], create);
@@ -211,7 +220,7 @@ test('a query waits for a shard that is building the index', () => {
   const cluster = new SearchCluster(0);
   const [first, , third] = cluster.members;
   cluster.run(third, 'EVAL', "for i=1,7000 do redis.call('HSET','{a}'..i,'n',i) end", 1, '{a}');
-  // Without background work, the build advances only by a slice for each query.
+  // With background work paused, the index build advances by only one short step per query.
   third.server!.engine.switches.pausesCron = true;
   cluster.ok(first, create);
   assert.equal(field(cluster.run(first, 'FT.INFO idx'), 'indexing'), 1);
@@ -446,7 +455,8 @@ function compareWithScan(seed: number): void {
     const slot = keySlot(tag, 0, tag.length);
     const at = members.findIndex(({ cluster: own }) => own!.myself.slots.has(slot));
     const target = members[(at + 1 + random.below(2)) % 3];
-    // The model cannot retry the writes that a half-moved slot refuses.
+    // Send no writes during the migration, because a half-moved slot can refuse them and the model
+    // cannot retry them.
     const query = () => void model.check(cluster.on(members[round % 3]), nowMs());
     cluster.move(slot, [members[at], target], round % 2 === 0 ? query : undefined);
     for (let i = 0; i < 3; i++) step();

@@ -22,7 +22,10 @@ function nowMs(ask: Ask): number {
   return Number(seconds) * 1000 + Math.floor(Number(microseconds) / 1000);
 }
 
-/** Runs `step` with the current time, which is not close to a whole second, when keys expire. */
+/**
+ * Runs `step` and passes it the current time. Keys expire at whole seconds, so the time is kept
+ * away from a whole second.
+ */
 function between<T>(shard: Shard, ask: Ask, step: (nowMs: number) => T): T {
   const fraction = nowMs(ask) % 1000;
   if (fraction < 100 || fraction > 700) shard.advance((1150 - fraction) % 1000);

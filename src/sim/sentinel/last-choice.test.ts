@@ -8,7 +8,10 @@ import { type DataMember, Group, primaryName, sentinelPort } from './group.ts';
 const isLinked = ({ server }: DataMember): boolean =>
   server?.replication.link?.state === 'connected';
 
-/** Starts the Sentinels once the replicas are attached, and runs until they know them. */
+/**
+ * Starts the Sentinels once the replicas are attached, and waits until every Sentinel has
+ * discovered both replicas.
+ */
 function watchFromStart(group: Group, isReady: () => boolean): void {
   for (const { machine } of group.sentinels) machine.stop();
   group.until(isReady);

@@ -22,7 +22,7 @@ class RecoveryContext {
   readonly #members: ReadonlyMap<string, Member>;
   readonly #heard = new Map<Member, number>();
 
-  /** `servers=3 sentinels=3 quorum=2` */
+  /** `words` are settings such as `servers=3 sentinels=3 quorum=2`. */
   constructor(words: readonly string[]) {
     const plan = Object.fromEntries(words.map((word) => word.split('=')));
     this.#group = new Group(seed, {
@@ -70,7 +70,10 @@ class RecoveryContext {
     this.#group.order(member.machine, 'node' in member ? 26_379 : serverPort, words);
   }
 
-  /** Returns all Sentinel events since the last call, then the primary that clients are given. */
+  /**
+   * Returns all Sentinel events since the last call, followed by the primary that the Sentinels
+   * report to clients.
+   */
   news(): string[] {
     const lines: string[] = [];
     for (const sentinel of this.#group.sentinels) {

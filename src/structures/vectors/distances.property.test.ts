@@ -1,4 +1,7 @@
-/** Compares the kernels, in place and copying, with the scalar code. */
+/**
+ * Compares the WebAssembly distance routines (kernels) with the scalar code. A kernel reads a
+ * vector in place if it can address the vector's memory, and otherwise works on a copy.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
@@ -28,7 +31,7 @@ function randomImage({ element }: VectorFormat, dimension: number, prng: Prng): 
   return image;
 }
 
-/** Unlinked nodes of one format. */
+/** Graph nodes that have the same vector format and no links to each other. */
 class Sample {
   readonly arena: Arena;
   readonly distances: Distances;
@@ -50,7 +53,7 @@ class Sample {
     return new Nodes(this.arena).create(this.root, { image, owner: 0, top: 0 });
   }
 
-  /** Returns a node in an ordinary chunk, from which the kernels have to copy. */
+  /** Returns a node in memory that the kernels cannot address, so its vector has to be copied. */
   elsewhere({ bytes }: NodeImage): number {
     const node = this.arena.alloc(bytes.length + 16);
     this.arena.copyIn(node, 0, bytes, 0, bytes.length);
@@ -77,7 +80,8 @@ for (const format of formats) {
       const nodes = Int32Array.from(images, (it, i) =>
         i % 3 === 1 ? sample.elsewhere(it) : sample.inPlace(it),
       );
-      // The query is a node in place, a node elsewhere, and an image.
+      // Try three queries: a node read in place, a node that is copied, and a vector outside the
+      // graph.
       for (let query = 0; query < 3; query++) {
         if (query < 2) distances.fromNode(nodes[query]);
         else distances.from(images[query]);

@@ -354,7 +354,7 @@ describe('starling-cli', { concurrency: 4 }, () => {
     const chunks: Buffer[] = [];
     for await (const chunk of child.stdout) chunks.push(chunk as Buffer);
     const shown = Buffer.concat(chunks).toString('latin1');
-    // Where the kernel does not keep the arguments, the lost byte is U+FFFD.
+    // Only Linux keeps the raw arguments. On other systems, the invalid byte becomes U+FFFD.
     if (process.platform === 'linux') assert.equal(shown, '\xff\xc3\xa9');
   });
 });

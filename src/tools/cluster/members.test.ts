@@ -24,6 +24,6 @@ test('a dead primary is replaced if another node of its shard serves the slots',
     shard([], nodeOf('e', 'master', 'fail')),
   ];
   assert.deepEqual(replacedIn(replyOf(shards)), ['a']);
-  // Redis 6 has no such command.
+  // Redis 6 has no CLUSTER SHARDS.
   assert.deepEqual(replacedIn({ is: 'error', text: 'ERR Unknown subcommand' }), []);
 });

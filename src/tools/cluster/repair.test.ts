@@ -1,7 +1,7 @@
 /**
- * Tests repairs on a model of nodes that follow Redis's rules for one slot. The harshest rule: an
- * owner that learns of another owner with a higher epoch deletes its keys, unless it is importing
- * the slot. That can happen between any two steps.
+ * Tests repairs on a model of nodes that follow Redis's rules for one slot. One of these rules can
+ * lose data. When the slot's owner learns of another owner with a higher epoch, it deletes its
+ * keys, unless it is importing the slot. This can happen between any two steps of a repair.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -11,7 +11,10 @@ import { ArrayCursor, countOf } from './cursor.ts';
 
 const last = 2n ** 64n - 2n;
 
-/** Indexes are clustered so that slices fill, and also scattered over the whole range. */
+/**
+ * Most indexes are close together, so that an array's slices of 4096 indexes fill up. The others
+ * are scattered over the whole range.
+ */
 const index = fc.oneof(
   { weight: 6, arbitrary: fc.bigInt(0n, 40n) },
   { weight: 3, arbitrary: fc.bigInt(4000n, 4200n) },

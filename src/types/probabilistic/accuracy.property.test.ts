@@ -1,4 +1,4 @@
-/** Compares each probabilistic type with an exact model of the same stream. */
+/** Compares each probabilistic type with an exact model that is given the same items. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';

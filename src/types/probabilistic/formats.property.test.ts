@@ -10,7 +10,10 @@ import { Centroids, capacityOf } from '../t-digest/centroids.ts';
 import { tDigestFields } from '../t-digest/store.ts';
 import { configure, digestOf, names, newEngine } from './testing.ts';
 
-/** For each key, the command that creates it and commands that use it. The first use is a write. */
+/**
+ * For each key, the command that creates it, followed by commands that use it. The second command
+ * is always a write.
+ */
 const types: Readonly<Record<string, (scale: number) => readonly string[]>> = {
   bloom: (scale) => [
     `BF.RESERVE ? 0.01 ${4 * scale}`,
@@ -79,7 +82,7 @@ function damaged(prng: Prng, bytes: Uint8Array, from: number, to: number): Uint8
   return copy;
 }
 
-/** The payload has no checksum, so that it can be changed. */
+/** Returns the key's DUMP payload without a checksum, so that tests can modify it. */
 function dump(engine: TestEngine, key: string): Uint8Array {
   return latin1Bytes(engine.run('DUMP', key) as string).fill(0, -8);
 }
@@ -104,7 +107,7 @@ test('a damaged payload is refused without a leak, or gives a value that works a
   const engine = newEngine();
   fill(engine, 1);
   const { arena, reclaimer } = engine.keyspace;
-  // The table of keys grows for the first additional key.
+  // One more key makes the keyspace's hash table grow, so let it grow before measuring memory.
   engine.run('COPY', 'bloom', 'k');
   engine.run('DEL', 'k');
   const { usedBytes } = arena;

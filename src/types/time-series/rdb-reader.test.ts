@@ -9,7 +9,10 @@ import { type TestSeries, testSeries } from './testing.ts';
 const moduleValueType = 7;
 const checksumBytes = 8;
 
-/** A DUMP payload without a checksum. Integers are bigints, and numbers are doubles. */
+/**
+ * Builds a DUMP payload without a checksum. A bigint in `items` is written as an integer, and a
+ * number is written as a double.
+ */
 function payloadOf(version: number, items: readonly (bigint | number | string)[]): Uint8Array {
   const bytes = [moduleValueType];
   const sink = {
@@ -28,7 +31,10 @@ function payloadOf(version: number, items: readonly (bigint | number | string)[]
   return Uint8Array.from([...bytes, 9, 0, ...new Array(checksumBytes).fill(0)]);
 }
 
-/** A source `k` with a rule of every aggregator, each into the series of that name. */
+/**
+ * Creates a series `k` with one compaction rule for each aggregator. Each rule writes to a series
+ * that is named after its aggregator.
+ */
 function withAllRules(encoding: string): TestSeries {
   const tested = testSeries();
   tested.ask(`TS.CREATE k ENCODING ${encoding} CHUNK_SIZE 48 LABELS a b`);

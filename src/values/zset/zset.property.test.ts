@@ -86,7 +86,7 @@ class Twin {
     this.values.zsets.removeRange(this.ref, rank, members);
   }
 
-  /** Pops the outermost members of a large sorted set, in order. */
+  /** Pops the lowest or highest members of a large sorted set, in order. */
   takeEnd(isMax: boolean, wanted: number): void {
     const { arena } = this;
     const { ends } = this.values.zsets;
@@ -175,7 +175,7 @@ class Twin {
     }
   }
 
-  /** Copies, then frees both, the copy in slices. */
+  /** Copies the sorted set, frees the original, and then frees the copy incrementally. */
   end(): void {
     const copied = this.values.copy(this.ref, latin1Bytes('copy'), 0, 4);
     const sorted = this.sorted();
@@ -300,7 +300,7 @@ test('scores are stored in a listpack as Redis stores them', () => {
   const root = rootOf(arena, ref);
   const start = arena.base(root);
   const bytes = arena.bytes(root).slice(start, start + arena.i32(root, 0));
-  // Header, then c 0, a 1, b "1.5".
+  // Expect the header, then each member and its score: c 0, a 1, and b with the string "1.5".
   const hex = [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('');
   const header = '19000000' + '0600';
   const pairs = '816302' + '0001' + '816102' + '0101' + '816202' + '83312e3504';

@@ -100,8 +100,9 @@ export function withoutNames(raw: string): string {
 }
 
 /**
- * Returns the elements of a full scan, or its error. The order of numbers does not depend on their
- * formatting, which `differences.ts` judges.
+ * Returns the sorted elements of a full scan, or its error. Numbers are normalized for sorting, so
+ * that their formatting does not affect the order. `differences.ts` decides whether a difference in
+ * formatting is acceptable.
  */
 export function scannedText(replies: readonly Received[]): string {
   const found = new Set<string>();
@@ -211,7 +212,8 @@ const ages = /^"(idle|inactive|seen-time|active-time)"$/;
 const streamId = /^"\d+-\d+"$/;
 
 /**
- * Masks times. A pending entry has an ID, maybe a consumer, a time or age, and a delivery count.
+ * Returns the reply as a string, with times masked. A pending entry is recognized by its elements:
+ * an ID, an optional consumer, a time or age, and a delivery count.
  */
 function agedText(reply: Reply): string {
   if (reply.is === 'map') {

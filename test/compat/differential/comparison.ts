@@ -1,5 +1,6 @@
 /**
- * Sends the same steps to two servers and finds the first difference in a reply or in the data.
+ * Sends the same steps to Starling and to the peer, a Redis or Valkey server, and finds the first
+ * difference in a reply or in the data.
  *
  * (1) Between steps, both servers are in the same observable state.
  * (2) Elements that a command removes at random are immediately removed from both servers, which
@@ -37,9 +38,9 @@ export interface Drawing {
   readonly protocol: Protocol;
 }
 
-/** The number of commands between data comparisons. Each is followed by a reload. */
+/** The number of commands between data comparisons. Each comparison is followed by a reload. */
 const digestEvery = 2500;
-/** Reloads from an RDB file, and from the AOF, either as logged or after a rewrite. */
+/** The commands that reload the data, from an RDB file or from the AOF. */
 const reloads: readonly Words[] = [
   ['DEBUG', 'RELOAD'],
   ['DEBUG', 'LOADAOF'],
@@ -81,7 +82,7 @@ export class Comparison {
     // Always finish a scenario, because it may have set a password.
     while (this.count < commands || generator.isWithin) {
       const step = watches.without(generator.next());
-      // It ends with CLIENT UNBLOCK.
+      // A `waiting` step ends with CLIENT UNBLOCK, so skip it if that command must be avoided.
       if (step.is === 'waiting' && isAvoided(['CLIENT', 'UNBLOCK'], this.#kind)) continue;
       const found = await this.step(step);
       if (found !== undefined) return this.#explained(found);
@@ -140,8 +141,8 @@ export class Comparison {
   }
 
   /**
-   * Reloads both servers, alternating between the file types. The effect on INFO statistics differs
-   * between Redis versions.
+   * Reloads both servers, alternating between the file types. The statistics are then reset,
+   * because a reload affects them differently in different Redis versions.
    */
   async #reloaded(): Promise<Difference | undefined> {
     const reload = reloads[this.#reloads++ % reloads.length];
@@ -149,7 +150,7 @@ export class Comparison {
     if (reload[1] === 'LOADAOF' && this.#kind.commands.has('vadd')) {
       await this.#both(({ server }) => deleteEverywhere(server, vectorKeys));
     }
-    // Peers leave consumers without entries out of the log. `propagation.test.ts` checks our log.
+    // Peers omit consumers without entries from the AOF. `propagation.test.ts` checks our AOF.
     if (reload[1] === 'LOADAOF') {
       const keys = await streamKeys(this.#own.server);
       if (keys.length > 0) await this.#both(({ server }) => deleteEverywhere(server, keys));
@@ -245,7 +246,7 @@ export class Comparison {
     return this.step({ ...step, commands: [{ words: ['DEL', key], check: 'exact' }, added] });
   }
 
-  /** The last reply belongs to the command. */
+  /** Compares the replies to one command, which are the last elements of `peer` and `own`. */
   #compared(
     { words, check }: Command,
     peer: readonly Received[],

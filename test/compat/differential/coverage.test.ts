@@ -9,7 +9,7 @@ import type { Words } from './wire.ts';
 
 const steps = 20_000;
 
-/** Commands without a family here, each with its reason. */
+/** Commands that the differential test does not send, each with the reason. */
 const excused: Readonly<Record<string, string>> = {
   bgrewriteaof: 'what it replies hangs on whether one before it is still at work',
   'client|capa': 'Redis does not have it',
@@ -47,7 +47,10 @@ const excused: Readonly<Record<string, string>> = {
   sync: 'as psync',
 };
 
-/** The peers have no modules, so `transcripts.test.ts` compares these commands with recordings. */
+/**
+ * The Redis and Valkey servers used for comparison have no modules, so `transcripts.test.ts`
+ * compares module commands with recorded replies instead.
+ */
 function isOfModule(name: string): boolean {
   return name.includes('.');
 }
@@ -68,8 +71,8 @@ function wordsOf(step: Step): readonly Words[] {
 }
 
 /**
- * Returns the names of the generated commands that would run. Subcommands include their container's
- * name.
+ * Returns the names of the commands that are generated with a valid number of arguments. The name
+ * of a subcommand includes the name of its container command.
  */
 function drawnNames(arities: ReadonlyMap<string, number>): Set<string> {
   const generator = new Generator(new Prng(1), 'both', () => true);

@@ -24,7 +24,7 @@ const contents: Readonly<Record<string, (key: string) => readonly Command[]>> = 
   ],
 };
 
-/** Whether to inspect keys whose digests are equal on both servers. */
+/** Which keys to inspect: all keys, or only those whose digests differ between the servers. */
 export type Extent = 'all' | 'digested';
 
 export async function firstOfData(
@@ -127,7 +127,7 @@ class Pair {
 
   #questions({ database, key }: KeyLocation, type: string): readonly Question[] {
     const digest = exact('DEBUG', 'DIGEST-VALUE', key);
-    // These digests depend on score formatting and on field TTLs.
+    // Digests of sorted sets depend on score formatting, and digests of hashes on field TTLs.
     const isSame = !['zset', 'hash'].includes(type) || !isAvoided(digest.words, this.#kind);
     const commands: readonly Command[] = [
       exact('OBJECT', 'ENCODING', key),

@@ -100,7 +100,10 @@ function variants(prng: Prng, words: Words, another: Words): Words[] {
   ];
 }
 
-/** Keys formed from a pattern depend on the data: SORT itself requires access to all keys. */
+/**
+ * Returns true if the request builds key names from a pattern. Those keys depend on the data and
+ * cannot be declared, so SORT itself requires access to all keys.
+ */
 function hasKeyPattern(words: Words): boolean {
   return /^sort/i.test(words[0]) && words.some((word) => word.includes('*'));
 }

@@ -1,6 +1,7 @@
 /**
- * The known differences between Redis 7.2 and older peers, and the few between Starling and both.
- * Starling follows 7.2; any difference not listed here is a bug.
+ * The known differences between Starling and a peer, which is the server that it is compared with.
+ * Starling follows Redis 7.2, so most are differences between 7.2 and older versions. In a few
+ * cases Starling differs from 7.2 as well. Any difference not listed here is a bug.
  */
 import { readFileSync } from 'node:fs';
 import { newerDifferences, withoutLag } from './newer-differences.ts';
@@ -21,8 +22,8 @@ export interface KnownDifference {
   readonly isOfWatches?: true;
   concerns(words: Words, kind: Kind): boolean;
   /**
-   * Returns true if the two replies show this difference. If it is absent, the command is not sent
-   * to the peer at all, because the data would diverge.
+   * Returns true if the two replies show this difference. If this method is absent, the command is
+   * not sent to the peer at all, because the data would diverge.
    */
   isKnown?(peer: string, own: string, words: Words): boolean;
 }
@@ -397,7 +398,10 @@ function hasWrongRange(words: Words): boolean {
 
 const never = Number.POSITIVE_INFINITY;
 
-/** Requests with an option that 7.2 rejects, and the first Redis and Valkey that accept it. */
+/**
+ * Patterns of requests with an option that Redis 7.2 rejects, each with the first versions of Redis
+ * and Valkey that accept the option.
+ */
 const newerOptions: readonly (readonly [request: RegExp, redis: Version, valkey: Version])[] = [
   [/^bitop (diff1?|andor|one) /is, 80_200, never],
   [
@@ -415,7 +419,7 @@ const newerOptions: readonly (readonly [request: RegExp, redis: Version, valkey:
     80_400,
     never,
   ],
-  // Other versions accept a count above the number of entries ever added, unchanged.
+  // Other versions store ENTRIESREAD unchanged even if it exceeds the number of entries ever added.
   [/^xgroup .* entriesread [1-9]/is, 80_800, never],
   [/^xadd .* idmp(auto)? /is, 80_600, never],
   [/^xread(group)? .*claim /is, 80_400, never],

@@ -1,6 +1,7 @@
 /**
- * Generates an endless sequence of steps from a seed. The same seed gives the same steps,
- * regardless of the replies.
+ * Generates an endless sequence of test steps from a seed. The same seed gives the same steps,
+ * regardless of the replies. Some steps belong to a scenario, which is a scripted sequence that
+ * tests one feature, such as blocking or WATCH.
  */
 import type { Prng } from '../../../src/base/prng.ts';
 import type { Check, Command } from './checks.ts';
@@ -25,7 +26,10 @@ interface Source {
   readonly draw: Draw;
   readonly check: Check;
   readonly facts: Sampled['facts'] | undefined;
-  /** The request is deliberately invalid. Mutating it could make it valid and its check wrong. */
+  /**
+   * The request is deliberately invalid. It is not mutated, because a mutation could make it valid,
+   * and its reply might then need a different comparison.
+   */
   readonly isWrong: boolean;
 }
 
@@ -43,9 +47,12 @@ const transactionShare = 0.02;
 const scenarioShare = 0.45;
 
 /**
- * Returns the commands to run before SORT. Redis mistakes a range error left by any earlier number
- * for one of SORT's own, and parsing a valid number clears it. SORT causes that error itself, once,
- * on a small sorted set with such a score, so it is first run without sorting.
+ * Returns the commands to run before SORT. In Redis, parsing an out-of-range number leaves `errno`
+ * set, and a later SORT mistakes that for an error of its own. The ZADD parses a valid number,
+ * which clears `errno`.
+ *
+ * The first SORT of a small sorted set with an out-of-range score sets `errno` itself. A SORT that
+ * does no sorting is therefore run before the ZADD.
  */
 function beforeSort(key: string): readonly Command[] {
   const converting: Command = { words: ['SORT', key, 'BY', 'nosort'], check: 'unordered' };
@@ -58,7 +65,7 @@ const scenarios: readonly Scenario[] = [
   ...[monitored, silenced, slow, paused, guarded, killed, noise, noise],
 ];
 
-/** The members that scenarios use are properties, because scenarios destructure them. */
+/** The methods that scenarios call are arrow functions, because scenarios destructure them. */
 export class Generator implements Draws {
   readonly prng: Prng;
   readonly protocol: Protocol;
@@ -154,7 +161,10 @@ export class Generator implements Draws {
     }
   };
 
-  /** Returns MULTI, the queued commands, and a final command that carries their checks. */
+  /**
+   * Returns MULTI, the queued commands, and EXEC or DISCARD. An EXEC lists the queued commands, so
+   * that each element of its reply can be compared in the right way.
+   */
   readonly transaction = (): Command[] => {
     const queued: Command[] = [];
     const length = this.prng.below(8);
@@ -197,9 +207,9 @@ export function isDraw(words: Words | undefined): boolean {
 }
 
 /**
- * Returns true if the command must not be mutated. A different key, or a different score where all
- * must be equal, would make its result undefined, and connection commands could affect other
- * clients.
+ * Returns true if the command must not be mutated. Some commands have an undefined result with a
+ * different key, or with a different score where all scores must be equal. A mutated connection
+ * command could affect other clients.
  */
 function isFixed(words: Words): boolean {
   if (/^(spop|sort|sort_ro|scan|client|command|shutdown|debug)$/i.test(words[0])) return true;
@@ -215,7 +225,10 @@ function hasVolatileReply(words: Words): boolean {
   );
 }
 
-/** Valkey rejects CLIENT REPLY in a transaction, which aborts it. */
+/**
+ * Returns true if the command would disturb a transaction. That includes CLIENT REPLY, because
+ * Valkey rejects it in a transaction and aborts the transaction.
+ */
 function changesQueue(words: Words): boolean {
   const isSilence = /^client reply$/i.test(words.slice(0, 2).join(' '));
   return isSilence || /^(multi|exec|discard|watch|reset|hello)$/i.test(words[0]);

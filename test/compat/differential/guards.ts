@@ -20,7 +20,7 @@ const stringBitsMax = 2 ** 32;
 
 /** Never sent, with any arguments. */
 const forbidden = /^(sync|psync|replconf|failover|replicaof|slaveof|quit)$/;
-/** Harmless only with arguments, which make them invalid. */
+/** These commands are harmless only if they have arguments, because they are then rejected. */
 const harmlessAsMistake = /^(monitor|reset|command|multi|bgsave|bgrewriteaof)$/;
 /** Harmless only without arguments, because they reply once per argument. */
 const harmlessWithout = /^[ps]?(un)?subscribe$/;
@@ -46,7 +46,10 @@ export function isHarmless(words: Words): boolean {
   return !expiresSoon(command, words) && !isHuge(command, words) && !waits(command, words);
 }
 
-/** Redis 8.8.0 replies with the old value and then with an error about the digest. */
+/**
+ * Returns true for SET with GET and a malformed IFDEQ or IFDNE digest. Redis 8.8.0 sends two
+ * replies to it: the old value, and then an error about the digest.
+ */
 function hasTwoReplies(words: Words): boolean {
   const isMalformed = (word: string, i: number): boolean =>
     /^ifd(eq|ne)$/i.test(word) && words[i + 1]?.length !== 16;
@@ -58,7 +61,10 @@ function makesPassword([, subcommand = '', bits = '1']: Words): boolean {
   return /^genpass$/i.test(subcommand) && Number(bits) > 0 && !/^(1|5|256|4096)$/.test(bits);
 }
 
-/** Returns true if it changes a user other than `tester`, which the test may be logged in as. */
+/**
+ * Returns true if the command changes a user other than `tester`. The test might be logged in as
+ * any other user.
+ */
 function changesUser([, subcommand = '', user]: Words): boolean {
   return /^(setuser|deluser)$/i.test(subcommand) && user !== undefined && user !== 'tester';
 }
@@ -134,8 +140,9 @@ function optionExpiresSoon(option: string, time: string | undefined): boolean {
 }
 
 /**
- * SET with a past time leaves an expired key. When it is deleted depends on which command, such as
- * SCAN or RANDOMKEY, encounters it.
+ * Returns true for an absolute expiry time in the past. SET with such a time leaves an expired key
+ * in the keyspace. The moment of its deletion depends on which command, such as SCAN or RANDOMKEY,
+ * happens to encounter it.
  */
 function isPast(option: string, time: string | undefined): boolean {
   if (!/^(ex|px)at$/i.test(option)) return false;
@@ -202,7 +209,7 @@ function isBetween(word: string | undefined, from: number, to: number): boolean 
   return value > from && value <= to;
 }
 
-/** Blocking commands whose timeout is neither short nor refused. */
+/** Returns true for a blocking command whose timeout is valid and not short. */
 function waits(command: string, words: Words): boolean {
   if (/^XREAD/.test(command)) return words.some((word, i) => waitsFor(word, words[i + 1]));
   const isFirst = command === 'BLMPOP' || command === 'BZMPOP';

@@ -10,8 +10,9 @@ const clientFields =
   /^(name|flags|db|sub|psub|ssub|multi|cmd|user|redir|resp|events|lib-name|lib-ver)=/;
 
 /**
- * Returns the lines of the permanent connections. Redis rotates its client list, so their order
- * varies. Whether a write is pending depends on how fast the kernel accepted earlier replies.
+ * Returns the CLIENT LIST lines of the test's permanent connections. They are sorted by ID, because
+ * Redis rotates its client list. The `w` in `events` is dropped, because a pending write depends on
+ * how fast the kernel accepted earlier replies.
  */
 export function clientsText(text: string): string {
   const lines = text.split('\n').filter((line) => /^id=(?!.* flags=S )/.test(line));
@@ -26,8 +27,8 @@ export function clientsText(text: string): string {
 }
 
 /**
- * INFO lines that depend on the commands sent. The number of CLIENT LIST polls depends on timing,
- * and INFO's own statistics on its earlier replies.
+ * The INFO lines that depend on the commands sent. `unsteadyLines` excludes two of them. The number
+ * of CLIENT LIST calls depends on timing, and INFO's own statistics depend on its earlier replies.
  */
 const infoLines =
   /^(db\d+:|errorstat_|cmdstat_|keyspace_(hits|misses):|expired_keys:|total_error_replies:|pubsub(_channels|_patterns|shard)|# (Keyspace|Errorstats|Commandstats))/;

@@ -111,7 +111,7 @@ test('a pattern with too many expansions is an error unless partial results are 
 
 test('a timeout is an error unless partial results are allowed', () => {
   const { search, server } = newServer();
-  // The test's clock advances by a microsecond when it is read, which each pattern does.
+  // Each pattern reads the test's clock, and each read advances the clock by a microsecond.
   const slow = Array.from({ length: 2000 }, () => 'har*').join('|');
   assert.deepEqual(search(slow, 'LIMIT', 0, 0, 'TIMEOUT', 100), [3]);
   assert.match(errorOf(search(slow, 'TIMEOUT', 1)), /^Timeout limit was reached/);

@@ -73,7 +73,10 @@ test('a small circle examines few of many locations', () => {
   assert.ok(units > 0 && units < 300, String(units));
 });
 
-/** A rectangle on a grid, perhaps with a hole or without a corner, and the cells that it covers. */
+/**
+ * Returns a polygon and the grid cells that it covers. The polygon is a rectangle, which can have a
+ * hole or a missing corner.
+ */
 function gridPolygon(random: Prng): { text: string; cells: [number, number][] } {
   const [x, y] = [random.below(5) - 3, random.below(5) - 3];
   const [r, t] = [x + 1 + random.below(6), y + 1 + random.below(6)];

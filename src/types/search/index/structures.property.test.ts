@@ -107,7 +107,11 @@ function editDistance(a: readonly string[], b: readonly string[]): number {
   return row[b.length];
 }
 
-/** As in Redis, a term may have one more character if it is near a prefix of the text. */
+/**
+ * Returns true if `term` is within `distance` edits of `text`. As in Redis, a term also matches if
+ * it is that close without its last character, and the whole term is that close to a prefix of
+ * `text`.
+ */
 function isFuzzyMatch(term: readonly string[], text: readonly string[], distance: number): boolean {
   const isNear = (a: readonly string[], b: readonly string[]) => editDistance(a, b) <= distance;
   if (isNear(term, text)) return true;

@@ -36,7 +36,7 @@ function indexOf(text: string, number = 0): StoredIndex {
   return { definition, synonyms, aliases: new Set([`alias${number}`]) };
 }
 
-/** The definition that the commands of an AOF rewrite create. */
+/** Returns the index definition that results from running the index's AOF rewrite commands. */
 function rewritten(index: StoredIndex): StoredIndex['definition'] {
   const [[, name, ...words], ...others] = commandsFor(index);
   return others

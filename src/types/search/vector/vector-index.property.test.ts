@@ -87,7 +87,7 @@ class Subject {
     return [...Float64Array.from(distances).sort()];
   }
 
-  /** Returns the share of the 10 nearest documents that queries find. */
+  /** Returns the fraction of the 10 nearest documents that queries find. */
   recall(queries = 40, accepts?: (slot: number) => boolean): number {
     let found = 0;
     for (let i = 0; i < queries; i++) {
@@ -176,7 +176,10 @@ test('KNN returns k documents even if all vectors are equal', () => {
   }
 });
 
-/** Returns a new index that is offered `items`, and then the documents in other slots. */
+/**
+ * Returns a new index that restores the saved graph `items` and is then given the documents of
+ * `from`, under different document numbers (slots).
+ */
 function restored(from: Subject, items = from.index.save(), keeps = (_slot: number) => true) {
   const subject = new Subject();
   subject.index.restore(items);
@@ -193,7 +196,7 @@ test('a restored graph returns the same results without any insertion', () => {
   const subject = restored(original);
   assert.equal(subject.recall(5), 1);
   assert.deepEqual(Buffer.concat(subject.index.save()), Buffer.concat(original.index.save()));
-  // Each insertion would take a slice of its own.
+  // Few background steps are needed. Inserting the vectors again would take one step for each.
   assert.ok(subject.settle() < 40);
   const size = ({ index }: Subject) => Buffer.concat(index.save()).length;
   assert.equal(size(subject), size(original));

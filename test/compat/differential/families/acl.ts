@@ -1,4 +1,4 @@
-/** ACL commands. They change only a dedicated user, as whom no client logs in. */
+/** ACL commands. They change only the user `tester`, and no client logs in as that user. */
 import type { Family } from './family.ts';
 
 const rule =

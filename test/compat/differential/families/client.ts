@@ -1,6 +1,6 @@
 /**
- * CLIENT commands, which are never mutated. Those that close, silence or pause a connection for
- * long are covered by scenarios.
+ * CLIENT commands. The generator never mutates their arguments. Commands that close, silence or
+ * pause a connection for a long time are covered by the tests in `../scenarios/`.
  */
 import type { Family } from './family.ts';
 

@@ -1,4 +1,4 @@
-/** Connection commands. Authentication is covered by a scenario. */
+/** Connection commands. Authentication is covered in `../scenarios/`. */
 import type { Family } from './family.ts';
 
 export const connectionFamily: Family = {

@@ -1,4 +1,4 @@
-/** TTL commands, with times in the far future or the past. A scenario covers actual expiry. */
+/** TTL commands, with times in the far future or the past. `../scenarios/` covers actual expiry. */
 import type { Family } from './family.ts';
 
 export const expiryFamily: Family = {

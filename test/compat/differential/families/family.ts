@@ -1,6 +1,7 @@
 /**
- * A command family is a list of request templates (`template.ts`). A row is either a template whose
- * reply is compared exactly, or a template with a check (`checks.ts`).
+ * A command family is a list of request templates (`template.ts`) for related commands. The reply
+ * to a plain template is compared exactly. A template can instead be paired with a check, which
+ * names another way to compare the replies (`checks.ts`).
  */
 import type { Check } from '../checks.ts';
 

@@ -1,4 +1,7 @@
-/** Geospatial commands. None stores distances, whose last digits depend on the math library. */
+/**
+ * Geospatial commands. No request stores distances, because their last digits depend on the math
+ * library.
+ */
 import type { Family } from './family.ts';
 
 const options = '{WITHDIST|WITHCOORD|WITHHASH|ASC|DESC|COUNT <count>|COUNT 5 ANY}';

@@ -1,4 +1,4 @@
-/** List commands. Blocking on another connection is covered by a scenario. */
+/** List commands. Blocking until another connection writes is covered in `../scenarios/`. */
 import type { Family } from './family.ts';
 
 export const listFamily: Family = {

@@ -1,4 +1,7 @@
-/** Pub/Sub commands. Subscriptions are covered by scenarios, because messages are asynchronous. */
+/**
+ * Pub/Sub commands. Subscriptions are covered in `../scenarios/`, because messages are
+ * asynchronous.
+ */
 import type { Family } from './family.ts';
 
 export const pubsubFamily: Family = {

@@ -17,7 +17,7 @@ export const scriptFamily: Family = {
     'SCRIPT (x|<value>)',
     'FUNCTION LOAD [REPLACE] <library>',
     '(FCALL|FCALL_RO) (reads|writes|x) (0|1) <key> [<value>]',
-    // Functions come in the order of a hash table.
+    // Functions are listed in hash table order, which differs between servers.
     ['FUNCTION LIST [LIBRARYNAME (mine|x)] [WITHCODE]', 'shape'],
     'FUNCTION DELETE (mine|x)',
     'FUNCTION FLUSH [(SYNC|ASYNC|x)]',

@@ -1,4 +1,4 @@
-/** Stream commands. Blocking on another connection is covered by a scenario. */
+/** Stream commands. Blocking until another connection writes is covered in `../scenarios/`. */
 import type { Family } from './family.ts';
 
 export const streamFamily: Family = {
