@@ -2,8 +2,9 @@
  * Simulated timers. The replacements for Node's timer functions are installed permanently when this
  * module loads, so saved references such as `promisify(setTimeout)` use the replacements too.
  *
- * When a *program* (application code on a simulated machine) calls a replacement, the timer follows
- * that machine's clock. For all other callers, the replacement calls Node's original function.
+ * When a *program* (application code on a simulated machine, see `program.ts`) calls a replacement,
+ * the timer follows that machine's clock. For all other callers, the replacement calls Node's
+ * original function.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';

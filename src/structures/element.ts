@@ -2,8 +2,8 @@
  * A reusable reference to the bytes of one element of a container.
  *
  * For a string, the reference points into the block of memory that holds the string. Containers
- * store integers in binary, so an integer is first formatted in decimal in a scratch buffer.
- * Callers that need only bytes can therefore treat strings and integers alike.
+ * store integers in binary, so an integer is first formatted in decimal in this object's scratch
+ * buffer. Callers that need only bytes can therefore treat strings and integers alike.
  *
  * (1) `bytes[start, end)` is valid until the next allocation, free or write in the arena (the
  *     memory that holds all data), or until this object is set to another element.

@@ -67,7 +67,7 @@ interface BackgroundSave {
 export class Saving {
   /** The Unix time of the last successful save, or of start-up. */
   lastSaveSeconds: number;
-  /** The number of background saves attempted. */
+  /** The number of saves attempted by SAVE or in the background (`rdb_saves` in INFO). */
   saves = 0;
   /** The duration of the last job in seconds, or -1 before the first. */
   latestSeconds = -1;

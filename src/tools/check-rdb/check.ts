@@ -104,7 +104,8 @@ export class RdbCheck {
   /**
    * Checks the file. Returns `bad` if it ends early or has a structural error, and `broken` if a
    * value is corrupt. The two are distinct because Redis's checker exits immediately on a corrupt
-   * value, even when it is checking an AOF preamble.
+   * value, even when it is checking an AOF preamble. An early end counts as a corrupt value where
+   * Redis has a specific message for it (see `RdbSource.read`).
    */
   run(): 'good' | 'bad' | 'broken' {
     try {
