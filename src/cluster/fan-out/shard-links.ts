@@ -94,8 +94,9 @@ export class ShardLinks {
   }
 
   /**
-   * Returns the host and port to connect to. An empty host is replaced by the loopback address,
-   * because this node does not know its own address until another node has connected to it.
+   * Returns the host and port to connect to. This node also connects to itself, and its own host is
+   * empty until another node has connected to it. An empty host is therefore replaced by the
+   * loopback address.
    */
   #endpointOf({ address }: ClusterNode): { host: string; port: number; isTls: boolean } {
     const isTls = this.#host.config.bool('tls-cluster') && address.tlsPort !== 0;

@@ -3,9 +3,11 @@
  * queries against a scan of its documents.
  *
  * The model reaches the servers only through an `Ask` function, and none of its commands uses keys
- * from more than one slot. It can therefore drive a single server, a replica or a cluster. Keys
- * expire at whole seconds of the model's time, so the caller must keep the servers' clocks strictly
- * between two whole seconds.
+ * from more than one slot. It can therefore drive a single server, a replica or a cluster.
+ *
+ * Every expiry time that the model sets is a whole second. The caller must keep the servers' clocks
+ * away from a whole second during each call to the model, so that the model and the servers agree
+ * on which keys have expired.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';
