@@ -183,7 +183,10 @@ export function changes(prefix: string, knows: (command: string) => boolean): Wo
   ];
 }
 
-/** Commands that only Starling and some peers have. They are propagated as older commands. */
+/**
+ * Commands that Starling has but some Redis and Valkey versions lack. They are propagated as older
+ * commands.
+ */
 export function newer(prefix: string): Words[] {
   const key = (name: string): string => `${prefix}:${name}`;
   return [

@@ -14,7 +14,10 @@ import { starling } from './peer.ts';
 const exporter = 'prometheus-redis-exporter';
 const isThere = spawnSync(exporter, ['--version']).error === undefined;
 
-/** The exporter's own metrics, and the key size histograms, which it misreads as gauges of 0. */
+/**
+ * Metrics that are not compared: those about the exporter itself, and the key size histograms,
+ * which the exporter misreads as gauges with the value 0.
+ */
 const own =
   /^redis_(?:exporter_|db\d+_distrib_|last_key_groups_scrape|target_scrape_request_errors)/;
 /** Metrics that change with time or with the scrape itself. */
@@ -34,7 +37,7 @@ async function seriesAt(port: number): Promise<ReadonlyMap<string, number>> {
   );
 }
 
-/** What the exporter reports for the server at `serverPort`. */
+/** Returns the metrics that the exporter reports for the server at `serverPort`. */
 async function exportedFrom(
   t: TestContext,
   serverPort: number,

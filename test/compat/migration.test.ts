@@ -48,7 +48,7 @@ async function replace(
     ...['--cluster-slave', '--cluster-master-id', old.id],
   );
   await linked(successor);
-  // Nodes vote only for a node that they know.
+  // In a failover, nodes vote only for a candidate that they already know.
   await until('all know the new node', async () => {
     const known = await Promise.all(all.map(({ peer }) => peer.text('CLUSTER', 'NODES')));
     return known.every((text) => text.includes(`slave ${old.id}`));

@@ -1,6 +1,7 @@
 /**
- * Tests backups against the MinIO binary in STARLING_MINIO. It runs on loopback, with TLS from a
- * private CA, in a region that the servers are not configured with.
+ * Tests backups against the MinIO binary named by STARLING_MINIO. MinIO runs on loopback and uses a
+ * TLS certificate from a private CA. Its region differs from the one that the Starling servers are
+ * configured with.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -24,14 +25,14 @@ const user = 'starling';
 const password = 'only-for-tests';
 const region = 'eu-central-1';
 const caBundle = certificate('authority.crt');
-/** Keys of age-keygen, for tests only. */
+/** A key pair from age-keygen, for tests only. */
 const recipient = 'age1qladms6xhqqycurm8aw9j6uulmksdd2z3me6zvyzqw4w4s7cdyrs78033s';
 const identity = 'AGE-SECRET-KEY-15NG0CW4K5CGXA6GQQKST0TCDVRAXMA5XRR6AVYY90M5GW7K9E8SS03X406';
 
 type Variables = Readonly<Record<string, string>>;
 
 interface Bucket {
-  /** Everything but credentials. */
+  /** The environment variables needed to use the bucket, except for the credentials. */
   readonly environment: Variables;
   /** Sends a request as the root user, and returns the body of its response. */
   send(request: S3Request): Promise<string>;
@@ -41,7 +42,7 @@ interface Bucket {
 async function startMinio(t: TestContext): Promise<Bucket> {
   const address = `127.0.0.1:${await freePort()}`;
   let program: Program | undefined;
-  // Before its directory is removed.
+  // This hook is registered first, so that MinIO stops before its directory is removed.
   t.after(async () => {
     program?.signal('SIGKILL');
     await program?.end();
@@ -76,7 +77,7 @@ async function startMinio(t: TestContext): Promise<Bucket> {
           : resolve(textOf(response)),
       ),
     );
-  // The client's retries cover the start of MinIO.
+  // The client retries this request until MinIO has started.
   await send({ method: 'PUT', key: '', headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
   const body = Buffer.from(
     '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>' +

@@ -12,7 +12,7 @@ const cliPath = await shippedProgram('starling-cli');
 const redis = process.env.STARLING_REDIS_LATEST ?? '';
 const valkey = process.env.STARLING_VALKEY ?? '';
 const password = 'secret';
-/** In slot 0. */
+/** A key in slot 0. */
 const key = '{06S}key';
 
 interface Node {
@@ -33,7 +33,7 @@ async function nodeOf(t: TestContext, program: string, more: readonly string[]):
   return { peer, port, busPort, id: await peer.text('CLUSTER', 'MYID') };
 }
 
-/** The first node has all slots and the key. */
+/** Starts a cluster in which the first node owns all slots and holds `key`. */
 async function clusterOf(t: TestContext, programs: readonly string[], ...more: readonly string[]) {
   const nodes: Node[] = [];
   for (const program of programs) nodes.push(await nodeOf(t, program, more));
@@ -106,7 +106,8 @@ test('the tool uses MIGRATE if a Valkey source has no masterauth', { skip: !valk
 
 test('Starling and Valkey hand over to each other on SIGTERM', { skip: !valkey }, async (t) => {
   const more = ['--masterauth', password, '--shutdown-on-sigterm', 'failover'];
-  // No automatic failover can occur within the test. Valkey exits without voting, so two others do.
+  // The node timeout is too long for an automatic failover to occur during the test. A Valkey
+  // primary exits without voting for its replica, so two other primaries supply the votes.
   const timeout = ['--cluster-node-timeout', '600000', '--cluster-ping-interval', '200'];
   const programs = [starling, valkey, starling, valkey, valkey];
   const [own, real, last, ...voters] = await clusterOf(t, programs, ...more, ...timeout);

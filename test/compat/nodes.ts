@@ -55,7 +55,10 @@ export async function linked(replica: Node): Promise<void> {
   await until('the link is up', async () => (await info(replica, 'master_link_status')) === 'up');
 }
 
-/** Waits until all nodes have the first one's offset and digest, after it has expired its keys. */
+/**
+ * Waits until all nodes have the same replication offset and data digest as the first node. That
+ * includes waiting for the first node to delete its expired keys.
+ */
 export async function settled(nodes: readonly Node[]): Promise<void> {
   const state = async (node: Node): Promise<string> =>
     `${await info(node, 'master_repl_offset')} ${await node.peer.text('DEBUG', 'DIGEST')}`;
@@ -67,7 +70,10 @@ export async function settled(nodes: readonly Node[]): Promise<void> {
   assert.doesNotMatch(states[0], / 0{40}$/);
 }
 
-/** Returns commands with every kind of propagation: verbatim, rewritten, random and multiple. */
+/**
+ * Returns commands that cover every kind of propagation: verbatim, rewritten, with a random effect,
+ * and as several commands.
+ */
 export function load(random: Prng, count: number): Words[] {
   const commands: Words[] = [];
   const name = (kind: string): string => `${kind}:${random.below(20)}`;

@@ -41,7 +41,7 @@ async function startPair(t: TestContext): Promise<Pair> {
   return { peer, own, kind: await peer.kind() };
 }
 
-/** The commands of a server's incremental file. */
+/** Returns the commands in a server's incremental AOF file. */
 function commandsOf({ directory }: RunningServer): Words[] {
   const logs = join(directory, 'appendonlydir');
   const name = readdirSync(logs).find((file) => file.endsWith('.incr.aof'));
@@ -63,7 +63,10 @@ function commandsOf({ directory }: RunningServer): Words[] {
   return withDeletionsInOrder(commands);
 }
 
-/** Sorts runs of DEL, because a scan deletes expired keys in hash table order, which varies. */
+/**
+ * Sorts consecutive DEL commands, because a scan deletes expired keys in hash table order, which
+ * varies.
+ */
 function withDeletionsInOrder(commands: readonly Words[]): Words[] {
   const ordered = [...commands];
   const isDeletion = (words: Words | undefined): boolean => words?.[0] === 'DEL';
@@ -83,8 +86,8 @@ function headerAt(text: string, at: number, mark: string): [value: number, after
 }
 
 /**
- * Removes the differences from Redis before 7.2, which logged SELECT before MULTI, always rewrote
- * SET with a TTL, and used some different arguments.
+ * Normalizes commands for comparison with Redis before 7.2. Those versions logged SELECT and MULTI
+ * in a different order, always rewrote a SET with a TTL, and used some different arguments.
  */
 function inOldForm(commands: readonly Words[]): Words[] {
   const old = commands.map((words) =>
@@ -135,7 +138,7 @@ function areSame(peer: Words | undefined, own: Words | undefined): boolean {
   });
 }
 
-/** Sends the same to both, and waits for the replies. */
+/** Sends the same commands to both servers, and waits for the replies. */
 async function sendBoth(wires: readonly Wire[], commands: readonly Words[]): Promise<void> {
   for (const wire of wires) wire.send(commands);
   await Promise.all(wires.map((wire) => wire.take(commands.length)));

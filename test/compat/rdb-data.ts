@@ -1,6 +1,7 @@
 /**
- * Commands that create a seeded data set with every type and encoding. Scores are multiples of 1/4,
- * because before 7.2 DEBUG DIGEST included insignificant digits of other scores.
+ * Commands that create a data set with every type and encoding from a random seed. Scores are
+ * multiples of 1/4, because for other scores DEBUG DIGEST included insignificant digits before
+ * Redis 7.2.
  */
 import { Prng } from '../../src/base/prng.ts';
 import type { Words } from './differential/wire.ts';

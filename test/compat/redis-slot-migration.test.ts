@@ -1,4 +1,7 @@
-/** What Redis 8.8 writes during an atomic slot migration: RESTORE without a checksum, TRIMSLOTS. */
+/**
+ * Tests the commands that Redis 8.8 writes during an atomic slot migration: RESTORE without a
+ * checksum, and TRIMSLOTS.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freePort } from '../system/program.ts';

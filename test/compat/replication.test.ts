@@ -61,7 +61,8 @@ for (const [primary, promoted, third] of [
 ]) {
   test(`${promoted} is promoted: ${third} and ${primary} resync partially`, async (t) => {
     const random = new Prng(9);
-    // A primary that sends a PING or expires a key while another node is promoted diverges from it.
+    // Avoid replication PINGs. If the old primary sends a PING or expires a key while another node
+    // is promoted, their replication streams diverge.
     const quiet = ['--repl-ping-replica-period', '3600'];
     const [first, second, sibling] = [
       await nodeOf(t, primary, quiet),

@@ -16,7 +16,8 @@ import { skipWithoutValkey as skip, valkey } from './valkey.ts';
 /** `{x}` is slot 16287, on the second node; `{b}` is slot 3300, on the first. */
 const values: readonly (readonly string[])[] = [
   ['SET', '{b}string', 'some text'],
-  // Strings near the length limit for sharing an MSET, and too many for a single one.
+  // Migration packs short strings into MSET commands. These are near the length limit for packing,
+  // and there are too many for a single MSET.
   ...Array.from({ length: 100 }, (_, i) => ['SET', `{b}long${i}`, `${i}`.padEnd(1820 + i, '.')]),
   ['SET', '{b}longest', 'x'.repeat(100_000)],
   ['SET', '{b}integer', '-9223372036854775808'],
@@ -106,7 +107,10 @@ async function move(from: Member, to: Member): Promise<void> {
   });
 }
 
-/** Valkey uses a different digest for hashes with field TTLs. */
+/**
+ * Returns the digests of the keys. The hash is read directly instead, because Valkey computes a
+ * different digest for hashes with field TTLs.
+ */
 async function digests({ peer }: Member): Promise<readonly string[]> {
   const digested = keys.filter((key) => key !== '{b}hash');
   return peer.run(

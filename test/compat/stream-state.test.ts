@@ -17,7 +17,10 @@ const messages = [
   }),
 ];
 
-/** Builds the state, and returns a check of it that leaves the server changed. */
+/**
+ * Creates a stream with XNACK and IDMP state, and returns a function that checks this state on a
+ * server. The check modifies that server's stream.
+ */
 async function build(source: Peer): Promise<(peer: Peer, what: string) => Promise<void>> {
   await source.run(
     ...[1, 2, 3, 4].map((ms) => ['XADD', 'x', `${ms}-1`, 'f', 'v']),

@@ -1,4 +1,4 @@
-/** COMMAND INFO and CONFIG GET, entry by entry against Redis 8.8. */
+/** Compares the replies to COMMAND INFO and CONFIG GET with those of Redis 8.8, entry by entry. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Reply } from '../../src/resp/reply.ts';
@@ -8,7 +8,7 @@ import type { Words } from './differential/wire.ts';
 import { redisLatest, skipWithoutLatest as skip } from './redis-latest.ts';
 
 type Table = Map<string, string>;
-/** Entries whose names match may differ, for this reason. */
+/** Patterns for the names of entries that are allowed to differ, each with the reason. */
 type Exceptions = readonly (readonly [names: RegExp, reason: string])[];
 
 const commandExceptions: Exceptions = [
@@ -27,7 +27,10 @@ const directiveExceptions: Exceptions = [
   [/^propagation-error-behavior$/, 'Starling stops rather than lose data'],
 ];
 
-/** The replies of Redis and Starling; the second request may depend on the first reply. */
+/**
+ * Returns the replies of Redis and of Starling, in that order. `request` receives Redis's reply
+ * when it builds the request for Starling.
+ */
 async function repliesTo(t: TestContext, request: (peer?: Reply) => Words): Promise<Reply[]> {
   const replies: Reply[] = [];
   for (const start of [() => RunningServer.peer(redisLatest), () => RunningServer.own()]) {

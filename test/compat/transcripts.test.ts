@@ -1,7 +1,8 @@
 /**
- * Replays the recorded replies of a Redis 8 with its modules, which no package registry provides.
- * The recordings and their player are not part of the repository. `STARLING_RECORDINGS` names their
- * directory; without it, `../shared/redis8` is used if it exists.
+ * Compares Starling with recorded replies of Redis 8 with its modules, because no package registry
+ * provides that server. The recordings and the program that replays them are not part of the
+ * repository. `STARLING_RECORDINGS` names their directory. If that variable is unset,
+ * `../shared/redis8` is used if it exists.
  */
 import assert from 'node:assert/strict';
 import { copyFileSync, existsSync } from 'node:fs';
@@ -13,9 +14,12 @@ import { Peer, starling } from './peer.ts';
 
 interface Transcript {
   readonly file: string;
-  /** The share of replies that must agree. Scenarios named `quirk` record bugs and are left out. */
+  /**
+   * The fraction of replies that must agree. Scenarios named `quirk` record bugs in Redis and are
+   * left out.
+   */
   readonly agreementMin: number;
-  /** An RDB file to load first. The scenarios then only read. */
+  /** An RDB file to load first. If it is set, the scenarios only read data. */
   readonly rdb?: string;
 }
 

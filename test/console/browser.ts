@@ -1,8 +1,8 @@
 /**
  * Runs the system's Chromium in headless mode for the console tests.
  *
- * (1) A script error or a Content Security Policy violation on any page fails the test when it
- *     ends.
+ * (1) A script error or a Content Security Policy violation on any page is recorded, and makes the
+ *     test fail at its end.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -15,7 +15,7 @@ const executablePath = names
   .map((name) => spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim())
   .find((path) => path !== '');
 
-/** For the options of tests that need the browser. */
+/** The `skip` option for tests that need the browser. */
 export const skip = executablePath === undefined ? 'no Chromium is installed' : false;
 
 let browser: Promise<Browser> | undefined;

@@ -1,4 +1,7 @@
-/** Tests searching, viewing and editing keys in the console against the server's data. */
+/**
+ * Tests searching, viewing and editing keys in the console, and checks the results against the
+ * server's data.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';

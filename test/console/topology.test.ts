@@ -48,7 +48,7 @@ test('a node is added to the cluster as the replica of a primary', { skip }, asy
   const httpPort = String(await freePort());
   const settings = ['http-port', httpPort, 'http-console', 'yes'];
   assert.equal(await client.run('CONFIG', 'SET', ...settings), 'OK');
-  // Its bus port is the default, 10,000 higher.
+  // The new node uses the default bus port, which is 10,000 above its client port.
   let port = 0;
   while (port === 0 || port > 55_000) port = await freePort();
   await startServer(t, ['--cluster-enabled', 'yes', '--port', String(port), '--save', '']);
@@ -93,7 +93,8 @@ test('a dead former primary is reported, skipped and never a target', { skip }, 
   assert.equal(offered.length, 2);
   assert.ok(offered.every((text) => !text.includes(`:${dead.port},`)));
 
-  // The source accepts the command, and the job fails afterwards.
+  // Make the target refuse the migration. The source still accepts the command, and the migration
+  // fails afterwards.
   const refusing = await Client.connect(t, third.port);
   await refusing.run('ACL', 'SETUSER', 'default', '-cluster|syncslots');
   await target.selectOption({

@@ -73,7 +73,8 @@ function assertSameAgain(users: Users): void {
   assert.ok(typeof read !== 'string', `${read}\n${users.text}`);
   again.replaceAll(read);
   assert.equal(again.text, users.text);
-  // The configuration file splits arguments by different rules.
+  // Also reload the users from configuration file lines, whose arguments are split by different
+  // rules than those of an ACL file.
   const loaded = new Users(registry, defaults);
   const lines: string[] = [];
   userLines(users.lines)({

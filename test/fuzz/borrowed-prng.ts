@@ -1,4 +1,7 @@
-/** A Prng that delegates to another, so that a long-lived object that holds it can be reseeded. */
+/**
+ * A Prng that delegates to another Prng. Replacing the delegate reseeds any long-lived object that
+ * holds this one.
+ */
 import { Prng } from '../../src/base/prng.ts';
 
 export class BorrowedPrng extends Prng {

@@ -71,10 +71,11 @@ export const configurations: Target = {
     const options = { providers: [], isForcingAll: random.chance(0.3) };
     const written = rewriteConfig(text, config, options);
     const again = load(written, false);
-    // The rewritten lines may come before or after those of an included file.
+    // Skip the comparison if a file is included, because the rewritten lines can end up before or
+    // after its lines.
     if (/include/i.test(text)) return true;
     assert.ok(again.lines !== undefined, written);
-    // Restore directives apply to one start only and are never written to the file.
+    // The `restore-*` directives apply to one start only and are never written to the file.
     const names = config.slots().flatMap(({ name }) => (/^restore-/.test(name) ? [] : [name]));
     assert.deepEqual(again.config.get(names), config.get(names));
     assert.deepEqual(again.lines.renames, lines.renames);
@@ -107,7 +108,10 @@ function load(
   return { config, lines: undefined };
 }
 
-/** Starts a program on this file. It must keep running or report why it exits. */
+/**
+ * Starts a program with `bytes` as its configuration file. The program must keep running or report
+ * why it exits.
+ */
 function startOn(bytes: Uint8Array, options: readonly string[]): void {
   const world = new World(1);
   const machine = world.addMachine('server');

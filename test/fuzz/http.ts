@@ -66,9 +66,12 @@ class Site {
     return response.status;
   }
 
-  /** Checks that a login works. False once the site has been used long enough. */
+  /**
+   * Asserts that a login works. Returns false once this server has handled `visitsEach` requests
+   * and should be replaced.
+   */
   isGood(): boolean {
-    // Lets the delay after failed logins pass.
+    // Advance the clock past the delay that follows failed logins.
     this.#test.advance(60_000);
     assert.equal(this.ask(login), 200);
     return this.#visits < visitsEach;
@@ -95,7 +98,7 @@ export const httpRequests: Target = {
   },
   read(bytes) {
     const visited = site ?? new Site();
-    // A site that has thrown is not used again.
+    // Unset while in use, so that a server that throws is not used again.
     site = undefined;
     const lines = latin1(bytes, 0, bytes.length).split('\n');
     const statuses = lines.map((line) => visited.ask(line));

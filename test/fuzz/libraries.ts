@@ -1,6 +1,6 @@
 /**
- * Fuzzes FUNCTION RESTORE payloads. It must load all libraries or none, and FUNCTION DUMP must
- * return what it loaded.
+ * Fuzzes FUNCTION RESTORE payloads. The command must load all libraries or none, and FUNCTION DUMP
+ * must return the libraries that were loaded.
  */
 import assert from 'node:assert/strict';
 import { joinBytes, latin1, latin1Bytes } from '../../src/base/bytes.ts';

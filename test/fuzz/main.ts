@@ -13,7 +13,7 @@ import { Trials } from './trials.ts';
 
 const reports = 20;
 const failuresMax = 10;
-/** The allowed memory growth between the first and second half of the reports. */
+/** The allowed growth in memory usage from the first half of the run to the second. */
 const growthBytesMax = 30_000_000;
 
 const [name, count = '1000000', first = '1'] = process.argv.slice(2);
@@ -26,7 +26,10 @@ if (target === undefined) {
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
-/** Yields to the event loop, because some memory is released only between turns. */
+/**
+ * Returns the memory in use after garbage collection. Yields to the event loop, because some memory
+ * is released only between its iterations.
+ */
 async function usedBytes(): Promise<number> {
   collect();
   await new Promise(setImmediate);
@@ -52,7 +55,7 @@ for (let done = 1; done <= total && failures < failuresMax; done++) {
   const megabytes = ((used.at(-1) ?? 0) / 1e6).toFixed(1);
   console.log(`${done} inputs, ${trials.accepted} accepted, ${failures} failed, ${megabytes} MB`);
 }
-// A single report includes transient allocations, so compare the minimums.
+// A single measurement includes transient allocations, so compare the minimum of each half.
 const half = used.length >>> 1;
 const growth = Math.min(...used.slice(half)) - Math.min(...used.slice(1, half));
 const isGrowing = growth > growthBytesMax;

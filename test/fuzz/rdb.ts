@@ -40,9 +40,15 @@ import type { Target } from './target.ts';
 const key = latin1Bytes('key');
 /** Keyspaces are recreated after this many uses, so that old damage cannot affect later inputs. */
 const usesMax = 1000;
-/** The fraction of inputs that are saved and reloaded, which costs as much as all other checks. */
+/**
+ * The fraction of inputs that are also saved and reloaded. That check costs as much as all the
+ * other checks together.
+ */
 const readAgainShare = 0.1;
-/** LZF expands by a factor of at most 88, and conversion to a hash table adds some more. */
+/**
+ * The memory allowed per input byte. LZF expands data by a factor of at most 88, and conversion to
+ * a hash table adds some more.
+ */
 const growthMax = 120;
 const growthFree = 100_000;
 
@@ -54,7 +60,7 @@ class Bench {
   readonly #chance = new BorrowedPrng();
   readonly arena = new PoisonedArena();
   readonly keyspace = testKeyspace(1, { arena: this.arena, random: this.#chance });
-  /** Loads what the first keyspace saved. */
+  /** The keyspace that loads the data saved by the first one. */
   readonly second = testKeyspace(8, { random: this.#chance });
   readonly payloads = new PayloadReader(this.keyspace);
   readonly bytesBefore = this.arena.usedBytes;
@@ -133,7 +139,7 @@ export const payloads: Target = {
     }),
 };
 
-/** Version and checksum, which end a payload. */
+/** The size of the version and checksum at the end of a payload. */
 const footBytes = 10;
 
 /** Appends the idempotent producer state that Redis 8.6 writes after a stream's groups. */
@@ -197,7 +203,7 @@ function use({ arena, values }: Keyspace, ref: number): void {
     case types.string:
       break;
     default:
-      // Other registered types are exercised by their digest.
+      // For other registered types, computing the digest is the only check.
       break;
   }
 }

@@ -23,7 +23,10 @@ const growthMax = 1_000_000;
 /** These limits keep strings and replies small, whatever numbers a request contains. */
 const options = ['--proto-max-bulk-len', '1mb', '--maxmemory', '50mb'] as const;
 
-/** Shared, so that the command table is compiled only once. */
+/**
+ * All inputs share this Prng and the generator below, so that the generator's command table is
+ * compiled only once.
+ */
 const chance = new BorrowedPrng();
 const generator = new Generator(chance, '2', () => true);
 
@@ -65,7 +68,8 @@ class Host {
   }
 
   /**
-   * Returns true if the server still serves new clients, and then checks that it leaked nothing.
+   * Returns true if the server can be reused, which requires that it still serves new clients. In
+   * that case, also asserts that it has leaked nothing.
    */
   isClean(): boolean {
     if (!this.#server.machine.isRunning || this.clients > clientsEach) return false;

@@ -17,12 +17,12 @@ import { Client, expectsDirectSockets, startServer } from '../system/program.ts'
 
 const firstSeed = Number(process.env.STARLING_FUZZ_SEED ?? 1);
 const connections = Number(process.env.STARLING_FUZZ ?? 400);
-/** More than fit into one batch of system calls. */
+/** More clients than one batch of system calls can serve. */
 const clients = 80;
-/** Sizes at which reads and writes take another path. */
+/** Sizes at which reads and writes switch to a different code path. */
 const boundaries = [4096, 16_384, 65_536];
 const largeBytes = 1 << 20;
-/** More than the kernel buffers, so that writes to a slow reader are incomplete. */
+/** More than the kernel's socket buffers hold, so that writes to a slow reader are partial. */
 const floodBytes = 6 << 20;
 /** Like Redis, the server drops the output that it cannot send at once after a half-close. */
 const afterHalfCloseBytesMin = 16_384;

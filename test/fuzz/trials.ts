@@ -1,6 +1,6 @@
 /**
- * Feeds a target with mutations of valid inputs. An input's number is its seed, so it is
- * reproducible. A failing input is written to `test/fuzz/inputs`.
+ * Feeds a fuzz target with mutations of valid inputs. Each input is generated with its number as
+ * the seed, so it can be reproduced. A failing input is written to `test/fuzz/inputs`.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import type { Target } from './target.ts';
 
 export const inputs = fileURLToPath(new URL('../../../test/fuzz/inputs', import.meta.url));
 
-/** The number of inputs derived from the same valid ones. */
+/** The number of consecutive inputs that are derived from the same pair of valid inputs. */
 const family = 20;
 /** The CPU time limit for one input. All inputs are small. */
 const secondsMax = 2;

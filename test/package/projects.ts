@@ -48,7 +48,7 @@ function manifestOf(name: string): string {
 /** Packs the current bundle. `readme.test.ts` covers the build that `npm pack` starts. */
 export async function packed(): Promise<string> {
   const directory = newDirectory('packed-file');
-  // npm 10 runs `prepare` despite --ignore-scripts, so it gets a shell that does nothing.
+  // npm 10 runs `prepare` despite --ignore-scripts, so give npm a script shell that does nothing.
   const noBuild = onWindows ? '--ignore-scripts' : '--script-shell=true';
   await run(root, 'npm', 'pack', '--silent', noBuild, '--pack-destination', directory);
   return join(directory, readdirSync(directory)[0]);

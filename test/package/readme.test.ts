@@ -1,6 +1,7 @@
 /**
- * Runs each README command on a free port. Those for a clone share one, and each of the others gets
- * an empty project. `install.test.ts` covers installation from a git URL.
+ * Runs each command in the README, on a free port. The commands that the README runs in a clone of
+ * the repository share one clone. Each of the other commands gets an empty project.
+ * `install.test.ts` covers installation from a git URL.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -28,7 +29,7 @@ const run = promisify(execFile);
 test('each command of the README works', { skip: process.platform === 'win32' }, async (t) => {
   const scratch = mkdtempSync(join(tmpdir(), 'starling-readme-'));
   t.after(() => rmSync(scratch, { recursive: true, force: true }));
-  /** Not every machine has a `redis-cli`. */
+  /** `starling-cli` stands in for `redis-cli`, which not every machine has. */
   const tool = join(root, 'dist/package/bin/starling-cli.cjs');
   const text = `#!/bin/sh\nexec "${process.execPath}" "${tool}" "$@"\n`;
   writeFileSync(join(scratch, 'redis-cli'), text, { mode: 0o755 });
@@ -37,11 +38,11 @@ test('each command of the README works', { skip: process.platform === 'win32' },
 
   const clone = join(scratch, 'clone');
   await run('git', ['clone', '--quiet', root, clone]);
-  // This makes the build incremental. The installation from a git URL tests a build from scratch.
+  // Copying `dist` makes the build incremental. The install from a git URL tests a full build.
   const filter = (path: string): boolean =>
     !/^dist[\\/](?:package|site)/.test(relative(root, path));
   cpSync(join(root, 'dist'), join(clone, 'dist'), { recursive: true, filter });
-  /** Made by the first command. */
+  /** The path of the tarball that the first command creates. */
   let packed = '';
   const placeFor = async (note: string, name: string): Promise<string> => {
     if (note.startsWith('in a clone')) return clone;

@@ -1,6 +1,6 @@
 /**
- * The examples, the presets and the samples of the testing manual, with the real test runners and
- * the package as it is shipped.
+ * Runs the examples, the test runner presets and the samples in the testing manual, using the real
+ * test runners and the shipped package.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -20,7 +20,7 @@ after(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** Returns the output of a shell command, after checking its exit status. */
 function sh(cwd: string, command: string, expectedStatus = 0): string {
-  // A runner behaves differently inside another runner.
+  // A test runner behaves differently if NODE_TEST_CONTEXT tells it that it is inside another.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   env.PATH = `${join(project, 'node_modules', '.bin')}${delimiter}${env.PATH}`;
   const options = { cwd, env, shell: true, encoding: 'utf8', timeout: 400_000 } as const;
@@ -44,7 +44,7 @@ cpSync(join(root, 'examples'), project, {
 const tarballPath = await packed();
 const tarball = `file:${tarballPath}`;
 const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
-// TypeScript 5 still has the resolution that `module: commonjs` selects, which ignores `exports`.
+// In TypeScript 5, `module: commonjs` still selects the module resolution that ignores `exports`.
 Object.assign(manifest.devDependencies, {
   starling: tarball,
   renamed: tarball,
@@ -58,7 +58,7 @@ Object.assign(manifest.devDependencies, {
 writeFileSync(join(project, 'package.json'), JSON.stringify(manifest));
 sh(project, 'npm install --no-audit --no-fund --prefer-offline --loglevel=error');
 
-/** By script: how its runner reports success. */
+/** For each npm script, the output with which its test runner reports success. */
 const passed = {
   test: /Test Files\s+7 passed/,
   vitest: /Tests\s+4 passed/,
@@ -74,7 +74,10 @@ for (const [script, pattern] of Object.entries(passed)) {
   });
 }
 
-/** One test fails on purpose. The others check what it and the concurrent ones leave. */
+/**
+ * One test fails on purpose. The others check the state that is left after the failing test and
+ * after a concurrent test ends.
+ */
 const presetTests = `
   const redis = new Redis(process.env.REDIS_URL);
   const startMs = Date.now();
@@ -157,7 +160,7 @@ test('the types of the lab and the Jest preset resolve with module: commonjs', (
 test('the global installation of the manual provides the programs', () => {
   const [block] = blocksFor('test/package/runners.test.ts', 'getting-started.md');
   const [build, install] = block.trim().split('\n');
-  // readme.test.ts runs the slow build command.
+  // The build command is slow, so only check that it is in the README. readme.test.ts runs it.
   assert.ok(readFileSync(join(root, 'README.md'), 'utf8').includes(`\n${build} `), build);
   const prefix = join(scratch, 'global');
   sh(dirname(tarballPath), `${install} --prefix "${prefix}" --offline`);

@@ -32,7 +32,10 @@ const pollMs = 100;
 const timeoutMs = 300_000;
 const connectMs = 2000;
 
-/** `docker run`: waits for the network, then mounts the volumes. */
+/**
+ * A shell script that stands in for `docker run`. It waits for the network, mounts the volumes and
+ * runs the command.
+ */
 const start = `
   read ready
   for one in proc dev; do mkdir -p "$ROOT/$one" && mount --rbind /$one "$ROOT/$one"; done
@@ -86,7 +89,7 @@ class Containers {
     await Promise.all(healthy.values());
   }
 
-  /** Docker may assign a new address on restart. */
+  /** Starts a container. Pass `address` to change its IP address, as Docker can do on a restart. */
   async start(name: string, address = this.#addresses.get(name)!): Promise<void> {
     this.#addresses.set(name, address);
     const lines = [...this.#addresses].map(([name, address]) => `${address} ${name}\n`);

@@ -1,9 +1,10 @@
 /**
- * Tests the standalone executable and the container image: the short run, the conventions of the
- * official Redis image, and the example Compose files. Buildah builds and runs the image without a
- * daemon.
+ * Tests the standalone executable and the container image. The tests run the smoke test in
+ * `short-run.ts`, check the conventions of the official Redis image, and run the example Compose
+ * files. Buildah builds and runs the image without a daemon.
  *
- * (1) The first stage's base image is assembled from Debian packages, because CI cannot pull one.
+ * (1) The base image of the first build stage is assembled from Debian packages, because CI cannot
+ *     pull images.
  * (2) `buildah run` ignores the entrypoint, so the tests name it explicitly.
  */
 import assert from 'node:assert/strict';
@@ -129,7 +130,10 @@ async function takesOver(t: TestContext, container: Container): Promise<void> {
   assert.deepEqual([saved.uid, saved.gid, saved.mode & 0o777], [redisUser, redisUser, 0o600]);
 }
 
-/** Starts a server, saves, and shuts it down. Returns how it was running. */
+/**
+ * Starts a server, saves, and shuts it down. Returns its `protected-mode` setting, its user ID,
+ * whether it had any Linux capabilities, and its output.
+ */
 async function inspect(t: TestContext, directory: string, command: readonly string[]) {
   const port = await freePort();
   const args = [...command.slice(1), '--port', String(port), '--bind', '127.0.0.1'];

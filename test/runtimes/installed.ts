@@ -25,7 +25,10 @@ const nodeVersions = [oldestNode, 20, 22, 24, 26];
 
 const { arch, platform } = process;
 const system = platform === 'win32' ? 'win' : platform;
-/** The `node`, `bun` and `deno` packages only select one of these platform packages. */
+/**
+ * The platform-specific packages are installed directly, because the `node`, `bun` and `deno`
+ * packages do nothing but select one of them.
+ */
 const bunSystem = platform === 'win32' ? 'windows' : platform;
 const bun = `@oven/bun-${bunSystem}-${arch === 'arm64' ? 'aarch64' : arch}`;
 const deno = `@deno/${platform}-${arch}${platform === 'linux' ? '-glibc' : ''}`;

@@ -1,4 +1,4 @@
-/** The documented Kubernetes manifest, run by `kubernetes.ts` in namespaces of its own. */
+/** Tests the Kubernetes manifest in the manual. `kubernetes.ts` runs it in new Linux namespaces. */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { test } from 'node:test';

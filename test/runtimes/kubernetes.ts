@@ -3,9 +3,10 @@
  *
  *   kubernetes.js DIRECTORY        DIRECTORY holds the volumes
  *
- * (1) `unshare` starts it in new network, mount and process namespaces, so nothing outlives it.
+ * (1) `unshare` starts this script in new network, mount and PID namespaces, so nothing outlives
+ *     it.
  * (2) Each pod has its own network namespace and a new IP address at every start. /etc/hosts stands
- *     in for the headless Service, and the package's programs for those of the image.
+ *     in for the headless Service, and the package's programs stand in for those of the image.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
@@ -102,7 +103,8 @@ async function allReady(): Promise<void> {
 prepare();
 for (const name of names) startPod(name);
 await until('the first pod is alive', () => passes(names[0], 'livenessProbe'));
-// A new node is not ready, so neither the other pods nor the DNS names may wait for it.
+// A new node fails its readiness probe, so the manifest must start the other pods and publish the
+// DNS names without waiting for readiness.
 assert.equal(await passes(names[0], 'readinessProbe'), false);
 assert.equal(set.spec.podManagementPolicy, 'Parallel');
 assert.equal(service.spec.publishNotReadyAddresses, true);

@@ -1,4 +1,7 @@
-/** The compiled tests of the Node.js platform that every runtime and Windows run. */
+/**
+ * Lists the compiled tests of the Node.js platform layer, which are run on every runtime and on
+ * Windows.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

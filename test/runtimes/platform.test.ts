@@ -1,4 +1,7 @@
-/** See `platform.ts`. On Node 20, `npm test` runs the same tests. */
+/**
+ * Runs the tests of the platform layer on each installed runtime; see `platform.ts`. Node 20 is
+ * skipped, because `npm test` already runs the same tests on it.
+ */
 import { test } from 'node:test';
 import { installRuntimes } from './installed.ts';
 import { platformTests } from './platform.ts';

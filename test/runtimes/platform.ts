@@ -41,7 +41,7 @@ const failing: Readonly<Record<string, readonly string[]>> = {
   Bun: [
     ...internals,
     descriptors,
-    // It lacks ChaCha20-Poly1305, which encrypts backups.
+    // Bun lacks ChaCha20-Poly1305, the cipher that encrypts backups.
     'a file written by age is decrypted with either key',
     'post-quantum and plugin identities in a file do not hide its X25519 keys',
     'pieces are encrypted in order, and modified or truncated data is refused',
@@ -50,7 +50,7 @@ const failing: Readonly<Record<string, readonly string[]>> = {
   Deno: [
     ...internals,
     descriptors,
-    // File names are Unicode.
+    // Deno requires file names to be Unicode.
     'node disk: a file is not a directory, and an existing path is not created again',
     'node disk: a part of a buffer can be written, also from shared memory',
     'node disk: files can be renamed over others, and removed',
@@ -83,7 +83,8 @@ const failing: Readonly<Record<string, readonly string[]>> = {
 };
 
 const testWords: Readonly<Record<string, readonly string[]>> = {
-  // If Bun times a test out before it fails on its own, the failure hits a later test.
+  // Raise Bun's timeout. If a test times out and then fails, Bun blames a later test for the
+  // failure.
   Bun: ['test', '--timeout', '20000'],
   Deno: ['test', '--allow-all', '--no-check'],
 };

@@ -1,5 +1,6 @@
 /**
- * Runs the smoke test on each supported runtime, or on the space-separated command in a variable:
+ * Runs the smoke test on each supported runtime. To test a different runtime or server, put its
+ * command, with spaces between the arguments, in one of these environment variables:
  *
  *   STARLING_RUNTIME='deno run -A' npm run runtime-test       a runtime for the package's programs
  *   STARLING_SERVER='./starling server' npm run runtime-test  a complete server command

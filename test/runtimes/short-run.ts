@@ -35,7 +35,7 @@ const limit = { timeout: 120_000 * slowness };
 const nodeTimeoutMs = 2000 * slowness;
 const pollMs = 20;
 
-/** Below the ephemeral port range, which the many clients here use. */
+/** Server ports are below the ephemeral range, from which the many clients here get their ports. */
 let lastPort = 12_000 + Math.floor(Math.random() * 18_000);
 
 export async function freePort(): Promise<number> {
@@ -48,7 +48,7 @@ export async function freePort(): Promise<number> {
   return isFree ? port : freePort();
 }
 
-/** One test. */
+/** The context of one test case. `lost` rejects if one of its servers exits unexpectedly. */
 class Run {
   readonly t: TestContext;
   readonly runtime: Runtime;
@@ -142,7 +142,7 @@ class Server {
     try {
       process.kill(process.platform === 'win32' ? child.pid : -child.pid, 'SIGKILL');
     } catch {
-      // It has already exited.
+      // The process has already exited.
     }
     await this.#ended(child);
   }
@@ -238,11 +238,14 @@ async function useServer(run: Run): Promise<void> {
   await server.shutDown();
 }
 
-/** A pair from age-keygen, for tests only. */
+/** A key pair from age-keygen, for tests only. */
 const publicKey = 'age1qladms6xhqqycurm8aw9j6uulmksdd2z3me6zvyzqw4w4s7cdyrs78033s';
 const secretKey = 'AGE-SECRET-KEY-15NG0CW4K5CGXA6GQQKST0TCDVRAXMA5XRR6AVYY90M5GW7K9E8SS03X406';
 
-/** Parts that load built-in modules on first use: encryption, the S3 client, the HTTP server. */
+/**
+ * Tests the features that load built-in modules on first use: encryption, the S3 client and the
+ * HTTP server.
+ */
 export async function useServices(t: TestContext, runtime: Runtime): Promise<void> {
   const { environment } = await startStore(t);
   const run = new Run(t, { ...runtime, environment: { ...runtime.environment, ...environment } });

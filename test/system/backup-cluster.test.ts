@@ -10,7 +10,9 @@ import { certificate } from '../../src/node/tls.testing.ts';
 import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
+ */
 const packageName: string = 'starling';
 const { startCluster } = (await import(packageName)) as typeof import('../../src/api/index.ts');
 const run = promisify(execFile);

@@ -47,7 +47,10 @@ async function tool(...args: string[]): Promise<Result> {
   }
 }
 
-/** Appends the current second to a list every two seconds, across two snapshots. */
+/**
+ * Creates a backup that contains two snapshots. While it is made, the current time in seconds is
+ * appended to a list every two seconds. Returns those times.
+ */
 async function makeBackup(t: TestContext, destination: string): Promise<readonly number[]> {
   mkdirSync(destination);
   const directives = { 'backup-name': 'one', 'backup-changes-every': 2, 'backup-schedule': '10s' };
@@ -103,7 +106,7 @@ async function load(directory: string): Promise<number[]> {
 interface Damage {
   readonly name: string;
   readonly apply: (directory: string) => void;
-  /** Whether `check` must notice it. */
+  /** True if `check` must detect this damage. */
   readonly isEvident: boolean;
 }
 
@@ -130,7 +133,8 @@ function damagesOf(original: string): Damage[] {
       name: `${name} removed`,
       apply: (directory: string) => rmSync(join(directory, name)),
     };
-    // The files up to the second snapshot are all needed, and are followed by others.
+    // Damage to a data file before the second snapshot must be detected, because each such file is
+    // needed and later files follow it.
     const isEvident = isData && i < names.findLastIndex((one) => one.endsWith('.rdb'));
     return [removal, ...truncations, ...swaps].map((damage) => ({ ...damage, isEvident }));
   });
@@ -142,7 +146,10 @@ test('with any file removed, truncated or swapped, a restore fails or gives the 
   const seconds = await makeBackup(t, original);
   const copy = join(scratch, 'copy');
   const output = join(scratch, 'output');
-  /** The recovery point, after checking the restored data against it; undefined for a failure. */
+  /**
+   * Restores the backup, checks the data against the reported recovery point, and returns that
+   * point. Returns undefined if the restore fails.
+   */
   const restored = async (what: string, ...args: string[]): Promise<number | undefined> => {
     rmSync(output, { recursive: true, force: true });
     mkdirSync(output);
@@ -153,7 +160,8 @@ test('with any file removed, truncated or swapped, a restore fails or gives the 
     }
     const point = Date.parse(result.restored?.[0].recoveryPoint ?? '') / 1000;
     const found = await secondsIn(output);
-    // A recovery point may lie within its second, before or after the write of that second.
+    // The recovery point is reported in whole seconds, so the write made in that second can be
+    // present or absent.
     const expected = seconds.filter((one) => one < point || (one === point && found.includes(one)));
     assert.deepEqual(found, expected, `${what} ${args.join(' ')}`);
     return point;
@@ -171,7 +179,7 @@ test('with any file removed, truncated or swapped, a restore fails or gives the 
     const latest = await restored(name);
     const point = await restored(name, '--to', String(early));
     assert(point === undefined || point === early, name);
-    // Only the loss of the very last file leaves no trace.
+    // Only the loss of the very last file goes undetected, so at most the last write is missing.
     assert(latest === undefined || latest >= seconds[seconds.length - 2], name);
     if (isGood) assert(latest !== undefined && point === early, `check accepts ${name}`);
     if (name === intact.name)

@@ -25,7 +25,10 @@ const minutes = Number(process.env.STARLING_MINUTES ?? 0.5);
 const seed = Number(process.env.STARLING_SEED ?? 1);
 const restores = minutes < 1 ? 4 : 10;
 const clientCount = 4;
-/** Clients write at these offsets in each second, so the state at its end is unambiguous. */
+/**
+ * Clients write only at these offsets within each second, so that the data at the end of a second
+ * is unambiguous.
+ */
 const burstsMs = [150, 270, 390, 510, 630];
 const unitsPerBurst = 8;
 const sureWithinMs = 200;
@@ -80,7 +83,7 @@ async function startBucket(t: TestContext, directory: string): Promise<Record<st
   };
   const code = `const S3rver = require(${JSON.stringify(path)});
     new S3rver(${JSON.stringify(options)}).run().then(() => console.log('ready'));`;
-  // It encrypts continuation tokens with a cipher that OpenSSL 3 treats as legacy.
+  // s3rver encrypts continuation tokens with a cipher that OpenSSL 3 treats as legacy.
   const child = spawn(process.execPath, ['--openssl-legacy-provider', '-e', code], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -134,7 +137,8 @@ class Member {
     const program = this.#program;
     if (program === undefined) return;
     const endMs = Date.now() + waitMs;
-    // A server refuses to shut down while it writes the initial AOF for a new data set.
+    // Repeat the signal, because a server refuses to shut down while it writes the initial AOF for
+    // a new data set.
     for (let isOver = false; !isOver; ) {
       assert(Date.now() < endMs, `port ${this.port}: no end within ${waitMs} ms`);
       program.signal(signal);
@@ -324,7 +328,7 @@ const disturbances: readonly {
     name: 'all are asked for snapshots',
     happen: async ({ servers }) => {
       for (const server of servers) {
-        // Sentinels close connections when they change a role.
+        // Ignore errors: Sentinels close a server's client connections when they change its role.
         await server.ask('BGSAVE').catch(() => {});
         await server.ask('BGREWRITEAOF').catch(() => {});
       }
@@ -428,7 +432,10 @@ class Life {
     await Promise.all(this.#writers.map((writer) => writer.makeSure()));
   }
 
-  /** Runs FLUSHALL while idle and well before the end of a second. A failure is retried later. */
+  /**
+   * Runs FLUSHALL, but only if the replicas have all writes and the current second is not about to
+   * end. If it is skipped or fails, it is retried later.
+   */
   async #flush(): Promise<void> {
     const nowMs = Date.now();
     if (nowMs % 1000 > 850 || !this.#writers.every((writer) => writer.isSure)) return;
@@ -451,7 +458,7 @@ class Life {
 interface Promised {
   /** Every second that the backup claims to cover. */
   readonly seconds: readonly number[];
-  /** An uncovered second between covered ones. */
+  /** A second that the backup does not cover, between two seconds that it does cover. */
   readonly gap: number | undefined;
 }
 

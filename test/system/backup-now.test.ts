@@ -1,4 +1,4 @@
-/** Backups on request. */
+/** Tests backups that are started on demand with `starling-backup now`. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readdirSync, renameSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { Client, freePort, Program, scratchDirectory, startServer } from './prog
 
 const tool = await shippedProgram('starling-backup');
 
-/** The exit code and the output. */
+/** Runs `starling-backup now` and returns its exit code and output. */
 function now(port: number): Promise<string> {
   return new Promise((resolve) =>
     execFile(process.execPath, [tool, 'now', `127.0.0.1:${port}`], (error, stdout, stderr) =>

@@ -107,7 +107,10 @@ test('an encrypted backup is restored with its secret key, and with no other', a
   assert.equal(await reader.run('DEBUG', 'DIGEST'), digest);
 });
 
-/** Never regenerate this fixture. It starts unencrypted, then uses one key, then another. */
+/**
+ * Never regenerate this fixture. The backup's first part is unencrypted, its second part is
+ * encrypted with one key, and its last part with another key.
+ */
 const golden = fileURLToPath(new URL('../../../test/golden/backup/', import.meta.url));
 
 test('a version 1 backup is restored, whichever key it was encrypted for', async (t) => {
@@ -117,7 +120,7 @@ test('a version 1 backup is restored, whichever key it was encrypted for', async
   writeFileSync(keyFile, readFileSync(ring, 'latin1').trim().split('\n').at(-1) ?? '');
   for (const line of readFileSync(join(golden, 'seconds.txt'), 'latin1').trim().split('\n')) {
     const [time, key, digest] = line.split(' ');
-    // After its first snapshot, the latest key is sufficient on its own.
+    // From the first snapshot encrypted with the second key onward, only that key is needed.
     const keys = key === 'second' ? keyFile : ring;
     const from = ['--restore-from', place, '--restore-to', time, '--restore-identity', keys];
     const server = await startServer(t, ['--enable-debug-command', 'yes', ...from]);

@@ -7,7 +7,9 @@ import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { Lab } from '../../src/lab/index.ts';
 
 await bundleIfOld();
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
+ */
 const packageName: string = 'starling/lab';
 const { lab } = (await import(packageName)) as typeof import('../../src/lab/index.ts');
 

@@ -14,7 +14,10 @@ import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 const shipped = dirname(fileURLToPath(import.meta.resolve('starling')));
-/** Including the docs, the package may be at most 15 MB. See `bench/startup.ts` for budgets. */
+/**
+ * The limit for the package without its docs. With the docs, the limit is 15 MB. See
+ * `bench/startup.ts` for the budgets.
+ */
 const bytesMax = 14_000_000;
 const cacheName = readdirSync(shipped).find((name) => name.endsWith('.cache'));
 

@@ -11,7 +11,9 @@ import { type After, testBoth, type World } from './both-worlds.ts';
 import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
+ */
 const packageName: string = 'starling';
 const { expiring, json, sortedSet, startServer, timeSeries } = (await import(
   packageName

@@ -20,7 +20,9 @@ import type { RunningServer, StartServerOptions } from '../../src/api/index.ts';
 import { freePort, scratchDirectory } from './program.ts';
 
 await bundleIfOld();
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
+ */
 const packageName: string = 'starling';
 const { startServer } = (await import(packageName)) as typeof import('../../src/api/index.ts');
 
@@ -30,7 +32,7 @@ async function started(t: TestContext, options?: StartServerOptions): Promise<Ru
   return server;
 }
 
-/** A client that sends inline commands and knows the length of each reply. */
+/** A client that sends inline commands. Instead of parsing RESP, it waits for the expected text. */
 class Plain {
   readonly socket: Socket;
   readonly closed: Promise<void>;
@@ -262,7 +264,7 @@ test('a server that cannot save reports it at start, on SAVE and on close', {
   skip: process.platform !== 'linux',
 }, async () => {
   const lines: string[] = [];
-  // Not even root can create a file there.
+  // Not even root can create a file in /proc.
   const directives = { dir: '/proc', save: [900, 1] };
   const server = await startServer({ directives, log: (line) => lines.push(line) });
   const warning = /WARNING: The data set cannot be saved in \/proc: No such file or directory/;

@@ -75,7 +75,8 @@ test('a replica takes over from a node that was closed', async (t) => {
   assert.equal(await owner.wait(1, 0), 1);
   await cluster.nodes[2].close();
   assert.equal(await client.append('a', ' and after'), 'before and after'.length);
-  // The shard lists the failed node along with its successor, possibly first.
+  // CLUSTER SHARDS lists the failed node in the same shard as the promoted replica, and can list
+  // the failed node first.
   const witness = new Redis({ ...cluster.nodes[0] });
   t.after(() => witness.disconnect());
   const shards = (await witness.cluster('SHARDS')) as unknown as [string, number[]][];

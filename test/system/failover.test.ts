@@ -51,7 +51,7 @@ class Writer {
         isRefused = true;
       } else {
         assert(reply.is === 'integer');
-        // A replica may have become the primary in between.
+        // The server may have been promoted since it refused an earlier write in this pipeline.
         isRefused = false;
         assert.equal(Number(reply.value), this.count + 1, 'all earlier writes are there, once');
         this.count++;

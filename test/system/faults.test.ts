@@ -21,7 +21,7 @@ testBoth(
     await redis.set('greeting', 'hello');
     await server.kill();
     assert.equal(server.isRunning, false);
-    // Its port stays reserved.
+    // The killed server's port stays reserved, but connections to it are refused.
     const [error] = await once(connect(server.port, server.host), 'error');
     assert.equal(error.code, 'ECONNREFUSED');
     await server.restart();

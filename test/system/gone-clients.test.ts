@@ -1,9 +1,10 @@
 /**
- * Tests clients that disconnect while blocked: new data must go to the remaining clients.
+ * Tests clients that disconnect while blocked: new data must go to the remaining clients. The
+ * server has to see the disconnection before the new data, which requires two precautions:
  *
  * (1) Linux reports the most recently active connection first. So one client checks that the worker
- *     is blocked, and a different one adds the job.
- * (2) Two I/O threads may report events that are microseconds apart in a different order.
+ *     is blocked, and a different client adds the job.
+ * (2) `io-threads` is 1, because two I/O threads can reorder events that are microseconds apart.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

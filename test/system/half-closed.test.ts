@@ -42,7 +42,8 @@ for (const [name, args] of Object.entries({ 'one thread': [], 'I/O threads': thr
       for (let i = 0; i < times; i++) {
         const socket = isTls ? connectTls({ ...at, rejectUnauthorized: false }) : connect(at);
         await once(socket, isTls ? 'secureConnect' : 'connect');
-        // One request runs on arrival; a long pipeline waits for the end of the event loop turn.
+        // A single request runs on arrival. A long pipeline waits until the event loop iteration
+        // ends.
         const requests = i % 2 === 0 ? 1 : 1000;
         const received = receivedBy(socket);
         socket.end('PING\r\n'.repeat(requests));

@@ -1,13 +1,14 @@
 /**
  * A model of a client's writes, which gives the contents of its database at any time. Writes are
- * grouped into units that are derived from their number, so only numbers and times are stored.
+ * grouped into numbered units; a unit is one transaction or one FLUSHALL. The writes of a unit are
+ * generated from its number, so the model stores only numbers and times.
  *
  *   unit 1 ◀── 2 ◀── 3 ◀── 4            a failover lost 4 …
  *                    ▲
  *                    └──── 5 ◀── 6      … and 5 continued from 3
  *
- * (1) Each unit is atomic and stores its number, so a database identifies its last unit.
- * (2) The chain of units that ends there determines all the data.
+ * (1) Each transaction stores its number in a key, so a database shows which unit was applied last.
+ * (2) The chain of units that ends with that last unit determines all the data.
  */
 import assert from 'node:assert/strict';
 import { Prng } from '../../src/base/prng.ts';
@@ -46,7 +47,7 @@ function drop(values: Map<string, Value>, key: string): void {
 
 type Writer = (key: string, random: Prng, number: number, at: number) => Write;
 
-/** Write generators by key type. Their effects depend only on the current value. */
+/** Generators of writes, by key type. The effect of a write depends only on the key's value. */
 const writers: Readonly<Record<string, readonly Writer[]>> = {
   string: [
     (key, random) => {
@@ -180,7 +181,7 @@ export class History {
   /** These arrays are indexed by unit number. Unit 0 has no parent. */
   readonly #parents = [0];
   readonly #sentMs = [0];
-  /** When all servers were known to have the unit. */
+  /** The time at which all servers were known to have each unit. */
   readonly #sureMs = [0];
   /** The FLUSHALL units, and unit 0. */
   readonly #flushes = [0];
@@ -223,8 +224,9 @@ export class History {
   }
 
   /**
-   * Continues from the server's last unit, `text`, after a reconnect. This also works if a former
-   * primary has returned with units that the others had lost.
+   * Continues from the server's last unit after a reconnect. `text` is the unit number stored on
+   * the server. This also works if a former primary has returned with units that the other servers
+   * had lost.
    */
   resume(text: string | undefined): void {
     const kept = this.unitOf(text, Number.POSITIVE_INFINITY);
@@ -233,7 +235,10 @@ export class History {
     this.#last = kept;
   }
 
-  /** Returns a database's last unit, given its stored number `text` at a time before `untilMs`. */
+  /**
+   * Returns a database's last unit. `text` is the unit number stored in the database. If there is
+   * none, the last unit is the latest FLUSHALL that was sent by `untilMs`.
+   */
   unitOf(text: string | undefined, untilMs: number): number {
     if (text !== undefined) return Number(text);
     return this.#flushes.findLast((at) => this.#sentMs[at] <= untilMs) ?? 0;

@@ -215,7 +215,7 @@ class Bystander {
     assert.equal(await this.run('DEL', 'own'), '1');
   }
 
-  /** Waits until it is the only client, verifies its data and deletes all other keys. */
+  /** Waits until the bystander is the only client, verifies its data and deletes all other keys. */
   async staysAlone(): Promise<void> {
     await eventually('all others are gone', async () => {
       return (await this.info('clients', 'connected_clients')) === 1;
@@ -360,7 +360,7 @@ async function garbage(scene: Scene): Promise<void> {
   for (let round = 0; round < 150; round++) {
     const peer = await Peer.connect(t, port);
     const bytes = Buffer.from(prng.bytes(1 + prng.below(4096)));
-    // Half of them pretend to be arrays.
+    // Half of the inputs begin like a RESP array.
     peer.send((prng.chance(0.5) ? '*3\r\n$' : '') + bytes.toString('latin1'));
     peer.end();
     assertReplies(await peer.untilClosed(), `garbage ${round}`);
@@ -595,7 +595,7 @@ async function hello(scene: Scene): Promise<void> {
     const replies = await peer.heard('+PONG\r\n');
     assert.match(replies, /^-[A-Z]+ [^\r\n]+\r\n\+PONG\r\n$/, words.slice(0, 4).join(' '));
   }
-  // None of them has changed the protocol.
+  // None of the refused HELLO commands has changed the protocol.
   peer.send(requestOf('GET', 'missing'));
   assert.equal(await peer.heard('\r\n'), '$-1\r\n');
   peer.send(requestOf('HELLO', '3', 'SETNAME', '__proto__') + requestOf('CLIENT', 'GETNAME'));
@@ -730,12 +730,13 @@ function mutated(prng: Prng, text: string): string {
   }
 }
 
-/** Valid requests of all families, some with some bytes changed. */
+/** Sends valid requests for all kinds of commands, and mutates some of them first. */
 async function mutatedRequests(scene: Scene): Promise<void> {
   const { bystander, port, prng, t } = scene;
   // Otherwise a single request could create a huge value.
   await bystander.run('CONFIG', 'SET', 'proto-max-bulk-len', '1mb');
-  // One changed byte could turn an invalid request into one that stops or reconfigures the server.
+  // Leave these commands out, because one changed byte could turn an invalid request into one that
+  // stops or reconfigures the server.
   const steering = /^(flush|swapdb|config$|shutdown|debug|client|save)/i;
   const generator = new Generator(prng.fork(), 'both', ([name]) => !steering.test(name));
   for (let round = 0; round < 500; round++) {

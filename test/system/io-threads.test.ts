@@ -176,7 +176,7 @@ test('replies written before shutdown still arrive', async (t) => {
   const received = Promise.all(subscribers.map(receivedBy));
   for (const socket of subscribers) socket.write('SUBSCRIBE news\r\n');
   await Promise.all(subscribers.map((socket) => once(socket, 'data')));
-  // As in Redis, replies of the event loop iteration that runs SHUTDOWN are not sent.
+  // As in Redis, replies produced in the same event loop iteration as SHUTDOWN are not sent.
   const publisher = rawClient(t, port);
   publisher.write('PUBLISH news last\r\n');
   await once(publisher, 'data');

@@ -1,8 +1,10 @@
 /**
  * Kills primaries under load, promotes the most up-to-date replica, and restarts the old primary as
- * its replica. Replication data in flight is lost, as in a machine failure. With semi-synchronous
- * writes no acknowledged write may be lost; without them, the old primary's ledger must list the
- * lost writes.
+ * its replica. Replication data in flight is lost, as in a machine failure.
+ *
+ * With semi-synchronous writes, every acknowledged write must survive. Without them, every lost
+ * write must be in the old primary's ledger, the file in which it saves the writes that the new
+ * primary never received.
  */
 import assert from 'node:assert/strict';
 import { createServer, connect as openSocket, type Server, type Socket } from 'node:net';
@@ -11,7 +13,7 @@ import { Prng } from '../../src/base/prng.ts';
 import type { Reply } from '../../src/resp/reply.ts';
 import { Client, freePort, type Program, scratchDirectory, startServer } from './program.ts';
 
-/** STARLING_KILLS sets the number of kills and STARLING_SEED the seed. The default is short. */
+/** STARLING_KILLS sets the number of kills and STARLING_SEED the seed. The default run is short. */
 const kills = Number(process.env.STARLING_KILLS ?? 2);
 const seed = Number(process.env.STARLING_SEED ?? 1);
 const writers = 8;

@@ -1,4 +1,4 @@
-/** Tests the interactive `starling-lab` program and its fault injection keys. */
+/** Tests the interactive `starling-lab` program and the keystrokes that inject faults. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

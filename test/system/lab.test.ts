@@ -1,4 +1,4 @@
-/** Tests the bundled `starling/lab`, which shares modules with the main script. */
+/** Tests the bundled `starling/lab`, which shares modules with the package's main entry point. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -7,7 +7,9 @@ import { test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
+ */
 const packageName: string = 'starling/lab';
 const { lab } = (await import(packageName)) as typeof import('../../src/lab/index.ts');
 

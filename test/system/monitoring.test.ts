@@ -7,7 +7,10 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
 
-/** The metrics in its dashboards and alerts, except the obsolete `redis_command_calls_total`. */
+/**
+ * The metrics in the dashboards and alerts of redis_exporter, except the obsolete
+ * `redis_command_calls_total`.
+ */
 const dashboardMetrics = `
 redis_blocked_clients redis_commands_duration_seconds_total redis_commands_total
 redis_connected_clients redis_connected_slaves redis_db_keys redis_db_keys_expiring
@@ -61,7 +64,10 @@ test('a replica is ready once it is connected to its primary', async (t) => {
   await assert.rejects(get(port, '/healthz'));
 });
 
-/** The status line of the response to a check as HAProxy's `option httpchk` sends it. */
+/**
+ * Sends a health check like that of HAProxy's `option httpchk`, and returns the status line of the
+ * response.
+ */
 async function haproxyCheck(port: number, path: string): Promise<string> {
   const socket = connect(port, '127.0.0.1');
   socket.write(`OPTIONS ${path} HTTP/1.0\r\n\r\n`);
@@ -110,7 +116,7 @@ test('idle keep-alive connections do not lock out a probe', async (t) => {
 });
 
 const directory = new URL('../../../docs/monitoring/', import.meta.url);
-/** Matches metric names. `up` comes from Prometheus itself. */
+/** Matches metric names. `up` is left out, because Prometheus itself produces it. */
 const metricPattern = /\b(?:redis|starling)_[a-z_]+\b/g;
 
 /** The names of all metrics of a node. */

@@ -1,11 +1,12 @@
 /**
- * Helpers for system tests that run the bundled server as a real process: its output, its exit
- * status, and clients.
+ * Helpers for system tests that run the bundled server as a real process. They give access to its
+ * output and exit status, and connect clients to it.
  *
  * (1) Nothing sleeps. A test waits for a log line, a reply or an exit, each with a timeout.
  * (2) Processes that are still running are killed when the test ends.
- * (3) If STARLING_IO_THREADS is set, every server uses it as `io-threads`.
- * (4) If STARLING_DIRECT_SOCKETS is set, a server that has fallen back to libuv fails the test.
+ * (3) If STARLING_IO_THREADS is set, every server uses its value as `io-threads`.
+ * (4) If STARLING_DIRECT_SOCKETS is set, servers must use direct sockets, which bypass libuv. A
+ *     server that has fallen back to libuv fails the test.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -28,7 +29,7 @@ export const expectsDirectSockets = process.env.STARLING_DIRECT_SOCKETS !== unde
 export function scratchDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'starling-'));
   t.after(() => {
-    // Servers are stopped by later hooks, so one may create a file during the removal.
+    // Retry, because servers are stopped by later hooks and can create a file during the removal.
     for (let attempt = 1; ; attempt++) {
       try {
         rmSync(directory, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-/** `reset()` leaves nothing of one test behind for the next. */
+/** Checks that `reset()` removes all the state that one test could leave behind for the next. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';

@@ -1,4 +1,4 @@
-/** The REST API as raw HTTP: formats, permissions, limits and malformed input. */
+/** Tests the REST API with raw HTTP requests: formats, permissions, limits and malformed input. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Redis } from 'ioredis';
@@ -21,7 +21,7 @@ async function start(t: TestContext, directives: StartServerOptions['directives'
       headers: { authorization: `Bearer ${token}`, ...headers },
       body: typeof body === 'string' ? body : (JSON.stringify(body) ?? null),
     });
-  /** The status and the body. */
+  /** Sends a request and returns the status and the body of the response. */
   const call = async (...args: Parameters<typeof send>): Promise<string> => {
     const response = await send(...args);
     return `${response.status} ${await response.text()}`;

@@ -1,4 +1,7 @@
-/** A real S3 server on loopback, which checks each signature: s3rver, with the bucket `backups`. */
+/**
+ * Runs s3rver, an S3 server that verifies request signatures, on loopback with the bucket
+ * `backups`.
+ */
 import type { Server } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Scripts that want more memory than the JavaScript heap has. Only a real process can show that
- * they fail and the server survives: V8 aborts when its heap is full.
+ * Tests scripts that need more memory than the JavaScript heap has. The scripts must fail and the
+ * server must survive. Only a real process can show this, because V8 aborts when its heap is full.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -23,7 +23,10 @@ function keeping(count: number, expression: string, setup = ''): string {
     for i = 1, #t do local same = t[i] == t[1] and tonumber(t[i]) end`;
 }
 
-/** 41 tables, but 2^40 elements when written out. */
+/**
+ * Lua code that builds only 41 tables, which share subtables and expand to 2^40 elements when
+ * serialized.
+ */
 const shared = 'local t = {("x"):rep(50)} for i = 1, 40 do t = {t, t} end';
 const bytes = "local u = {('x'):rep(7000):byte(1, -1)}";
 

@@ -1,6 +1,7 @@
 /**
- * Runs three Sentinel processes that monitor a primary with one replica. Node clients must discover
- * the primary through them and follow a failover, and the operator's scripts must run.
+ * Runs three Sentinel processes that monitor a primary with one replica. Node.js client libraries
+ * must discover the primary through them and follow a failover, and the operator's scripts must
+ * run.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -110,7 +111,7 @@ test('a manual failover succeeds while the primary hangs, which later becomes a 
   assert.doesNotMatch(timeline, /ELECTION/);
 });
 
-/** Returns the merged journals, as the CLI prints them. */
+/** Returns the merged journals (event logs) of the nodes, as the CLI prints them. */
 async function journalOf(port: number): Promise<string> {
   const args = [await shippedProgram('starling-cli'), '--cluster', 'journal', `127.0.0.1:${port}`];
   const { stdout } = await promisify(execFile)(process.execPath, args);

@@ -173,7 +173,7 @@ test('a daemon keeps running in the background, under the PID in its PID file', 
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
-      // It has already exited, as expected.
+      // The process has already exited, as expected.
     }
   });
   assert.notEqual(pid, program.pid);

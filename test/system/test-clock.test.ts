@@ -1,4 +1,7 @@
-/** The time of day of servers and of the application, across waits and `clock.travel`. */
+/**
+ * Tests the wall-clock time that servers and the application see, after waits and after
+ * `clock.travel`.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Redis } from 'ioredis';

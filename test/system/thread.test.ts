@@ -6,7 +6,9 @@ import { Redis } from 'ioredis';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();
-/** Not a literal, or the compiler would look for type declarations that are not built yet. */
+/**
+ * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
+ */
 const packageName: string = 'starling';
 const { expiring, sortedSet, startServer } = (await import(
   packageName

@@ -25,7 +25,10 @@ function descriptors(): number {
   return process.platform === 'linux' ? readdirSync('/proc/self/fd').length : 0;
 }
 
-/** Includes listening sockets, so an empty result means that all ports are free. */
+/**
+ * Lists the open sockets. Listening sockets are included, so an empty result means that all ports
+ * are free.
+ */
 function sockets(): string[] {
   return process.getActiveResourcesInfo().filter((name) => name.startsWith('TCP'));
 }
@@ -99,7 +102,7 @@ for (const start of [startServer, startReplicas, startSentinel, startCluster]) {
     assert.ok(descriptors() <= before, `${descriptors()} descriptors, ${before} before`);
     assert.deepEqual(sockets(), []);
     assert.deepEqual(readdirSync(tmpdir()).filter(isServerDirectory), []);
-    // Something may still refer to the last one.
+    // Allow a few nodes to remain, because something can still refer to the last topology.
     const left = nodesInMemory() - nodesBefore;
     assert.ok(left <= nodesLeftMax, `${left} nodes are left`);
   });

@@ -1,7 +1,7 @@
 /**
- * The build that the type tests run. Normally it is the bundle, whose programs and worker threads
- * start many times faster. A type that is registered by a preloaded module exists only in the
- * compiled sources.
+ * Selects the build that the value type tests run against. Normally this is the bundle, whose
+ * programs and worker threads start many times faster. If a preloaded module registers a type, the
+ * compiled sources are used instead, because the bundle does not contain that type.
  */
 import { fileURLToPath } from 'node:url';
 import { bundleIfOld, shippedProgram } from '../../scripts/bundle.ts';

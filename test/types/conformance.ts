@@ -1,7 +1,7 @@
 /**
- * The conformance test of a registered value type: its values survive every path that a key can
- * take. Each test builds the type's samples on a real server, sends them along one path and
- * compares digests.
+ * The conformance test of a registered value type. Its values must survive every way in which a key
+ * can be copied or stored, such as DUMP, persistence, replication and backups. Each test creates
+ * sample values on a real server, transfers them in one of these ways and compares digests.
  */
 import { describe } from 'node:test';
 import type { TypeDescriptor } from '../../src/types/descriptor.ts';

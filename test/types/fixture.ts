@@ -13,9 +13,9 @@ export type Words = readonly [name: string, ...words: Word[]];
 export interface Samples {
   /** The commands that create a small value. */
   small(key: string): readonly Words[];
-  /** The commands that create a value of some hundred elements. */
+  /** The commands that create a value with a few hundred elements. */
   large(key: string): readonly Words[];
-  /** A command that changes either value, differently for each `step`. */
+  /** A command that modifies the small or the large value, differently for each `step`. */
   change(key: string, step: number): Words;
 }
 
@@ -111,7 +111,7 @@ export class Fixture {
     return client.digest();
   }
 
-  /** Changes every sample, and checks that the digest notices it. Returns the new digest. */
+  /** Changes every sample value, checks that the digest has changed, and returns the new digest. */
   async change(client: Client, step: number): Promise<unknown> {
     for (const key of keys) {
       const before = await client.valueDigest(key);

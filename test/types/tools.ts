@@ -45,7 +45,7 @@ export function toolTests(fixture: Fixture): void {
     assert(report.includes(`has ${elements} ${size.unit}`), report);
   });
 
-  // The console shows any other type with its name, TTL and memory only.
+  // For a type that is not in `containers`, the console shows only the name, TTL and memory usage.
   const container = containers[name];
   if (container === undefined) return;
   test("the console's commands read the value", async (t) => {

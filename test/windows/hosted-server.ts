@@ -1,4 +1,7 @@
-/** Starts a server in service mode on Linux, where `--service-run` is refused. */
+/**
+ * Starts a server in Windows service mode for tests on Linux, where the server's own
+ * `--service-run` option is refused.
+ */
 import { nodePlatform } from '../../src/node/platform.ts';
 import { start } from '../../src/server/startup.ts';
 

@@ -1,6 +1,8 @@
 /**
- * Tests the service host with a real server. Mono compiles the host twice on Linux: against its own
- * class library, to check that every API exists, and with `service-manager.cs`, to run it.
+ * Tests the service host, the C# program that connects the Windows service manager to the server,
+ * with a real server. Mono compiles the host twice on Linux. The first build uses Mono's own class
+ * library, to check that every API exists. The second uses the stand-ins in `service-manager.cs`,
+ * and is the build that the tests run.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';

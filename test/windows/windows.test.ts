@@ -1,4 +1,4 @@
-/** Runs the platform tests and the short run under Wine. */
+/** Runs the platform tests and the smoke test (`short-run.ts`) under Wine. */
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { makeExecutable } from '../../scripts/executables.ts';
@@ -14,7 +14,7 @@ const skip = typeof wine === 'string' && wine;
 test('Windows', { concurrency: 2, skip }, async (t) => {
   if (typeof wine === 'string') return;
   const { environment, words } = wine;
-  // The subtests run concurrently because the short runs mostly wait for failovers.
+  // The subtests run concurrently because the smoke tests mostly wait for failovers.
   await Promise.all([
     shortRun(t, { name: 'Windows', server: [...words, program], environment }),
     makeExecutable('win-x64').then((file) =>

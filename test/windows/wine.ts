@@ -32,7 +32,10 @@ const environment = {
   NODE_SKIP_PLATFORM_CHECK: '1',
 };
 
-/** Returns the reason as a string if Wine is unavailable. */
+/**
+ * Finds Wine and installs Node.js for Windows. If Wine is unavailable, returns the reason as a
+ * string.
+ */
 export async function findWine(): Promise<Wine | string> {
   if (process.platform !== 'linux' || process.arch !== 'x64') return 'Wine runs on Linux, x64';
   try {

@@ -1,6 +1,6 @@
 /**
- * INFO keysizes is kept incrementally. After every request drawn from the templates of the
- * differential test, it must equal what a walk over all keys finds.
+ * The histograms of INFO keysizes are updated incrementally. After each random request from the
+ * differential test's templates, they must equal histograms computed by scanning all keys.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** Generated requests to module commands, valid or not, neither crash nor leak nor diverge. */
+/**
+ * Random requests to module commands, valid or not, must not crash the server, leak memory, or make
+ * a replica or a saved file differ from the primary.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';

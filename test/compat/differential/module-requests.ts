@@ -1,6 +1,7 @@
 /**
- * Requests for the commands of modules, which have no templates because no peer could answer them.
- * They are drawn from the arguments in COMMAND DOCS, with some invalid values.
+ * Generates requests for module commands. These commands have no templates, because the servers
+ * that Starling is compared with do not support them. The requests are built at random from the
+ * argument descriptions in COMMAND DOCS, with some invalid values.
  */
 import type { Prng } from '../../../src/base/prng.ts';
 import type { ArgumentDoc } from '../../../src/engine/command-doc.ts';
@@ -31,7 +32,10 @@ function wordsOf(prng: Prng, argument: ArgumentDoc, keys: readonly string[]): st
   return [...(token === undefined ? [] : [token]), ...Array.from({ length: times }, once).flat()];
 }
 
-/** One draw per command. Each type has its own keys, so that most requests find the right type. */
+/**
+ * One request generator per command. Each data type has its own keys, so that most requests find a
+ * key of the right type.
+ */
 export const moduleDraws: readonly Draw[] = registeredTypes
   .filter(({ module }) => modules.includes(module?.name ?? ''))
   .flatMap(({ docs, name: type }) =>

@@ -1,6 +1,6 @@
 /**
- * Known differences from Redis 8, or from both Redis 8 and Valkey 9, in which Starling follows
- * Redis 7.2.
+ * Known cases in which Starling behaves like Redis 7.2 and therefore differs from Redis 8, or from
+ * both Redis 8 and Valkey 9.
  */
 import type { KnownDifference } from './differences.ts';
 import { valkeyFrom } from './servers.ts';
@@ -19,7 +19,7 @@ export function isError(reply: string): boolean {
   return /^(-|error )/.test(reply);
 }
 
-/** Commands that match an entry without `isKnown` are not sent. */
+/** If an entry has no `isKnown` function, the test does not send the commands that it concerns. */
 export const newerDifferences: readonly KnownDifference[] = [
   {
     name: 'rules of users for databases, and CLIENT IMPORT-SOURCE',
@@ -219,7 +219,10 @@ export const newerDifferences: readonly KnownDifference[] = [
   },
 ];
 
-/** A reply of XINFO STREAM without the fields that have their initial values, and their count. */
+/**
+ * Removes from an XINFO STREAM reply the IDMP and XNACK fields that still have their initial
+ * values. Also removes the element count at the start of the reply.
+ */
 function withoutUnusedState(reply: string): string {
   const unused = String.raw`(idmp-(duration|maxsize)\D+100|([pi]ids-[a-z]+|nacked-count)\D+0)`;
   return reply

@@ -19,7 +19,10 @@ export interface Options {
   readonly protocol: Protocol;
   readonly peer: string;
   readonly hasReplicas: boolean;
-  /** Lists one difference of each kind, for a peer that is new to the test. */
+  /**
+   * If true, the run continues after a difference and lists one difference of each kind. This is
+   * useful for the first comparison with another server or version.
+   */
   readonly keepsGoing: boolean;
 }
 

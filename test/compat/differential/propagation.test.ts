@@ -1,9 +1,10 @@
 /**
- * Whatever a primary does with the commands of the differential test must reach everything that
- * follows it: a replica, its append-only file, its sub-replica and its backup, and a server that
- * loads the primary's own files. Replies are not compared here, so no command is avoided for them.
+ * Sends the commands of the differential test to a primary, and checks that their effects reach
+ * every copy of its data. The copies are a replica, that replica's AOF, sub-replica and backup, and
+ * a server that loads the primary's own files. Replies are not compared here, so commands whose
+ * replies are known to differ are sent too.
  *
- * `COMPAT_COMMANDS` and `COMPAT_SEED` choose another run.
+ * Set `COMPAT_COMMANDS` and `COMPAT_SEED` to change the number of commands and the seed.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -21,7 +22,10 @@ import type { Words } from './wire.ts';
 
 const { commands, seed } = readOptions([], process.env, 10_000);
 const databases = 16;
-/** These change the connection or the server rather than the data, or delete what is compared. */
+/**
+ * Commands that are not sent. They change the connection or the server rather than the data, or
+ * they delete the data that is compared.
+ */
 const unwanted =
   /^(acl|auth|client|config|debug|flush.*|function|hello|save|script|shutdown|wait.*)$/i;
 
@@ -32,7 +36,8 @@ async function load({ kind, peer }: Node): Promise<void> {
   const generator = new Generator(new Prng(seed), '2', mayBeSent);
   for (let sent = 0, round = 0; sent < commands; round++) {
     const batch = generator.batch().commands.map(({ words }) => words);
-    // The generator leaves out IDs that the clock chooses. Each second entry is a duplicate.
+    // The generator never lets the clock choose an entry ID, so add such entries here. Each message
+    // is sent in two rounds, so every second XADD is a duplicate.
     const message = `m${round >> 1}`;
     await peer.run(
       ...batch,
@@ -51,7 +56,10 @@ async function caughtUp(primary: Node, replica: Node): Promise<void> {
   });
 }
 
-/** The digest of each key, and of streams the groups, which a digest does not cover. */
+/**
+ * Returns the digest of each key. For a stream it adds the consumer groups, which the digest does
+ * not cover.
+ */
 async function contentOf(peer: Peer): Promise<Record<string, string>> {
   const content: Record<string, string> = {};
   for (let db = 0; db < databases; db++) {

@@ -1,7 +1,7 @@
 /**
- * Attaches a replica to each server of a comparison; the two replicas must hold the same data. A
- * replica is not compared with its primary, because they may differ, in Redis too, in encodings and
- * in stream consumers that never had an entry.
+ * Attaches a replica to each of the two servers being compared. The two replicas must hold the same
+ * data. A replica is not compared with its primary, because even in Redis the two can differ in
+ * encodings and in stream consumers that never had an entry.
  */
 import { freePort } from '../../system/program.ts';
 import type { Difference } from './comparison.ts';
@@ -34,7 +34,7 @@ export class ReplicaPair {
     const primary = await start(['--port', port, '--bind', '127.0.0.1', ...more]);
     const replica = await start(['--replicaof', '127.0.0.1', port]);
     const followed = new ReplicaPair(primary, replica);
-    // MONITOR would show the replica's handshake.
+    // Wait for the sync to finish, or MONITOR would show the replica's handshake.
     await followed.settled();
     return followed;
   }

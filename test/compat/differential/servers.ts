@@ -1,4 +1,7 @@
-/** The two servers of a comparison. Each is a process in a temporary directory. */
+/**
+ * Runs the two servers that are compared: Starling and the peer, which is Redis or Valkey. Each is
+ * a process with its own temporary directory.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,11 +11,14 @@ import type { Reply } from '../../../src/resp/reply.ts';
 import { Wire } from './wire.ts';
 
 const ownPath = await shippedProgram('starling-server');
-/** The maximum number of start-up polls. A count, unlike a timeout, survives a machine stall. */
+/**
+ * The maximum number of polls while a server starts. Unlike a timeout, a count does not run out
+ * while the machine is stalled.
+ */
 const checksMax = 10_000;
 const checkIntervalMs = 20;
 
-/** Redis 7.2.6 is 70206. Valkey versions are offset by `valkeyFrom`. */
+/** A version as one number: Redis 7.2.6 is 70206. For Valkey, `valkeyFrom` is added. */
 export type Version = number;
 export const valkeyFrom = 1_000_000;
 
@@ -24,8 +30,8 @@ export interface Kind {
 }
 
 /**
- * Directives that allow inspection and disable saving. Redis checks blocking timeouts in its cron,
- * so a higher frequency makes the test faster.
+ * Directives that allow inspection and disable saving. Redis checks the timeouts of blocked clients
+ * in its cron, so a high `hz` makes the test faster.
  */
 const directives = [
   ['--port', '0'],
@@ -91,7 +97,7 @@ export class RunningServer {
     return server;
   }
 
-  /** The socket file appears shortly before the server accepts connections. */
+  /** Tries to connect, because the socket file appears shortly before the server is ready. */
   async #isThere(): Promise<boolean> {
     if (!existsSync(this.path)) return false;
     const wire = await this.connect().catch(() => undefined);
@@ -143,7 +149,7 @@ export interface CommandEntry {
 
 /** Parses a COMMAND reply, including subcommands. */
 export function entriesOf(reply: Reply): CommandEntry[] {
-  // Redis 8 returns them as a set.
+  // Redis 8 returns subcommands as a set, so accept any reply that has items.
   if (!('items' in reply)) return [];
   return reply.items.flatMap((entry) => {
     if (entry.is !== 'array') return [];

@@ -1,7 +1,8 @@
 /**
- * Shrinks the steps to a short sequence that still reproduces a difference, within a time limit. It
- * first drops commands that share no key with the differing command, then halves and smaller
- * chunks. Batches are split; other steps stay whole.
+ * Shrinks the steps of a failed run to a short sequence that still reproduces the difference,
+ * within a time limit. It first drops the commands that share no key with the command whose replies
+ * differed. It then tries to drop half of the steps, and then ever smaller chunks. A batch of
+ * pipelined commands is split into single commands; other steps stay whole.
  */
 import { Comparison, type Difference } from './comparison.ts';
 import type { Kind } from './servers.ts';
@@ -75,7 +76,7 @@ function wordsOf(step: Step): Words[] {
   }
 }
 
-/** Drops the steps before the last FLUSHALL, except for settings. */
+/** Drops the steps up to the last FLUSHALL, except those that change server or client settings. */
 function sinceFlush(singles: readonly Step[]): Step[] {
   const last = singles.findLastIndex((step) =>
     wordsOf(step).some((words) => words.length === 1 && /^flushall$/i.test(words[0])),

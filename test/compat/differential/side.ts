@@ -1,14 +1,14 @@
-/** One server of a comparison, with its connections. */
+/** One of the two servers being compared, with the test's connections to it. */
 import type { RunningServer } from './servers.ts';
 import { idOf, listenerAt, observerAt, waitersAt } from './step.ts';
 import type { Received, Wire, Words } from './wire.ts';
 
-/** The protocol version of the connections. With `both`, they alternate. */
+/** The protocol version of the connections. With `both`, they alternate between RESP2 and RESP3. */
 export type Protocol = '2' | '3' | 'both';
 
 /** A scan that takes more steps is considered a bug. */
 const scanStepsMax = 100_000;
-/** The minimum that a server reads from one connection before it serves the others. */
+/** A server reads at least this many available bytes from a connection before serving others. */
 const readBytes = 16_384;
 
 export class Side {
@@ -86,7 +86,10 @@ export class Side {
     return replies;
   }
 
-  /** Returns the replies on a new connection, until the server closes it or all have arrived. */
+  /**
+   * Sends commands on a new connection and returns their replies. Stops early if the server closes
+   * the connection.
+   */
   async visit(commands: readonly Words[]): Promise<string[]> {
     const wire = await this.server.connect();
     const replies: string[] = [];
@@ -104,9 +107,9 @@ export class Side {
   }
 
   /**
-   * Sends raw bytes and returns all output until the server closes the connection. Our side is shut
-   * down only after the replies have arrived: doing so on a connection that the server has closed
-   * is an error and loses unread data.
+   * Sends raw bytes and returns all output until the server closes the connection. The client
+   * half-closes only after the replies have arrived, because half-closing a connection that the
+   * server has already closed is an error and loses unread data.
    */
   async noise(bytes: string): Promise<string[]> {
     const wire = await this.server.connect();

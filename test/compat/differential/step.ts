@@ -1,18 +1,23 @@
 /**
- * The steps of a comparison. Both servers get the same steps, each with its own client IDs.
+ * The kinds of steps that a differential test consists of. Both servers get the same steps, except
+ * that client IDs in the arguments are replaced by each server's own.
  *
- * There are two data connections, one subscriber, three blocking connections and one observer.
+ * Each server has seven connections: two for ordinary commands, one subscriber, three for blocking
+ * commands and one observer.
  */
 import type { Command } from './checks.ts';
 import type { Words } from './wire.ts';
 
-/** Connections are opened in this order, which is also their order in CLIENT LIST. */
+/**
+ * The indexes of the connections. They are opened in this order, which is also their order in
+ * CLIENT LIST.
+ */
 export const listenerAt = 2;
 export const waitersAt = 3;
 export const waiterCount = 3;
 export const observerAt = waitersAt + waiterCount;
 
-/** Commands pipelined on one of the two connections. */
+/** Commands pipelined on one of the two connections for ordinary commands. */
 export interface Batch {
   readonly is: 'batch';
   readonly connection: 0 | 1;
@@ -25,7 +30,10 @@ export interface Listening {
   readonly commands: readonly Words[];
 }
 
-/** Blocking commands, the commands of another connection meanwhile, and a final unblock. */
+/**
+ * Some connections send blocking commands, and another connection then sends `batch`. Finally, the
+ * connections that are still blocked are unblocked.
+ */
 export interface Waiting {
   readonly is: 'waiting';
   readonly waiters: readonly Words[];

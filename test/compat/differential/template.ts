@@ -1,8 +1,9 @@
 /**
- * Command templates, as used by the families in `commands.ts`:
+ * Compiles the templates from which random commands are generated. The command families in
+ * `commands.ts` write them in this syntax:
  *
  *     WORD        a literal; the command name gets a random case
- *     <name>      zero or more arguments from the source of that name
+ *     <name>      zero or more arguments from the generator of that name in `sources`
  *     [ … ]       present half of the time
  *     ( … | … )   one of the alternatives
  *     { … }       repeated one to four times

@@ -1,4 +1,4 @@
-/** Known differences from Valkey 9 in which Starling follows Redis. */
+/** Known cases in which Starling behaves like Redis and therefore differs from Valkey 9. */
 import type { KnownDifference } from './differences.ts';
 import { isError, isOne, withoutLag, withoutServer } from './newer-differences.ts';
 import { valkeyFrom } from './servers.ts';
@@ -8,7 +8,7 @@ const ofValkey = { from: valkeyFrom, since: Number.POSITIVE_INFINITY } as const;
 
 const noAuth = '-NOAUTH Authentication required.';
 
-/** Commands that match an entry without `isKnown` are not sent. */
+/** If an entry has no `isKnown` function, the test does not send the commands that it concerns. */
 export const valkeyDifferences: readonly KnownDifference[] = [
   {
     ...ofValkey,

@@ -1,6 +1,6 @@
 /**
- * While a data connection is watching keys, removes the commands whose effect on WATCH differs
- * between the two servers.
+ * Some commands affect WATCH differently on the two servers being compared. This filter removes
+ * those commands from the test's steps while any connection is watching keys.
  */
 import type { Command } from './checks.ts';
 import type { Batch, Step } from './step.ts';
@@ -11,7 +11,7 @@ export class Watches {
   readonly #isWatching = [false, false];
   readonly #isQueueing = [false, false];
 
-  /** `hasMark` returns true for such a command. */
+  /** `isTold` returns true for a command whose effect on WATCH differs. */
   constructor(isTold: (words: Words) => boolean) {
     this.#isTold = isTold;
   }

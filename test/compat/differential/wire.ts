@@ -17,8 +17,9 @@ export interface Received {
 export type Words = readonly string[];
 
 /**
- * A server that is silent for this long is considered hung. The wait is split into intervals, so
- * that after a machine stall pending data is read before the next interval ends.
+ * A server that is silent for `silencesMax` intervals of this length is considered hung. Counting
+ * intervals prevents a false timeout after a machine stall, because pending data is read before the
+ * next interval ends.
  */
 const silenceMs = 1000;
 const silencesMax = 60;
@@ -61,7 +62,7 @@ export class Wire {
     return this.#queue.splice(0, count);
   }
 
-  /** Returns all replies up to that of a PING with this marker. */
+  /** Returns all replies up to the reply to a PING whose argument was `mark`. */
   async takeUntil(mark: string): Promise<Received[]> {
     for (;;) {
       const at = this.#queue.findIndex(({ reply }) => isMark(reply, mark));

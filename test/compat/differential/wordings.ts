@@ -5,9 +5,9 @@
 import type { Words } from './wire.ts';
 
 interface Wording {
-  /** The commands that it applies to. By default, all. */
+  /** The commands that this entry applies to. By default it applies to all commands. */
   readonly of?: RegExp;
-  /** The peer's message and Starling's. By default, any. */
+  /** Patterns for the other server's message and for Starling's. By default any message matches. */
   readonly peer?: RegExp;
   readonly own?: RegExp;
 }
@@ -17,7 +17,7 @@ const wordings: readonly Wording[] = [
     // Starling uses the messages and validation order of Redis 8.
     of: /^h(p?expire(at|time)?|p?ttl|persist|getex|setex|getdel)$/,
   },
-  // Both peers validate the time before they look up the key.
+  // Redis 8 and Valkey 9 validate the time before they look up the key.
   { of: /^getex$/, peer: /out of range|invalid expire time/, own: /^WRONGTYPE/ },
   // Starling uses Valkey's messages.
   { of: /^msetex$/, peer: /key-value pairs|numkeys/, own: /syntax error|numkeys/ },

@@ -1,8 +1,11 @@
 /**
  * Runs random programs on PUC Lua 5.1 and on our Lua, and compares the output line by line.
  * `LUA_PROGRAMS` sets the number of programs and `LUA_SEED` the first seed. Each program has many
- * functions, to amortize start-up time. Every second program uses coroutines, which end a plain
- * script; only scripts that can pause run them.
+ * functions, to amortize start-up time.
+ *
+ * Our Lua can compile a script in a fast mode or in a pausable mode (`canPause`). Every second
+ * program uses coroutines and runs only in the pausable mode, because the fast mode stops a script
+ * that creates a coroutine. The other programs run in both modes.
  */
 import assert from 'node:assert/strict';
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';

@@ -11,7 +11,10 @@ export interface Command {
   readonly text: string;
   /** The output that the page shows. */
   readonly shown: readonly string[];
-  /** The result depends on something asynchronous, so the command is repeated until it matches. */
+  /**
+   * True if the output depends on asynchronous work, so the command is repeated until its output
+   * matches.
+   */
   readonly retry: boolean;
   /** The command keeps running after it has printed the output. */
   readonly background: boolean;
@@ -41,7 +44,10 @@ export function stepsOf(page: string): Step[] {
   });
 }
 
-/** Returns the text of the blocks of a page that are marked as tested in the file `path`. */
+/**
+ * Returns the text of each block in `page` that is marked `tested in: PATH`, where PATH is the test
+ * file `path`.
+ */
 export function blocksFor(path: string, page: string): string[] {
   const texts = [...readFileSync(new URL(page, docs), 'utf8').matchAll(block)]
     .filter(([, comments]) => comments.includes(`<!-- tested in: ${path} -->`))
@@ -50,7 +56,10 @@ export function blocksFor(path: string, page: string): string[] {
   return texts;
 }
 
-/** The shell sessions of a page whose other blocks have their own tests. */
+/**
+ * Returns the steps of only the shell sessions in a page. Use it for a page whose other blocks have
+ * their own tests.
+ */
 export function sessionsOf(page: string): Step[] {
   return [...page.matchAll(block)].flatMap(([all, , language]) =>
     language === 'console' ? stepsOf(all) : [],
@@ -99,7 +108,9 @@ export function commandsOf(session: string, options: readonly string[] = []): Co
   });
 }
 
-/** A size with its unit, a date in a log line, or a word with a digit. */
+/**
+ * Matches output that can vary: a size with its unit, a log line's date, or a word with a digit.
+ */
 const example = /[\d.]+ [kMG]?B\b|\d+ [A-Z][a-z]{2} \d{4}|[\w.:-]*\d[\w.:-]*/g;
 
 /** The pattern of a command's output. `localize` substitutes the ports and paths of this run. */

@@ -1,5 +1,6 @@
 /**
- * Runs the commands of one page in a scratch directory, with the shipped programs on the path.
+ * Runs the commands of one page of the manual in a scratch directory, with the shipped programs in
+ * PATH.
  *
  * (1) Ports and absolute paths are replaced, and servers listen only on loopback, so a sample never
  *     reaches a server or a file that the test did not create.
@@ -33,7 +34,9 @@ const root = fileURLToPath(new URL('../../../..', import.meta.url));
 const commandTimeoutMs = 120_000;
 const pollMs = 50;
 
-/** The ports that the manual may use. Consecutive ones stay consecutive. */
+/**
+ * The ports that the manual is allowed to use. Consecutive ports are replaced by consecutive ports.
+ */
 const manualPorts = [
   ...['6379', '6380', '6381', '9121', '26379', '26380', '26381'],
   ...['7000', '7001', '7002', '7003', '7004', '7005', '7006'],
@@ -41,7 +44,10 @@ const manualPorts = [
 const busPortOffset = 10_000;
 const replaced = new RegExp(`\\b(?:${manualPorts.join('|')})\\b|/(?:mnt|tmp|home/ada)/`, 'g');
 const remoteAddress = /s3:\/\/|\b(?!127\.0\.0\.1\b)\d+\.\d+\.\d+\.\d+\b|:\/\/(?!127\.0\.0\.1\b)/;
-/** The server that the page has just started is not ready, so the command had no effect. */
+/**
+ * Matches output that shows that a newly started server was not ready, so the command had no
+ * effect.
+ */
 const notReady = /Connection refused|LOADING/;
 const inBackground = / &$/m;
 
@@ -56,7 +62,10 @@ for (const name of ['redis-server', 'redis-cli']) {
   programs[name] = `env PATH="${path}" ${name}`;
 }
 
-/** Below the ephemeral range, even for bus ports, so that no outgoing connection takes one. */
+/**
+ * The ports used, including cluster bus ports, are below the ephemeral range, so that no outgoing
+ * connection takes one of them.
+ */
 let nextPort = 2100 + (process.pid % 10) * 300;
 
 async function freePortRange(): Promise<number> {
@@ -68,7 +77,10 @@ async function freePortRange(): Promise<number> {
   }
 }
 
-/** Supplies the default port, and makes a CLI format replies as it does on a terminal. */
+/**
+ * Returns a shell script that wraps a program. The script supplies the default port, and makes a
+ * CLI format replies as it does on a terminal.
+ */
 function wrapper(name: string, port: string): string {
   const run = `exec ${programs[name]}`;
   if (name.endsWith('-cli')) {
@@ -85,7 +97,10 @@ export class Terminal {
   /** Process groups that may still have members. */
   readonly #groups = new Set<number>();
   #started = 0;
-  /** The `export` and `unset` commands so far, because each command runs in a new shell. */
+  /**
+   * The `export` and `unset` commands so far. They are repeated before each command, because each
+   * command runs in a new shell.
+   */
   readonly #variables: string[] = [];
   readonly #serverLogs: string[] = [];
 

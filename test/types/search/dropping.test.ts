@@ -1,4 +1,7 @@
-/** The documents of a large index are deleted in slices. The tests run each slice themselves. */
+/**
+ * The documents of a large index are deleted incrementally, in short time slices. The tests run
+ * each slice explicitly.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TestServer } from '../../../src/server/testing.ts';
@@ -17,7 +20,7 @@ function start(options = '') {
   client.ask('EVAL', script, '0');
   ask('HSET other t all');
   engine.switches.pausesCron = true;
-  /** Returns the number of keys that the slice deleted. */
+  /** Runs one slice and returns the number of keys that it deleted. */
   const slice = (): number => {
     const { size } = engine.keyspace.databases[0];
     test.server.event(() => indexerOf(engine).work());
@@ -61,7 +64,8 @@ test('a TEMPORARY index expires in slices', () => {
 
 test('the idle time of a TEMPORARY index starts again when a replica is promoted', () => {
   const { ask, engine, finish, test } = start('TEMPORARY 1 ');
-  // A replica does not see the queries that keep the index alive on its primary.
+  // Act as a replica. A replica must not expire the index, because it does not see the queries that
+  // keep the index alive on its primary.
   engine.keyspace.settings.expiry = 'hide';
   finish();
   test.advance(2000);

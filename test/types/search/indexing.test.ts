@@ -1,4 +1,7 @@
-/** Indexes follow the keys. These tests run on an in-memory server with a manual clock. */
+/**
+ * Tests that search indexes are updated when keys change. The tests run on an in-memory server with
+ * a manual clock.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
@@ -117,7 +120,8 @@ test('a query waits for a build, and one that cannot wait fails', () => {
   const { ask, client, server } = start();
   fill(client, 11_000);
   const waiter = server.connect();
-  // Every reading of the clock takes time, so that slices end early.
+  // Advance the clock each time it is read, so that the time slices of background indexing end
+  // early.
   server.readingUs = 100;
   const { engine } = server.server;
   engine.switches.pausesCron = true;

@@ -1,4 +1,4 @@
-/** Indexes survive every path that the data set can take. */
+/** Checks that search indexes survive every way in which the data set is saved or transferred. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';

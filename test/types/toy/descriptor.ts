@@ -1,6 +1,7 @@
 /**
- * A complete value type in one file, as an example and as a test of the registry: a list of
- * doubles, with TOY.ADD and TOY.LEN. Its root block holds the count, followed by the numbers.
+ * A complete value type in one file, which serves as an example and as a test of the type registry.
+ * The value is a list of doubles, with the commands TOY.ADD and TOY.LEN. It is stored in a single
+ * memory block, the root block, which holds the count followed by the numbers.
  */
 import { latin1, latin1Bytes } from '../../../src/base/bytes.ts';
 import { slotCount } from '../../../src/base/crc16.ts';
@@ -56,7 +57,7 @@ class ToyStore implements TypeStore {
   }
 
   *defragment(root: Locator): Walk {
-    // Locating the root moves it, and there is no other block.
+    // Calling `root` relocates the root block, and the value has no other blocks to move.
     root();
     yield;
   }
@@ -127,7 +128,7 @@ function len(ctx: Context): void {
   ctx.reply.integer(ref === 0 ? 0 : ctx.keyspace.values.store(toyTag).length(ref));
 }
 
-/** State that is not a key: one string, which TOY.LABEL sets and returns. */
+/** Server state that is not stored in a key: one string, which TOY.LABEL sets and returns. */
 class Label implements AuxiliaryState {
   text = '';
 

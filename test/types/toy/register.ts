@@ -1,4 +1,7 @@
-/** The toy type's registration line. It is preloaded, so that worker threads and tools have it. */
+/**
+ * Registers the toy type. This module is preloaded, so that worker threads and tools also have the
+ * type.
+ */
 import { registerType } from '../../../src/types/registry.ts';
 import { toyType } from './descriptor.ts';
 

@@ -48,7 +48,7 @@ for (const load of ['disabled', 'swapdb']) {
 test('auxiliary state counts towards maxmemory', async (t) => {
   const { client } = await fixture.empty(t);
   await client.run('TOY.LABEL', 'x'.repeat(1_000_000));
-  // This includes the label and the buffer in which it arrived.
+  // `used_memory` includes the label and the buffer in which the label arrived.
   const usedBytes = Number(await client.info('used_memory'));
   await client.run('CONFIG', 'SET', 'maxmemory', usedBytes - 500_000);
   await assert.rejects(client.run('SET', 'key', 1), /^ReplyError: OOM/);

@@ -12,7 +12,8 @@ test('a type that is one directory and one registration line passes the conforma
       `--import=${new URL('./register.js', import.meta.url).href}`,
       fileURLToPath(new URL('./samples.js', import.meta.url)),
     ],
-    // Without the variable the child reports in text instead of to the test runner.
+    // Without NODE_TEST_CONTEXT, the child prints its results as text instead of reporting them to
+    // the test runner.
     { encoding: 'utf8', env: { ...process.env, NODE_TEST_CONTEXT: undefined }, timeout: 110_000 },
   );
   assert.equal(status, 0, stdout + stderr);

@@ -77,7 +77,8 @@ const others = compiled(
 export function blocked({ prng }: Draws): Step[] {
   const connection = prng.below(2) as 0 | 1;
   const drawn = Array.from({ length: 1 + prng.below(8) }, () => pick(prng, others)(prng));
-  // Redis serves keys that SWAPDB makes ready in no fixed order, so do not MOVE any there.
+  // Redis serves the keys that SWAPDB makes ready in no fixed order. If there is a SWAPDB, leave
+  // out MOVE, so that no keys are moved to the other database.
   const isSwapped = drawn.some(([name]) => name === 'SWAPDB');
   const kept = drawn.filter(([name]) => !isSwapped || name !== 'MOVE');
   const commands = kept.map((words) => exact(...words));

@@ -7,7 +7,10 @@ import { compileTemplate, type Draw } from '../template.ts';
 import type { Words } from '../wire.ts';
 import { batchOn, type Draws, exact } from './draws.ts';
 
-/** Not used in transactions, where Redis omits the reply to a wrong password. */
+/**
+ * Commands for an unauthenticated client. They are never sent in a transaction, where Redis omits
+ * the reply to a wrong password.
+ */
 const knocks: readonly Draw[] = [
   'AUTH (secret|wrong)',
   'AUTH (default|nobody) (secret|wrong)',

@@ -15,9 +15,9 @@ export function watched({ prng, calm, transaction }: Draws): Step[] {
 }
 
 /**
- * Keys that expire before use, or while watched. Each gets its TTL only once, because it may have
- * expired by the next command. Keys that were not accessed are removed at the end, so that the key
- * count does not depend on when they were expired.
+ * Keys that expire before they are used, or while they are watched. Each key gets its TTL only
+ * once, because it might have expired by the next command. Expired keys that were not accessed are
+ * removed at the end, so that the key count does not depend on the timing of active expiry.
  */
 export function expired({ prng, calm }: Draws): Step[] {
   const isWatching = prng.chance(0.3);
@@ -82,7 +82,8 @@ export function scanned({ prng }: Draws): Step[] {
     const cursorAt = key === undefined ? 1 : 2;
     return { is: 'scanning', connection: prng.below(2) as 0 | 1, words, cursorAt };
   };
-  // INFO counts the calls, whose number depends on the hash table layout.
+  // Reset the statistics, because the number of calls that a scan takes depends on the hash table
+  // layout, and INFO reports that number.
   return [scan(), scan(), scan(), batchOn(0, exact('CONFIG', 'RESETSTAT'))];
 }
 

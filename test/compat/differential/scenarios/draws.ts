@@ -1,6 +1,6 @@
 /**
- * The generators available to scenarios, which are sequences of steps that need several connections
- * or a specific order.
+ * The random command generators that scenarios can use. A scenario is a sequence of test steps that
+ * needs several connections or a specific order.
  */
 import type { Prng } from '../../../../src/base/prng.ts';
 import type { Command } from '../checks.ts';
@@ -11,9 +11,15 @@ import type { Words } from '../wire.ts';
 export interface Draws {
   readonly prng: Prng;
   readonly protocol: Protocol;
-  /** One command of any family, with the surrounding commands that its check needs. */
+  /**
+   * Returns one random command, together with any commands that must be sent before or after it to
+   * check its result.
+   */
   readonly drawn: () => readonly Command[];
-  /** Like `drawn`, but never random or blocking, and never changes database or protocol. */
+  /**
+   * Like `drawn`, but the command never has a random result, never blocks, and never changes the
+   * selected database or the protocol.
+   */
   readonly calm: () => readonly Command[];
   readonly batch: () => Batch;
   /** Like `batch`, for use while a client subscribes to keyspace notifications. */

@@ -5,7 +5,7 @@ import type { Step } from '../step.ts';
 import type { Words } from '../wire.ts';
 import { batchOn, type Draws, exact, helloWords, listening } from './draws.ts';
 
-/** Subscribes in every way, publishes and unsubscribes. */
+/** Subscribes with each kind of subscription, publishes, and unsubscribes. */
 export function talk(draws: Draws): Step[] {
   const { prng } = draws;
   const subscribe = (): Words => {
@@ -46,7 +46,7 @@ export function notified({ prng, heard: received }: Draws): Step[] {
   ];
 }
 
-/** What MONITOR shows of other connections. */
+/** One connection runs MONITOR while others send commands. */
 export function monitored(draws: Draws): Step[] {
   const queued = Array.from({ length: 3 }, () => draws.calm()).flat();
   return [

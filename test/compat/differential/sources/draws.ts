@@ -10,7 +10,9 @@ export function some(draw: Draw, most: number): Draw {
   return (prng) => Array.from({ length: 1 + prng.below(most) }, () => draw(prng)).flat();
 }
 
-/** Occasionally generates enough elements to exceed a compact encoding. */
+/**
+ * Repeats the generator `one`. Occasionally it generates too many elements for a compact encoding.
+ */
 export function many(one: Draw, most: number): Draw {
   const few = some(one, 5);
   return (prng) => {

@@ -19,22 +19,31 @@ type TypeName = keyof typeof keysOfType;
 
 const typeNames = Object.keys(keysOfType) as TypeName[];
 
-/** Sorted sets with equal scores. Lexicographic order is undefined for other sorted sets. */
+/**
+ * Sorted sets in which all members have the same score. Lexicographic order is undefined for other
+ * sorted sets.
+ */
 const lexKeys = ['y0', 'y1', 'y2', 'y0', 'y1', 'not-a-sorted-set'] as const;
 
-/** Keys that are always lists. Equal elements have a defined order in a list, but not in a set. */
+/**
+ * Keys that are always lists, for SORT. Elements that compare equal are returned in a defined order
+ * for a list, but not for a set.
+ */
 const ownLists = ['q0', 'q1'] as const;
 
 /** HyperLogLogs that are never corrupted, so a multi-element PFADD cannot fail midway. */
 export const ownHlls: readonly string[] = ['r0', 'r1'];
 
-/** Vector sets, which Redis can neither copy nor dump as Starling does. */
+/** Vector sets have their own keys, because Redis does not copy or dump them as Starling does. */
 export const vectorKeys = ['v0', 'v1', 'v2', 'not-a-vector-set'] as const;
 
-/** Arrays, which no other family uses. */
+/** Keys for arrays. Only the array commands use them. */
 const arrayKeys = ['a0', 'a1', 'a2', 'not-an-array'] as const;
 
-/** Keys with an invariant to preserve. They receive only unmutated commands. */
+/**
+ * Keys whose contents must keep a property described above. Commands that name them are never
+ * randomly mutated.
+ */
 export const keptKeys: ReadonlySet<string> = new Set([
   ...lexKeys,
   ...ownLists,

@@ -23,7 +23,7 @@ const commands: readonly (readonly [name: string, arity: number])[] = Object.ent
 
 const containers = Object.keys(rows).filter((name) => rows[name].subcommands !== undefined);
 
-/** Commands that can be called with a wrong number of arguments. */
+/** Commands whose arity rules out some numbers of arguments. */
 const refusing = commands.filter(([, arity]) => arity > 0 || arity < -1);
 
 /** A request with too few arguments, or too many. */
@@ -57,7 +57,10 @@ const sortPatterns = [
   'nokey_*',
 ];
 
-/** Pairs of intset and listpack limits; see `families/config.ts`. */
+/**
+ * Pairs of size limits for sets: intset entries, then listpack entries. The first is never below
+ * the second, for the reason given in `families/config.ts`.
+ */
 const setLimits = [
   [4, 4],
   [16, 4],

@@ -1,6 +1,7 @@
 /**
- * Generators for stream entries. IDs use a few small timestamps, so that about half of them are
- * valid for a new or an existing entry; `3-*` always is. No ID comes from the clock.
+ * Generators for stream entries. IDs use a few small timestamps, so that about half of the IDs are
+ * valid for a new entry or match an existing one. The most common ID for a new entry is `3-*`,
+ * which is normally valid. No ID comes from the clock.
  */
 import type { Draw, Sources } from '../template.ts';
 import { pick, some } from './draws.ts';

@@ -107,7 +107,10 @@ const patterns = [
   '\xff*',
 ] as const;
 
-/** No empty attribute: Redis 8.0 keeps one on a new element until it reloads its data. */
+/**
+ * Attributes of vector set elements. The empty string is left out, because Redis 8.0 keeps an empty
+ * attribute on a new element until it reloads its data.
+ */
 const attributes = ['{"n": 1, "s": "a"}', '{"s":"b\\n","n":-2.5}', '{"l":[1,"a"],"n":3}', '{'];
 const filters = [
   '.n > 0',

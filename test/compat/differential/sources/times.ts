@@ -3,7 +3,7 @@ import type { Draw, Sources } from '../template.ts';
 import { pick } from './draws.ts';
 import { oddNumbers } from './numbers.ts';
 
-/** Never so short that a key expires during the run, or on only one server. */
+/** A TTL that is never so short that the key expires during the run, or on only one server. */
 const seconds: Draw = (prng) => {
   const dice = prng.below(14);
   if (dice < 1) return [pick(prng, oddNumbers)];
