@@ -51,7 +51,10 @@ export class RequestBatch {
   readonly sought = new Uint8Array(requestsMax);
   /** The hash of the argument that `sought` refers to. */
   readonly memberHashes = new Int32Array(requestsMax);
-  /** Holds the addresses of the hash tables to search, and later the candidate entries in them. */
+  /**
+   * For each request, the address of the hash table in which its member or field is looked up.
+   * `#preloadMembers` replaces that address with the address of the entry that is likely to match.
+   */
   readonly #memberRefs = new Int32Array(requestsMax);
   /** For each request, the index of its first key in `#keyHashes`. */
   readonly #firstKeys = new Int32Array(requestsMax);
@@ -199,7 +202,8 @@ export class RequestBatch {
       if (encoding !== encodings.table && encoding !== encodings.skiplist) continue;
       let table = rootOf(arena, ref);
       if (encoding === encodings.skiplist) {
-        // Find the member in ZADD key score member, and skip ZRANGE key start stop, which has none.
+        // In `ZADD key score member`, the member comes after the score. Requests such as
+        // `ZRANGE key start stop` name no member, so they are skipped.
         if (command.isWrite && count === member + 2) member++;
         else if (count !== member + 1) continue;
         table = arena.i32(table, zsetRootWords.table);

@@ -340,7 +340,8 @@ export class FileLoader {
     const { config, log } = this.#host;
     const mayTruncate = config.bool('aof-load-truncated');
     if (mayTruncate && !this.#isLast) {
-      // After a truncation, the next start would load all files without noticing the lost writes.
+      // Do not truncate this file, because later files contain data. If it were truncated, the next
+      // start would load all files without noticing that writes are missing in the middle.
       log('warning', `The append only file ${this.#name} ends with an incomplete command.`);
       log('warning', 'Fatal error: the truncated file is not the last file');
       this.#finish('failed');
