@@ -61,7 +61,7 @@ const pipeline = [
   limit,
 ] as const;
 const replicated = {
-  summary: 'Apply a change to search indexes or dictionaries that a primary sends to its replicas',
+  summary: 'Repeat on a replica a change that its primary made to search indexes or dictionaries',
 };
 
 export const searchDocs: DocsOf<typeof searchRows> = {
