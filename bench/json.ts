@@ -23,7 +23,10 @@ interface Shape {
   readonly name: string;
   readonly entry: (i: number) => string;
   readonly wrap: (entries: string) => string;
-  /** `number` gives the JSONPath of a number in entry `i`, and `array` the array to append to. */
+  /**
+   * `number` returns the JSONPath of a number in entry `i`. `array` returns the JSONPath of the
+   * array to append to.
+   */
   readonly number: (i: number) => string;
   readonly array: (i: number) => string;
 }

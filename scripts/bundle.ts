@@ -44,7 +44,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const compiled = join(root, 'dist', 'src');
 const mainEntry = join(compiled, 'programs', 'main.js');
 const target = join(root, 'dist', 'package');
-/** This file is written last, so its modification time shows when the bundle was completed. */
+/**
+ * This file is written after all others except the optional code cache, so its modification time
+ * shows when the bundle was last built.
+ */
 const finished = join(target, 'package.json');
 const compiler = join(root, 'dist', '.tsbuildinfo');
 

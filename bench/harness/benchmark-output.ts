@@ -1,7 +1,7 @@
 /**
  * Parses the output of redis-benchmark. The short formats (`-q`, `--csv`) omit p99.9, so p99.9 is
- * read from the percentile table in the full output. Each line of that table halves the distance to
- * 100%:
+ * read from the percentile table in the full output. Each line of that table is half as far from
+ * 100% as the line before it:
  *
  *   99.805% <= 3.991 milliseconds (cumulative count 19968)
  *   99.902% <= 3.999 milliseconds (cumulative count 19984)

@@ -100,7 +100,8 @@ export class MixedRequests {
   }
 
   /**
-   * Returns a function that gives the next `pipeline` requests, starting at request number `from`.
+   * Returns a function that gives the next `pipeline` requests of the cycle on each call. The first
+   * batch starts at request number `from`.
    */
   batches(pipeline: number, from: number): () => Buffer {
     const last = requests - pipeline;

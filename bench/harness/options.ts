@@ -9,8 +9,8 @@
  *                              tripled for unpipelined rows of basic commands such as GET
  *   --requests N               requests per unpipelined run (24000); other runs scale in proportion
  *   --minutes N                skip rows that would start after N minutes (60)
- *   --client NAME              the load generator: `loop` (our own) or `benchmark`
- *                              (redis-benchmark), for all rows that support both
+ *   --client NAME              the load generator for all rows that support both choices: `loop`
+ *                              for our own client, or `benchmark` for redis-benchmark
  *   --peer PROGRAM             the server to compare with, and its arguments (redis-server); the
  *                              `cpu` group accepts several
  *   --node PATH                the Node.js binary for Starling (the one that runs the benchmark)
