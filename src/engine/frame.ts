@@ -51,7 +51,7 @@ export function callInside(
   request: InnerRequest,
 ): void {
   engine.context.args.set(request.bytes, request.bounds, request.count);
-  // Earlier commands of the frame might have used up the arena, the memory that holds all data.
+  // Earlier commands of the frame might have used up the arena (memory for keys and values).
   const isFull =
     engine.keyspace.arena.isLowOnMemory && (command.flags & commandFlags.denyOom) !== 0;
   if (isFull) replyError(engine, session, replyErrors.arenaFull);

@@ -1,9 +1,10 @@
 /**
  * Enforces `maxmemory`. Before a command that might allocate, keys are evicted until usage is
- * within the limit or the time budget runs out. Any remaining eviction continues in the background.
+ * within the limit or the time budget runs out. A timer then continues any remaining eviction.
  *
- * Usage is the exact number of bytes allocated from the arena (the off-heap memory that holds all
- * data), plus the memory used by clients.
+ * Usage is the exact number of bytes allocated from the arena (the off-heap memory that holds keys
+ * and values), plus the memory of search indexes and similar state, of clients, and of the
+ * replication backlog.
  */
 import type { EvictionPolicy } from '../keyspace/eviction.ts';
 import type { Config } from './config/config.ts';

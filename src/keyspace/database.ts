@@ -436,7 +436,7 @@ export class Database {
     return moved;
   }
 
-  /** Updates `sizes` after a command that might have changed the number of elements in a key. */
+  /** Updates `sizes` after the number of elements in a key might have changed. */
   recount(key: Uint8Array, start: number, end: number): void {
     // `#lastHash` is usually this key's hash. If it is not, the first lookup safely finds nothing.
     const ref = this.findHashed(this.#lastHash, key, start, end) || this.find(key, start, end);

@@ -7,7 +7,8 @@ import type { Collation } from '../platform/host.ts';
 
 /**
  * How expired keys are treated. With `delete`, a lookup deletes them. With `hide`, they are
- * invisible to readers, but only the replication stream deletes them. With `off`, they are visible.
+ * invisible, but a read does not delete them: a replica, for example, waits for the deletion in the
+ * replication stream. With `off`, they are visible.
  */
 export type ExpiryMode = 'delete' | 'hide' | 'off';
 

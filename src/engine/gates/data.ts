@@ -27,7 +27,7 @@ export const redirectGate: Gate = {
   },
 };
 
-/** Rejects `denyoom` commands when the arena, the memory that holds all data, is nearly full. */
+/** Rejects `denyoom` commands when the arena (the memory for keys and values) is nearly full. */
 export const arenaGate: Gate = {
   concerns: (command) => (command.flags & denyOom) !== 0 || isExec(command),
   stop(_engine, session, command) {

@@ -5,7 +5,8 @@
  * (1) A gate is evaluated only if it is enabled and applies to the command. One bit mask holds the
  *     enabled gates and another holds the gates that apply to the command, so execute.ts intersects
  *     them in one operation.
- * (2) A gate changes no state unless it takes over the request by blocking or queueing it.
+ * (2) A gate leaves the request unchanged unless it takes over the request by blocking or
+ *     queueing it. Some gates have other side effects, such as evicting keys or clearing ASKING.
  */
 import type { Command } from '../command.ts';
 import type { Engine } from '../engine.ts';

@@ -1,7 +1,7 @@
 /**
  * Coordinates the features that use command timings: the slow log, the latency monitor, hot key
  * tracking and slot statistics. If none of them needs each command timed individually, small
- * commands (constant-time and non-blocking) are run and timed in groups.
+ * commands (fast and non-blocking) are run and timed in groups.
  */
 import { type Command, commandFlags } from '../command.ts';
 import type { Config } from '../config/config.ts';
