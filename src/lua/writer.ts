@@ -19,7 +19,7 @@
  *
  * - plain: functions are ordinary JavaScript functions, which run 3 to 10 times as fast as in
  *   pausable mode. Such a script cannot pause. When its budget is used up, it calls `tick`, which
- *   aborts the script if it has run too long.
+ *   aborts the script if it has run too long or has exceeded its memory limit.
  * - pausable: a function that calls anything is a generator, which `Machine` drives. To make a
  *   call, the function yields the callee's generator (type `Steps`) and receives the results. It
  *   yields undefined when the budget is used up.

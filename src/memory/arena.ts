@@ -281,9 +281,9 @@ export class Arena implements View {
 
   /**
    * Prefetches the cache line at each reference, which need not be the start of a block. Also
-   * prefetches the next line, because even a key with a short value rarely fits in one. The CPU
-   * overlaps only loads that are within a few hundred instructions of each other, so the loop does
-   * nothing else and handles two blocks per iteration.
+   * prefetches the next line, because even a key with a short value usually extends into that line.
+   * The CPU overlaps only loads that are within a few hundred instructions of each other, so the
+   * loop does nothing else and handles two blocks per iteration.
    */
   loadAll(refs: Int32Array, count: number): void {
     const chunks = this.#words;

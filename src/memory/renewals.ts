@@ -22,8 +22,8 @@ const idlePagesFew = 256;
 /** Maximum pages to copy in one step: 48 MiB, which takes a few milliseconds. */
 const copiedPagesMax = 12_288;
 /**
- * Maximum pages to copy in one step if the new memory is not pre-faulted. These 16 MiB take about
- * as long as 48 MiB of pre-faulted memory.
+ * Maximum pages to copy in one step if the new memory is not pre-faulted. Copying these 16 MiB
+ * takes about as long as copying 48 MiB to pre-faulted memory.
  */
 const copiedAtOnceMax = 4096;
 /** Maximum pages pre-faulted per slice; this takes 0.2 to 10 ms. */

@@ -1,4 +1,4 @@
-/** The inbox: a single receive buffer that all connections of a thread read into, one at a time. */
+/** The inbox: a receive buffer that all connections of a network read into, one at a time. */
 import type { ConnectionHandler } from '../platform/network.ts';
 import { ReadWindow } from './network/read-window.ts';
 

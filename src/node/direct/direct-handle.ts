@@ -246,7 +246,7 @@ export class DirectHandle implements Handle {
 
   /**
    * Stops direct I/O and returns Node's handle for the socket. Returns undefined instead if input
-   * that has already been read would be lost.
+   * that has already been read would be lost, or if Node cannot open a handle for the socket.
    */
   release(): Handle | undefined {
     if (this.#held !== undefined || this.#sockets.hasReadAhead(this)) return undefined;

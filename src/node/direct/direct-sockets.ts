@@ -3,9 +3,9 @@
  *
  *     epoll_wait ──▶ read all ready sockets ──▶ process the input ──▶ send all replies
  *
- * All reads are made in one system call, called a batch, and all sends in a second batch. A long
- * read or write makes its own system call, because batching it would save less time than the extra
- * copy takes.
+ * Reads and sends are made in separate batches. A batch is one system call that runs up to
+ * `operationsMax` operations. A long read or write makes its own system call, because batching it
+ * would save less time than the extra copy takes.
  *
  * (1) The batch's memory holds one small buffer (a slot) for each read, followed by a staging area
  *     for sends. The slots and the staging area are separate because a send can happen while the
