@@ -59,7 +59,7 @@ export abstract class SimNode<Node extends Runtime = Runtime>
     };
   }
 
-  /** Starts the server or Sentinel with the files that were on its disk when it last stopped. */
+  /** Starts the server or Sentinel with the files that are on its machine's disk. */
   protected abstract begin(platform: Platform, started: (node: Node) => void): void;
 
   /** True if this node's time of day changes when a test sets the group's clock. */

@@ -233,7 +233,10 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     this.clearLog();
   }
 
-  /** Resets the data, settings, ACL users and statistics to their initial state. */
+  /**
+   * Resets the data, settings, ACL users and statistics to their initial state. A replica's data is
+   * left alone, because it comes from the primary.
+   */
   async resetData(): Promise<void> {
     await resetServer(this, this.#users ?? '');
     // A later restart must not load what an earlier test saved.

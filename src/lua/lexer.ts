@@ -272,7 +272,7 @@ export class Lexer {
   }
 }
 
-/** Returns the text that error messages show for a token other than a name, string or number. */
+/** Formats a token for an error message. A control character is shown as `char(N)`. */
 export function tokenText(token: string): string {
   const code = token.charCodeAt(0);
   return token.length === 1 && (code < 32 || code === 127) ? `char(${code})` : token;
