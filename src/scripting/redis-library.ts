@@ -23,8 +23,9 @@ export interface ScriptHost {
   /** The running script. */
   readonly run: ScriptRun;
   /**
-   * Aborts the script so that it restarts in pausable mode, which needs no journal. Called when the
-   * journal, the record of results to replay after a restart, is full.
+   * Aborts a script in plain mode (fast, but unable to pause), so that it restarts in pausable
+   * mode. Called when the journal, which records the results to replay after a restart, is full.
+   * In pausable mode, nothing more is recorded.
    */
   readonly restartPausable: () => never;
   /** Reports an error from a function of the `redis` table to the debugger. */

@@ -65,8 +65,8 @@ export class ActiveDefrag {
   }
 
   /**
-   * One reason to pause is a running snapshot: moving data would then cause copy-on-write of two
-   * pages for each move, and no memory could be returned.
+   * True if the defragmenter must not run, for example during a snapshot. While a snapshot is
+   * active, each move would cause copy-on-write of two pages, and no memory could be returned.
    */
   get #isPaused(): boolean {
     const { gates, isLoading, keyspace, switches } = this.#server.engine;

@@ -318,8 +318,9 @@ export class ClusterMode implements ClusterService {
   }
 
   /**
-   * Records an event in the cluster journal (this node's log of incidents). These events concern
-   * writes that were lost, could not be saved, or depend on confirmation by replicas.
+   * Records an event in the cluster journal (this node's log of incidents). The event says that
+   * writes were lost, that lost writes could not be saved, or that the replicas have stopped or
+   * resumed confirming writes.
    */
   note(
     event: 'writes-lost' | 'writes-unsaved' | 'writes-unconfirmed' | 'writes-confirmed',
