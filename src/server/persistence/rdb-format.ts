@@ -28,7 +28,7 @@ export function rdbFormat(
   const isOldest = config.enumeration('rdb-version') === '10' || versionMax === rdbVersions.redis70;
   const wanted = isOldest ? rdbVersions.redis70 : rdbVersions.redis72;
   // The state that XNACK and IDMP add to streams calls for the Redis 8.8 format. Older formats can
-  // store that state too, but only in a form that Redis cannot read.
+  // store that state too, but in a form that only Starling reads.
   const hasStreamState =
     versionMax === rdbVersions.redis88 && !isOldest && engine.keyspace.values.streams.needRedis88;
   const required = hasStreamState ? rdbVersions.redis88 : requiredVersion(engine.keyspace);

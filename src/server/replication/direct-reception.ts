@@ -6,8 +6,8 @@
  *   swapdb        into temporary databases, which are swapped in when complete
  *
  * (1) With `swapdb`, the current data set and functions stay intact until the new ones are
- *     complete. Clients can read the current data during the load if it has the same replication ID
- *     as the payload.
+ *     complete. Clients can read the current data during the load if the payload has the server's
+ *     current replication ID. The current data is then an earlier state of the same history.
  */
 
 import type { SavedAuxiliary } from '../../keyspace/auxiliary.ts';

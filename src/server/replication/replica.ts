@@ -72,7 +72,7 @@ export class Replica implements Outflow {
   payload: Payload | undefined;
   /** When the connection last accepted part of the payload. */
   progressMs: number;
-  /** The offset of the first stream byte that the connection has taken but not yet sent. */
+  /** The start offset of the range of stream data that the connection is still sending. */
   #takenOffset = Number.POSITIVE_INFINITY;
   readonly #remoteHost: string;
   readonly #history: History;

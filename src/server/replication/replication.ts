@@ -190,7 +190,10 @@ export class Replication {
     this.ledger.landmarks.trim(backlog.start);
   }
 
-  /** False during a pause, when offsets must not change, unless FAILOVER is waiting for an ACK. */
+  /**
+   * True if a GETACK may be added to the stream. During a pause, offsets are compared and must not
+   * change, so a GETACK is allowed only if FAILOVER is waiting for an ACK.
+   */
   get #mayAsk(): boolean {
     const { keyspace, pause } = this.#server.engine;
     return this.handover.failover.isWaiting || !pause.holds(keyspace.nowMs);
@@ -221,7 +224,7 @@ export class Replication {
     this.#hasGrown = true;
   }
 
-  /** Appends commands from the primary to the backlog once applied. Transactions arrive whole. */
+  /** Appends the primary's applied commands to the backlog. A transaction is appended whole. */
   applied(bytes: Uint8Array, start: number, end: number): void {
     const { history, ledger, link } = this;
     history.backlog?.append(bytes, start, end);

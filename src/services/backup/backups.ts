@@ -549,7 +549,7 @@ export class Backups implements BackupActivity {
     this.#endStream();
   }
 
-  /** Ends the stream and stores a handover file, which asks another server to take over. */
+  /** Ends the stream and stores a handover file, so that another server can take over at once. */
   #leaveStream(target: Target): void {
     if (this.#sender === undefined) return;
     target.handOver(this.#sender.id);
