@@ -33,7 +33,8 @@ export class Turn {
   #waiting: Call[] = [];
   #count = 0;
   /**
-   * The previous turn's array. It is reused uncleared, as setting an array's length takes 100 ns.
+   * The previous turn's array, which the next turn reuses. It is never truncated, because setting
+   * an array's length takes 100 ns.
    */
   #spare: Call[] = [];
   #isDue = false;

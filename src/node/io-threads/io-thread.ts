@@ -163,7 +163,10 @@ export class IoThread {
     }
   }
 
-  /** Handles a `left` report. The socket's handle uses another channel, and may arrive earlier. */
+  /**
+   * Handles a `left` report. The socket's handle travels separately, through the pipe, so it can
+   * arrive before or after the report.
+   */
   #left(id: number): void {
     if (this.#handles.has(id)) this.#giveBack(id);
     else this.#handles.set(id, 'awaited');

@@ -125,7 +125,8 @@ export class HandleConnection implements Connection, Owner {
     const startMs = monotonicMs();
     this.handler.received(bytes, this.#windowBytes);
     window.took(monotonicMs() - startMs);
-    // A handle with `release` bypasses libuv and reads only once per turn, so it need not yield.
+    // Only direct handles, which bypass libuv, have a `release` method. They read only once per
+    // turn, so they need not yield.
     if (this.#isOpen && !this.#isPaused && this.#handle.release === undefined) {
       this.#handle.readStop();
       setImmediate(() => {

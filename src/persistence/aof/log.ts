@@ -154,9 +154,9 @@ export class AppendOnlyLog {
   }
 
   /**
-   * Returns true if the AOF is still in the old single-file format. That is the case if the old
-   * file exists, and either there is no manifest or an upgrade wrote the manifest but stopped
-   * before it moved the file.
+   * Returns true if the AOF is still in the old single-file format. The old file must exist. In
+   * addition, either there is no manifest, or an upgrade wrote the manifest but stopped before it
+   * moved the old file.
    */
   #isUpgrade(): boolean {
     const { directory, manifest } = this;
