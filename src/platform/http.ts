@@ -2,8 +2,8 @@
  * An HTTP/1.1 server. The platform parses requests and enforces the limits. The application
  * supplies a site (`HttpSite`), which handles the requests.
  *
- * (1) The site handles a request only once its body is complete. A body above the site's size limit
- *     is refused with 413 and is never buffered.
+ * (1) The site handles a request only after its body is complete. A body above the site's size
+ *     limit is refused with 413 and is never buffered.
  * (2) A connection has at most one request in progress. A pipelined request waits until the
  *     previous response has been sent.
  * (3) The number of connections is limited. At the limit, a new connection replaces the one that

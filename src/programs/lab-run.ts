@@ -1,5 +1,5 @@
 /**
- * `starling-lab run`: starts a topology (a primary with any replicas, a Sentinel group or a
+ * `starling-lab run`: starts a topology (a primary with optional replicas, a Sentinel group or a
  * cluster) and runs a command with the servers' addresses in its environment. The servers are
  * stopped when the command exits.
  *

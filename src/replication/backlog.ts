@@ -114,8 +114,8 @@ export class Backlog {
       else droppedBytes += bytes.length;
       this.#start = next;
     }
-    // Dropping this many blocks means that a replica no longer lags far behind. Free the spare
-    // block too.
+    // Dropping this many blocks usually means that a replica has stopped lagging far behind or has
+    // disconnected. Free the spare block too.
     if (before - blocks.length > blocksWanted) this.#spare = undefined;
     if (this.#excessBytes < excessBytesMin / 2) this.#region = undefined;
     return droppedBytes;
