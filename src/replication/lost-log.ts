@@ -3,8 +3,8 @@
  * lost in the restart, but its AOF has the same commands. Annotations in the AOF record their
  * positions in the replication stream.
  *
- *     *3 … SET a 1 ∙ #REPL:1000:aaaa… ∙ *3 … SET b 2 ∙ *1 … MULTI … EXEC ∙ *3 … SET c 3
- *                                                ^ 1031            ^ 1112        ^ 1143
+ *     *3 … SET a 1 ∙ #REPL:1000:0:aaaa… ∙ *3 … SET b 2 ∙ *1 … MULTI … EXEC ∙ *3 … SET c 3
+ *                                                  ^ 1031            ^ 1112        ^ 1143
  *
  * (1) An annotation gives the end offset of the preceding unit (a command or a transaction). A unit
  *     without an annotation has the same length in the AOF as in the stream, so its offset can be

@@ -99,8 +99,8 @@ export class ReplayPlan {
   }
 
   /**
-   * Returns the units to replay. By default these are the safe units. With `isAll`, only units that
-   * are already applied or that belong to another cluster node are left out.
+   * Returns the units to replay. By default these are the safe units. With `isAll`, a unit is left
+   * out only if it is already applied, or if its group has a key that another cluster node owns.
    */
   chosen(isAll: boolean): PlannedUnit[] {
     return this.units.filter((unit) => {

@@ -45,7 +45,7 @@ const shortBytesMax = 160;
 /** The room that a longer bulk string needs in addition to its data. */
 const longSlackBytes = headerBytesMax + copySlackBytes;
 
-/** Ranges of at least this many bytes are copied in 32-bit words instead of byte by byte. */
+/** Shorter ranges are always copied byte by byte, instead of several bytes at a time. */
 const wordCopyBytesMin = 8;
 /** The header of a deferred array, before it is copied into its gap. */
 const gapHeader = new Uint8Array(gapBytes);

@@ -372,8 +372,8 @@ export class RequestParser {
   }
 
   /**
-   * Returns the announced argument count, or 0 if it is negative, and sets `position` to the line's
-   * CR.
+   * Returns the announced argument count and sets `position` to the line's CR. A negative count is
+   * returned as 0.
    */
   #countHeader(bytes: Uint8Array, at: number, end: number): number {
     const tooLong = 'Protocol error: too big mbulk count string';

@@ -1,6 +1,6 @@
 /**
  * Executes the commands that scripts call. The commands run in a separate session, with the calling
- * client's permissions. They are nested in the EVAL or FCALL that runs the script
+ * client's permissions. They are nested in the command that runs the script, such as EVAL or FCALL
  * (engine/frame.ts).
  */
 import { denialText } from '../engine/acl/acl.ts';
