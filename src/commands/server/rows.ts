@@ -1,6 +1,6 @@
 /**
- * Command table rows for the server commands: arity, flags, key specs and ACL categories. Commands
- * that have subcommands, such as CONFIG, come first.
+ * Command table rows for the server commands: arity, flags, key specs and ACL categories. Larger
+ * commands, such as CONFIG, have their own tables. The rest are in `serverRows`, at the end.
  */
 import type { CommandRows } from '../../engine/command.ts';
 import { keyAt } from '../../engine/registry/key-specs.ts';

@@ -11,8 +11,8 @@ import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
 import { beginMembers, replyMember } from './sorted-set-changes.ts';
 
 /**
- * ZRANDMEMBER scans the whole set if the set has fewer than this many members for each member
- * requested.
+ * ZRANDMEMBER with a positive count scans the whole set if the set's size is less than the count
+ * times this factor.
  */
 const membersPerDraw = 3;
 

@@ -120,7 +120,8 @@ function timeoutOf({ args, nowMs }: Context, index: number): number {
 }
 
 /**
- * Parses the IDs. Checks that each key holds a stream and, for XREADGROUP, that the group exists.
+ * Parses the IDs, and checks that each existing key holds a stream. For XREADGROUP, also checks
+ * that the key and the group exist.
  */
 function readIds(ctx: Context, isGroup: boolean): void {
   const { args, keyspace } = ctx;

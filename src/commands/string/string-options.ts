@@ -96,8 +96,8 @@ export const getExOptions: readonly Option[] = [
 ];
 
 /**
- * A time argument up to this value is exact as a double, whether it is in seconds or milliseconds.
- * Larger values are rare.
+ * A time argument up to this value gives an expiry that is exact as a double, even after seconds
+ * are converted to milliseconds. Larger values are rare.
  */
 const quickTimeMax = 4e12;
 const int64Max = 2n ** 63n - 1n;

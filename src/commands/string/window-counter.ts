@@ -219,8 +219,8 @@ function takesTime({ keyspace }: Context, ref: number, { flags, timeAt }: Option
 }
 
 /**
- * Returns true if the expiry to be set is already in the past. In that case, also deletes the key
- * if it exists.
+ * Returns true if the expiry to be set is already in the past and this server deletes such keys
+ * immediately (`deletesPast`). In that case, also deletes the key if it exists.
  */
 function isOver(ctx: Context, ref: number, asked: Options, expiryMs: Integer): boolean {
   const { keyspace } = ctx;

@@ -75,7 +75,7 @@ export function logIn(user: string, password: string): Promise<unknown> {
   return ask('login', { user, password });
 }
 
-/** Logs in with the token from the link that `startServer({ console: true })` prints. */
+/** Logs in with the token from the link that an embedded server prints with `console: true`. */
 export function logInByToken(token: string): Promise<unknown> {
   return ask('login', { token });
 }
