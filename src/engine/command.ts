@@ -398,7 +398,7 @@ function joinedKeys(specs: readonly KeySpec[]): LegacyKeys {
     if ((flags & keyFlags.incomplete) !== 0) movable = true;
     first = first === 0 ? begin.index : Math.min(first, begin.index);
     const end = find.lastKey < 0 ? find.lastKey : begin.index + find.lastKey;
-    // Compare as unsigned, so that a negative index (counted from the end) beats a positive one.
+    // Compare as unsigned, so that a negative index (counted from the end) is the larger one.
     last = Math.max(last >>> 0, end >>> 0) | 0;
   }
   if (first === 0) return { first: 0, last: 0, step: 0, movable: true };

@@ -1,7 +1,8 @@
 /**
  * The time that commands see, which is frozen while a command runs. The wall clock is read at the
  * start of an event, such as the arrival of input or a timer firing. The time that the event's
- * commands then take is measured with the monotonic clock and added to that reading.
+ * commands then take is measured with the monotonic clock and added to that reading. Later events
+ * in the same event loop iteration can reuse the reading (`continueTurn`).
  */
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Stopwatch } from './stats/stopwatch.ts';

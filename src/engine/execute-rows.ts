@@ -14,7 +14,8 @@ import type { RequestBatch } from './request-batch.ts';
 import type { Session } from './session.ts';
 
 /**
- * The maximum size of a row, which ensures that its commands are small enough to time as a group.
+ * The maximum size in bytes of a row that is passed to a batch handler. The limit ensures that the
+ * row's commands are small enough to be timed as a group.
  */
 const similarBytesMax = 65_536;
 

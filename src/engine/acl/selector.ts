@@ -1,6 +1,7 @@
 /**
- * An ACL selector: a set of commands, and the keys and channels that they are allowed to access. A
- * user can run a request if one selector allows the command and all of its keys and channels.
+ * An ACL selector: a set of commands, and the keys, channels and databases that they are allowed to
+ * access. A user can run a request if a single selector allows the command and all of its keys,
+ * channels and databases.
  */
 import { asciiLower, asciiUpper } from '../../base/ascii.ts';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
@@ -244,7 +245,7 @@ export class Selector {
     return this.#databases?.has(database) !== false;
   }
 
-  /** Returns true if the selector grants read access to the key. Command rules are ignored. */
+  /** Returns true if the selector allows reading the key in `database`. Ignores command rules. */
   mayRead(key: Uint8Array, database: number): boolean {
     return this.mayAccess(key, database, access.read);
   }
@@ -255,7 +256,7 @@ export class Selector {
     return this.#hasAllKeys || this.#allowsKey(key, 0, key.length, wanted);
   }
 
-  /** Returns true if the command rules allow the request. Keys and channels are not checked. */
+  /** Returns true if the command rules allow the request. No other rules are checked. */
   allowsCommand(command: Command, request: Request): boolean {
     const isAllowed = this.commands.allows(command) || (command.flags & commandFlags.noAuth) !== 0;
     return isAllowed || this.#allowsFirst(command, request);

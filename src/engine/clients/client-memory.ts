@@ -62,8 +62,8 @@ export class ClientMemory {
 }
 
 /**
- * Returns true if `maxmemory-clients` applies to the session. Replicas and the primary are exempt.
- * A closing client is also exempt, because it will free its memory soon.
+ * Returns true if the session's memory counts toward `maxmemory-clients`. Replicas and the primary
+ * are exempt. A closing client is also exempt, because it will free its memory soon.
  */
 export function isLimited({ isClosing, isPrimary, isReplica }: Session): boolean {
   return !isClosing && !isPrimary && !isReplica;

@@ -75,7 +75,8 @@ function entriesOf(config: Config, pairs: Pairs, caller: Caller): Entry[] | stri
     }
     const refused = refusal(config, entry, caller);
     if (refused !== undefined) return refused === loadingError ? refused : failed(name, refused);
-    // Only a repeated name is an error. If a directive and its alias both appear, the later wins.
+    // Repeating a name is an error. A directive and its alias can both appear, and the later of
+    // the two values is used.
     if (entries.includes(entry)) return failed(name, 'duplicate parameter');
     entries.push(entry);
   }

@@ -1,4 +1,4 @@
-/** Directives for scheduled backups and for restoring them. Redis has none of these directives. */
+/** Directives for backups and for restoring them. Redis has none of these directives. */
 import { parseSchedule } from '../../../base/cron.ts';
 import type { Check, DirectiveTable } from '../directive.ts';
 
