@@ -11,7 +11,7 @@ import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
 import { beginMembers, replyMember } from './sorted-set-changes.ts';
 
 /**
- * ZRANDMEMBER with a positive count scans the whole set if the set's size is less than the count
+ * ZRANDMEMBER with a count above 1 scans the whole set if the set's size is less than the count
  * times this factor.
  */
 const membersPerDraw = 3;
