@@ -33,8 +33,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 /** A file or batch of unit tests that takes longer than this is assumed to hang. */
 const usualTimeoutMs = 300_000;
 /**
- * The timeout for all other groups. It also applies to files that are selected by name, because
- * they may be running many simulator seeds.
+ * The timeout for all groups except the unit tests. It also applies to unit test files that are
+ * selected by name, because they may be running many simulator seeds.
  */
 const longTimeoutMs = 900_000;
 

@@ -114,8 +114,8 @@ export function jestEnvironment(NodeEnvironment: JestEnvironmentClass): JestEnvi
   return class extends NodeEnvironment {
     #preset: Preset | undefined;
     /**
-     * The tests that have actually started. For a skipped test, Jest sends `test_start` but no
-     * `test_done`, so `test_started` is used instead.
+     * The tests for which Jest has sent `test_started`. The `test_start` event cannot be used,
+     * because Jest also sends it for a skipped test, which never gets a `test_done`.
      */
     readonly #started = new Set<JestEvent['test']>();
 

@@ -100,7 +100,7 @@ export class World {
    *
    * The delay before a full sync and the backoff after a failed sync are measured by the time of
    * day. While a replica waits for either, the time of day must therefore advance too. The time of
-   * day is set back before this method returns.
+   * day is set back before the returned promise resolves.
    */
   passUntil(isTrue: () => boolean, msMax: number, isSyncPending: () => boolean): Promise<boolean> {
     return this.#alone(async () => {

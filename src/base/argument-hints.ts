@@ -14,7 +14,7 @@
  * `hasToken` and `hasWord` record whether the token and the value have been typed. `isComplete`
  * means that the argument can take no more words.
  *
- * (1) If a word matches nothing, the hint is omitted rather than risk showing a wrong one.
+ * (1) If a word matches nothing, no hint is shown, because the hint could be wrong.
  * (2) A repeatable argument is never complete.
  */
 import { asciiLower } from './ascii.ts';

@@ -89,8 +89,9 @@ function copyWords(
 export const blockBytes = 32;
 
 /**
- * Longer ranges are copied with the native `set`. It has a fixed cost of 100 ns, and its cost per
- * byte rises if the source or the target is shared memory (bench/bytes.ts).
+ * The longest range to copy with `copyBlocks`. Longer ranges are copied natively, for example with
+ * `Uint8Array.set`. A native copy has a fixed cost of 100 ns, and its cost per byte rises if the
+ * source or the target is shared memory (bench/bytes.ts).
  */
 export const blockCopyBytesMax = 1536;
 
