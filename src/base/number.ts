@@ -442,8 +442,8 @@ export function writeDouble(value: number, target: Uint8Array, at: number): numb
 
 /**
  * Writes a double with just enough digits to identify it. Even an integer can come out in
- * scientific notation. `writeDouble` calls this function for fractions, and DEBUG DIGEST calls it
- * for all scores.
+ * scientific notation. `writeDouble` calls this function for the values that it does not write as
+ * plain integers. Other callers, such as DEBUG DIGEST, use it for all scores.
  */
 export function writeShortDouble(value: number, target: Uint8Array, at: number): number {
   if (value === 0) return writeLatin1(Object.is(value, -0) ? '-0' : '0', target, at);

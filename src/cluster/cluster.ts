@@ -194,9 +194,9 @@ export class Cluster {
   }
 
   /**
-   * Requests that the cluster state be recomputed, without saving the view. Used when a PFAIL flag
-   * changes. That flag need not be saved, because after a restart this node detects the failure
-   * again.
+   * Requests that the cluster state be recomputed, without saving the view. This is enough when a
+   * PFAIL flag changes, for example. That flag need not be saved, because after a restart this node
+   * detects the failure again.
    */
   recomputeState(): void {
     this.#isUnsettled = true;

@@ -35,7 +35,7 @@ export type Effect =
   | { readonly do: 'pause'; readonly forMs: number }
   | { readonly do: 'unpause' }
   /**
-   * Saves the keys of these slots to disk before they are deleted, because the new owner of the
+   * Saves a copy of the keys in these slots before they are deleted, because the new owner of the
    * slots may not have our writes.
    */
   | { readonly do: 'saveWrites'; readonly slots: readonly number[] }
@@ -43,8 +43,8 @@ export type Effect =
   | { readonly do: 'deleteKeys'; readonly slots: readonly number[] }
   | { readonly do: 'deleteAll' }
   /**
-   * For slots that have moved to another node or become unassigned, redirects the subscribers of
-   * their shard channels and resets their statistics.
+   * For slots that have moved to another node or become unassigned, ends the subscriptions to
+   * their shard channels, notifies the subscribers and resets the slots' statistics.
    */
   | { readonly do: 'releaseSlots'; readonly slots: SlotSet }
   | {

@@ -4,8 +4,8 @@
  *
  * (1) Only primaries' failure reports are recorded, and they expire after two node timeouts.
  *     Reports from primaries without slots do not count towards the quorum.
- * (2) A failed primary that still has slots keeps the FAIL flag for two node timeouts even if it
- *     becomes reachable again, because an election may be in progress.
+ * (2) A failed primary that still has slots keeps the FAIL flag for at least two node timeouts
+ *     after the flag was set, even if it is reachable again. An election may be in progress.
  */
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';

@@ -1,6 +1,7 @@
 /**
  * The cluster state as this node sees it. The state is ok if two conditions hold: every slot has an
  * owner that has not failed, and a majority of the voters (the primaries with slots) is reachable.
+ * The first condition applies only if `cluster-require-full-coverage` is enabled.
  *
  * (1) A primary that rejoins from a minority partition waits before it serves clients. Another node
  *     may have taken over its slots and needs time to announce that.

@@ -5,8 +5,8 @@
  *
  * (1) We reply to a ping from an unknown node, but that node cannot change our view of the cluster
  *     unless it sends MEET.
- * (2) A node counts as reachable if it replies on the link that we opened. Packets on the link that
- *     the node opened do not count.
+ * (2) Only a reply on the link that we opened can clear a node's PFAIL or FAIL flag. Packets on the
+ *     link that the node opened only postpone our marking it as PFAIL.
  * (3) There are two connections to each node, so packets can arrive out of order.
  */
 import { slotCount } from '../base/crc16.ts';

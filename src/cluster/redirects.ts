@@ -30,8 +30,8 @@ export interface RedirectSettings {
   readonly readsWhenDown: boolean;
   readonly publishesWhenDown: boolean;
   /**
-   * True if the periodic cluster tick has not run for so long that the process must have been
-   * suspended. See (3).
+   * True if so much time has passed between the last cluster tick and the current event that the
+   * process counts as having been suspended. See (3).
    */
   readonly wasSuspended: boolean;
   viewOf(session: Session): ClientView;

@@ -1,7 +1,7 @@
 /**
  * Runs a cluster-wide query on this node's shard. This file decides which keys the node's result
  * covers. It reports that coverage along with the result, so that the node coordinating the query
- * can check that no key is missed.
+ * can check that every slot is covered exactly once.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { keySlot } from '../../base/crc16.ts';

@@ -89,8 +89,8 @@ function targetAt({ args }: Context, { members, myself }: Cluster, index: number
 }
 
 /**
- * Fails if the node runs Redis. Redis 8.4 migrates slots over its own protocol, which is restricted
- * to Redis nodes.
+ * Fails if the node runs Valkey 7 or any version of Redis. Redis 8.4 migrates slots over its own
+ * protocol, which is restricted to Redis nodes.
  */
 export function refuseRedis({ id, isRedis }: ClusterNode): void {
   if (!isRedis) return;
@@ -183,7 +183,8 @@ export function syncSlots(ctx: Context, service: ClusterService): void {
     service.run(() => service.cluster.slotMigrations.heard(end.job, word));
   } else if (word === 'establish') establish(ctx, service);
   else if (word === 'finish') finish(ctx, service);
-  // A Valkey primary also forwards some other subcommands to its replicas, so ignore those here.
+  // Other subcommands are an error, unless they come from our primary or the AOF. Those are
+  // ignored, because a Valkey primary forwards some of them to its replicas.
   else if (!session.repeats) {
     const words = `CLUSTER SYNCSLOTS ${asciiUpper(word)}`;
     fail(`ERR ${words} should only be used by slot migration clients`);
