@@ -4,8 +4,9 @@
  * effect is an action that a state machine asks its server to perform, such as opening a
  * connection.
  *
- * (1) The output has one line for each log message, effect and packet, except for PING, PONG and
- *     MEET packets. Node IDs are shown as names: node `a` has the ID `aaaa…`.
+ * (1) The output has one line for each notice or warning in the log, each effect that is not listed
+ *     in `unseen`, and each packet other than PING, PONG and MEET. Node IDs are shown as names:
+ *     node `a` has the ID `aaaa…`.
  */
 import { assert } from '../base/assert.ts';
 import { Prng } from '../base/prng.ts';

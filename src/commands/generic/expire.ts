@@ -152,7 +152,10 @@ function deadline(ctx: Context, baseMs: number, unitMs: number): number | bigint
   return inUnits * unit + base;
 }
 
-/** Returns true if the conditions allow this deadline. A key without expiry has an infinite TTL. */
+/**
+ * Returns true if the conditions allow this deadline. For GT and LT, a key without an expiry is
+ * treated as having an infinite TTL.
+ */
 function holds(ctx: Context, ref: number, conditions: number, atMs: number | bigint): boolean {
   const { arena } = ctx.keyspace;
   if (!expires(arena, ref)) return (conditions & (onlyWith | onlyGreater)) === 0;

@@ -14,7 +14,8 @@ const slotCount = 16_384;
 export function trimslots(ctx: Context): void {
   const { args, engine, keyspace, reply, session } = ctx;
   const { cluster } = engine;
-  // Allow the command during replay, because a standalone server may load a cluster node's AOF.
+  // Without cluster mode, accept the command only from a primary or the AOF. A standalone server
+  // may be loading a cluster node's AOF.
   if (cluster === undefined && !session.repeats) {
     fail('ERR This instance has cluster support disabled');
   }

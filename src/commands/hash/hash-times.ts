@@ -199,8 +199,9 @@ function holds(condition: Condition, present: number, atMs: number): boolean {
 }
 
 /**
- * Call after deleting the fields at these argument indexes. Deletes the key if the hash is empty,
- * sends the notifications and propagates HDEL.
+ * Call after an expiry time in the past has deleted the fields at these argument indexes. Counts
+ * the fields as expired, deletes the key if the hash is empty, sends the notifications and
+ * propagates HDEL.
  */
 export function fieldsDeleted(ctx: Context, ref: number, deleted: readonly number[]): void {
   const { args, db, keyspace } = ctx;

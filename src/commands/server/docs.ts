@@ -1,6 +1,6 @@
 /**
- * COMMAND DOCS entries for the server commands. Commands that have subcommands, such as CONFIG,
- * come first.
+ * COMMAND DOCS entries for the server commands. Most commands with subcommands, such as CONFIG,
+ * have a table of their own. The remaining commands are in `serverDocs`.
  */
 import type { DocsOf } from '../../engine/command-doc.ts';
 import type {
