@@ -98,7 +98,8 @@ export class Accumulator {
 
   /**
    * Returns the bucket's result. The arguments are used only by `twa`. If `next`, the sample after
-   * the bucket, is given, the area is extended to `exit`, the time at which the bucket ends.
+   * the bucket, is given, the area is extended to `exit`. `exit` is the end of the bucket, or its
+   * start if samples are added in reverse order.
    */
   result(next?: Sample, exit: Time = 0): number {
     const { aggregator, count, primary, secondary } = this;

@@ -17,8 +17,8 @@ export interface PackedSamples {
 
 const firstCapacity = 4;
 /**
- * `clear` shrinks the buffers only if they have room for more than this many samples. That is
- * enough for any chunk of the default size.
+ * `clear` shrinks the buffers only if they have room for more than this many samples. The limit is
+ * large enough to hold any chunk of the default size.
  */
 const keptCapacityMax = 32_768;
 

@@ -1,7 +1,7 @@
 /**
  * The time series version of the operations that every data type provides, such as copying, freeing
- * and defragmenting a value. `layout.ts` describes the blocks of memory that make
- * up a series, starting from its root block.
+ * and defragmenting a value. `layout.ts` describes the blocks of memory that make up a series,
+ * starting from its root block.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Digest } from '../../base/digest.ts';
