@@ -79,8 +79,8 @@ const noBytes = new Uint8Array(0);
 
 export class Records {
   /**
-   * The number of values of each registered (non-core) type. `Values` updates the counts when it
-   * copies or deletes a value.
+   * The number of values of each registered (non-core) type. Creating a collection's record adds 1.
+   * `Values` updates the counts when it copies or frees a value.
    */
   readonly tagCounts = new Int32Array(typeTagsMax);
   readonly #arena: Arena;

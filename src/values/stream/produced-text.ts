@@ -7,8 +7,8 @@
  *   settings   key, seconds, message limit; optionally the counts of added and duplicate messages
  *   deleted    key, `max-deleted-entry-id` after a trim that was propagated as XDEL
  *
- * `message` is the ID that the producer chose for a message, and `seconds` is how long such IDs are
- * retained.
+ * A part named `message` is the ID that the producer chose for a message. `seconds` is how long
+ * such IDs are retained.
  *
  * A leading character identifies the kind. Each part is written as its length, a colon, and its
  * content with one character per byte.
@@ -37,8 +37,8 @@ import {
 import { setIdAt } from './stream-words.ts';
 
 /**
- * A payload is replicated as the argument of a PING, after the prefix `producedMark`. In an RDB
- * file, it is stored in the aux field named `producedField`.
+ * In the replication stream and in AOF commands, a payload is the argument of a PING, after the
+ * prefix `producedMark`. In an RDB file, it is stored in the aux field named `producedField`.
  */
 export const producedMark = 'starling:produced ';
 export const producedField = 'starling-produced';

@@ -381,7 +381,7 @@ export class StreamGroups {
     return count === 0 ? 0 : count * (1 + pendingCount(arena, blockIn(arena, groups, 0)));
   }
 
-  /** Frees part of a deleted stream's groups. Returns false if none are left. */
+  /** Frees part of a deleted stream's groups. Returns false if there was nothing to free. */
   freeSome(root: number): boolean {
     const arena = this.#arena;
     const list = arena.i32(root, streamWords.groups);

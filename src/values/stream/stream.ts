@@ -112,7 +112,10 @@ export class Streams {
     return idAt(this.#arena, rootOf(this.#arena, ref), streamWords.lastId, id);
   }
 
-  /** Reads the greatest ID that was ever deleted into `id`, or 0-0 if there is none. */
+  /**
+   * Sets `id` to `max-deleted-entry-id`, the greatest ID of a deleted entry, or to 0-0 if there is
+   * none. Entries that were removed by trimming do not count.
+   */
   greatestDeleted(ref: number, id: Id): Id {
     return idAt(this.#arena, rootOf(this.#arena, ref), streamWords.deletedId, id);
   }
