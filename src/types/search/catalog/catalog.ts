@@ -39,8 +39,8 @@ export interface IndexEntry extends StoredIndex {
    */
   purge: Purge | undefined;
   /**
-   * The field indexes that were loaded from a snapshot, such as HNSW graphs, by field number. They
-   * are kept until the build has finished.
+   * The serialized state of field indexes, such as HNSW graphs, by field number. The state is
+   * loaded from a snapshot and kept until the build has finished.
    */
   readonly saved: Map<number, Uint8Array[]>;
   uses: number;

@@ -72,8 +72,8 @@ class Indexer implements KeyObserver {
   constructor(engine: Engine) {
     this.#engine = engine;
     this.catalog = catalogOf(engine.keyspace);
-    // Create the state that saves what Redis's format cannot hold (storage/own-state.ts). It is
-    // normally created on first use, and a snapshot includes it only if it exists.
+    // Create the object that saves the search state that Redis's RDB format cannot represent
+    // (storage/own-state.ts). It is created on first use, and is saved only if it exists.
     engine.keyspace.auxiliary.of(auxiliaryKind('search')!);
   }
 

@@ -42,8 +42,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     const { dirty } = engine.stats;
     local(ctx);
     if (engine.stats.dirty === dirty) return;
-    // Dictionary commands are normally propagated automatically. `advanceVersion` propagates a
-    // command of its own, which turns that off, so they must be propagated explicitly.
+    // Dictionary commands rely on automatic propagation, which `advanceVersion` turns off by
+    // propagating a command of its own. A dictionary command must therefore be propagated here.
     if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
     advanceVersion(ctx);
     if (role === 'alone') synchronizerOf(engine).markForCheck();

@@ -6,9 +6,7 @@ import type { Query } from '../execute/query.ts';
 
 export interface Knn {
   readonly k: number;
-  /**
-   * The index of the KNN distance in `Query.yields`, the list of distances that the query returns.
-   */
+  /** The position of the KNN distance in `Query.yields`, which names the returned distances. */
   readonly number: number;
 }
 

@@ -22,8 +22,8 @@ interface State {
 }
 
 /**
- * Receives an error message on failure. On success, receives the primaries that claim to own slot
- * 0.
+ * The callback of a synchronization. On failure, it receives an error message. On success, it
+ * receives the primaries that claim to own slot 0.
  */
 type Done = (outcome: string | readonly Primary[]) => void;
 

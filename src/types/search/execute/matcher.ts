@@ -180,7 +180,7 @@ export class NotMatcher extends Matcher {
 
 /**
  * Yields every ID of a cursor. The child affects only the score: a document that the child matches
- * gets the child's score, and any other document gets 0.
+ * gets the child's score times `weight`, and any other document gets 0.
  */
 export class OptionalMatcher extends Matcher {
   readonly #ids: IdCursor;

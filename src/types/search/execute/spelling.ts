@@ -1,7 +1,7 @@
 /**
  * FT.SPELLCHECK: for each word of a query that no document contains, suggests similar indexed terms
- * and dictionary entries. A suggestion never reveals a word from a deleted document, or from a
- * document that the user is not allowed to read.
+ * and dictionary entries. Deleted documents and documents that the user is not allowed to read are
+ * ignored, so a suggestion never reveals their words.
  */
 import { latin1Bytes } from '../../../base/bytes.ts';
 import type { Context } from '../../../engine/context.ts';

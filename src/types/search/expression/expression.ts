@@ -1,6 +1,6 @@
 /**
- * Compiles an APPLY or FILTER expression into a function that evaluates it on a row, which is an
- * array of property values. Parsing and evaluation throw `ReplyError`.
+ * Compiles an expression, such as that of APPLY or FILTER, into a function that evaluates it on a
+ * row. A row is an array of property values. Parsing and evaluation throw `ReplyError`.
  *
  * Evaluation reports its work to the caller, because the size of an expression does not bound its
  * running time: each of its functions may process a long string.

@@ -1,6 +1,6 @@
 /**
  * Parses an expression into a tree. Expressions occur in the APPLY and FILTER steps of an
- * aggregation, and in the FILTER option of FT.CREATE.
+ * aggregation, in the FILTER option of FT.CREATE, and in the IF option of FT.ADD.
  *
  * In order of increasing precedence, the operators are `||`, `&&`, `!`, the comparison operators,
  * `+ -`, `* / %` and `^`. As in Redis, a sign directly before a digit belongs to the number, so
