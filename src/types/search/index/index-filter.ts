@@ -1,6 +1,6 @@
 /**
  * The FILTER option of FT.CREATE: an expression over a key's fields that decides whether the key is
- * indexed.
+ * indexed. The IF option of FT.ADD is evaluated in the same way.
  */
 import { ReplyError } from '../../../engine/reply-error.ts';
 import { Expression } from '../expression/expression.ts';

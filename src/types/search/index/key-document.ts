@@ -45,8 +45,8 @@ export class KeyDocument implements StoredDocument {
   }
 
   /**
-   * Returns the earliest expiry time of the key and of the hash fields in `paths`, or infinity if
-   * nothing expires. The index must check the key again once that time has passed.
+   * Returns the time after which the index must check the key again, or infinity if no check is
+   * needed. Neither the key nor any hash field in `paths` expires before that time.
    */
   deadlineMs(paths: readonly string[]): number {
     const { arena, values } = this.#keyspace;

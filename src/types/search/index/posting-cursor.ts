@@ -35,8 +35,8 @@ export class ListCursor implements PostingCursor {
   readonly #tail: number;
   readonly #tailLength: number;
   /**
-   * The number of the current block. `#sealed` is the number of full blocks, so this number equals
-   * `#sealed` in the tail block, which takes new entries.
+   * The index of the current block. The `#sealed` full blocks come first. They are followed by the
+   * tail block, which takes new entries and has the index `#sealed`.
    */
   #block = -1;
   #bytes: Uint8Array;

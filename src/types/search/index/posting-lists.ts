@@ -42,7 +42,7 @@ export function listAt(list: number): number {
   return (list % pageLists) * listWords;
 }
 
-/** A block is sealed when it reaches this length in bytes, which is about 30 entries. */
+/** A block is sealed when the next entry would take it past this size, about 30 entries. */
 const blockBytesMax = 192;
 const reclaimedBlocksMax = 32;
 

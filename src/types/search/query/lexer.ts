@@ -28,7 +28,8 @@ export type TokenKind =
 export interface Token {
   readonly kind: TokenKind;
   /**
-   * The token's text, without quotes and markers such as `@`, `$` and `*`. Escapes are preserved.
+   * The token's text, without quotes and markers such as `@`, `$` and `*`. Escapes are preserved,
+   * except in a field name.
    */
   readonly text: string;
   readonly at: number;

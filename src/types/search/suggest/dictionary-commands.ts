@@ -11,7 +11,7 @@ import {
 
 const termBytesMax = 4096;
 
-/** A Redis primary sends its replicas the command names that start with an underscore. */
+/** A Redis primary replicates these commands under the names that start with an underscore. */
 export const dictionaryHandlers = {
   'ft.dictadd': dictadd,
   'ft.dictdel': dictdel,

@@ -8,7 +8,7 @@
 export const ownWords = {
   /** The node of the document's next vector, or 0. In a FLAT index, this is the only extra word. */
   next: -1,
-  /** A 64-bit hash of the vector, which identifies the node in a graph that was saved to disk. */
+  /** A 64-bit hash of the vector, which identifies the node in a saved graph (stored-graph.ts). */
   hashLow: -2,
   hashHigh: -3,
   /** Used while a saved graph is being restored: the number of the node's record in it, or -1. */

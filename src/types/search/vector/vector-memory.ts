@@ -95,7 +95,7 @@ export class VectorMemory {
     this.#frozen = undefined;
   }
 
-  /** Does a limited amount of freeing or compaction. Returns true if more work can remain. */
+  /** Does a limited amount of freeing or compaction. Returns true if there might be more. */
   maintain(): boolean {
     const { arena } = this;
     this.#host.arena.droppedBytes += arena.droppedBytes;
