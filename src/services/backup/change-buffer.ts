@@ -190,7 +190,7 @@ export function sharedParts(
   changes: readonly ChangesFile[],
 ): readonly BufferedPart[] {
   const places = new Map(parts.map(({ mark }, i) => [mark, i]));
-  /** For each stream of stored files, the index in `parts` of the latest mark that both have. */
+  /** For each stream ID, the index of the latest part whose mark also occurs in that stream. */
   const latest = new Map<string, number>();
   let count = parts.length;
   for (const { mark, stream } of changes) {
@@ -225,7 +225,7 @@ export function missingRuns(
 
 /**
  * Returns the marks that end a fully stored part. The first mark in a stream of files does not
- * count, because the stream may have started in the middle of that part.
+ * count, because the stream may have started in the middle of the part that this mark ends.
  */
 function joinedMarks(changes: readonly ChangesFile[]): ReadonlySet<string> {
   const joined = new Set<string>();

@@ -51,7 +51,8 @@ export interface SlotsFile {
 
 /**
  * A file that asks another server to take over the change log. The server that writes `stream`
- * keeps uploading until another server has taken over.
+ * keeps uploading until another server has taken over. A stream that only fills a gap in the log
+ * also gets such a file, so that no server waits for more changes from that stream.
  */
 export interface HandoverFile {
   readonly is: 'handover';

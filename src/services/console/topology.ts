@@ -2,7 +2,7 @@
  * The topology as one console user sees it: the nodes that this node knows, with the metrics that
  * they report.
  *
- * (1) Only this node's primary can add nodes to that list, by reporting its other replicas. The
+ * (1) Only this node's primary can add nodes to the topology, by reporting its other replicas. The
  *     console never connects to an address just because some other node reports it.
  */
 

@@ -28,8 +28,8 @@ interface Upload {
 
 const noAnswerAtEnd = 'HTTP416';
 /**
- * A new object is looked for this many times, because with some providers it does not appear in
- * listings immediately.
+ * The maximum number of listings that are made to confirm an upload. With some providers, a new
+ * object does not appear in listings immediately.
  */
 const confirmTriesMax = 4;
 const confirmDelayMs = 1000;
