@@ -25,7 +25,8 @@ const redirectsMax = 5;
 export interface Written {
   readonly kind: Kind;
   /**
-   * `sent` lists all values sent. `kept` lists the acknowledged values that do not expire early.
+   * `sent` lists all values sent. `kept` lists the values that must exist at the end if no write is
+   * lost: those that were acknowledged and do not expire during the run.
    */
   readonly sent: string[];
   readonly kept: string[];

@@ -22,7 +22,7 @@ import type { ClusterScenario } from './scenario.ts';
 const usPerMs = 1000;
 /** Timeout of a manual failover. */
 const handoverUsMax = 5_000_000;
-/** A failed election is retried after four node timeouts, or after this time if it is longer. */
+/** A failed election is retried after four node timeouts, but never sooner than this. */
 const electionMsMin = 4000;
 const voteUs = 1_000_000;
 const gossipUs = 300_000;

@@ -451,6 +451,8 @@ export class ClusterStage {
   /**
    * True if the scenario must not lose any acknowledged write. That is the case if no node fails,
    * if nodes fail only briefly and keep their data, or if replicas must acknowledge each write.
+   * The `rushes` profile is included, although `#isInLedger` excuses some of its lost writes if a
+   * primary is paused.
    */
   get #losesNothing(): boolean {
     const { appendsAlways, nodeTimeoutMs, profile, steps } = this.#scenario;

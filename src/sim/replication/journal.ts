@@ -138,9 +138,9 @@ export class Journal {
   }
 
   /**
-   * Checks that all replicas are in sync when a primary stops waiting for them before
-   * `shutdown-timeout`. A replica that lags means that the primary wrote after the replica had
-   * caught up (I17).
+   * At shutdown, a primary waits up to `shutdown-timeout` for its replicas to catch up. If the wait
+   * ends early, checks that all replicas are in sync. A lagging replica would show that the primary
+   * wrote more data after that replica had caught up (I17).
    */
   #checkEnd(line: string): void {
     const [, synced, all] = /(\d+) of (\d+) replicas are in sync/.exec(line) ?? [];
