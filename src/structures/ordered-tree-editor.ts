@@ -1,7 +1,7 @@
 /**
- * Creates and modifies ordered trees, the counted B+trees of large sorted sets (ordered-tree.ts).
- * An entry is a score and a reference to a record, which holds the member as its key. A tree's
- * `root` is a header block that points to the top node.
+ * Creates and modifies ordered trees (ordered-tree.ts): counted B+trees that are used, for example,
+ * by large sorted sets. An entry is a score and a reference to a record, a block that starts with a
+ * key. A tree's `root` is a header block that points to the top node.
  *
  * A search records its path from the top node (ordered-tree-path.ts). Splits and merges climb back
  * along that path.

@@ -1,5 +1,5 @@
 /**
- * Low-level writes to the nodes of ordered trees, the B+trees of large sorted sets
+ * Low-level writes to the nodes of ordered trees, which are B+trees sorted by score and key
  * (ordered-tree.ts). A node stores its entries in parallel arrays, called columns. The methods here
  * open and close gaps in the columns without interpreting the entries. A `columns` parameter is
  * either `leafColumns` or `innerColumns`.

@@ -1,6 +1,6 @@
 /**
- * Remembers the root-to-leaf path of the latest search in an ordered tree, the B+tree behind a
- * large sorted set (ordered-tree.ts). When the leaf at the end of the path changes, the methods
+ * Remembers the root-to-leaf path of the latest search in an ordered tree, which is a B+tree sorted
+ * by score and key (ordered-tree.ts). When the leaf at the end of the path changes, the methods
  * here update the inner nodes along the path.
  */
 import type { Arena } from '../memory/arena.ts';

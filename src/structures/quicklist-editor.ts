@@ -78,7 +78,7 @@ export class Quicklists {
     this.#cursor = new QuicklistCursor(arena);
   }
 
-  /** Sets the size from which elements get a plain node (0: default). False if it is too large. */
+  /** Sets the minimum element size for plain nodes (0: default). False if `bytes` is too large. */
   setPackedThreshold(bytes: number): boolean {
     if (bytes > packedThresholdMax) return false;
     this.#packedThreshold = bytes === 0 ? packedThresholdDefault : bytes;
@@ -245,8 +245,8 @@ export class Quicklists {
     this.#removedOne(ref, node);
   }
 
-  // Edits in the middle. They first move a floating listpack (one that starts at an offset within
-  // its block) to the start of the block, which makes it an ordinary listpack.
+  // Edits in the middle. They first convert a floating listpack (one that starts at an offset
+  // within its block) to an ordinary listpack, which starts at offset 0.
 
   insertBefore(cursor: QuicklistCursor, bytes: Uint8Array, start: number, end: number): void {
     this.#insert(cursor, bytes, start, end, false);
@@ -578,7 +578,7 @@ export class Quicklists {
     this.#setData(node, data, this.#floating.fit(data));
   }
 
-  /** Returns the packed node's listpack, after moving it to the start of its block if necessary. */
+  /** Converts the packed node's listpack to an ordinary one if it is floating, and returns it. */
   #settled(node: number): number {
     const data = nodeData(this.#arena, node);
     const settled = this.#floating.settle(data);

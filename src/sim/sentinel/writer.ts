@@ -51,7 +51,7 @@ export class Writer {
     this.#requestClient.ask(this.#host, ['SET', key, 'v'], (reply) => this.#answered(key, reply));
   }
 
-  /** Returns the primary's address according to a random running Sentinel. It may be stale. */
+  /** Asks a random running Sentinel for the primary's address. The answer may be stale. */
   #askSentinel(): string {
     const awake = this.#sentinels.filter(({ machine }) => machine.isRunning && !machine.isPaused);
     return (
