@@ -102,10 +102,10 @@ export class RdbCheck {
   }
 
   /**
-   * Checks the file. Returns `bad` if it ends early or has a structural error, and `broken` if a
-   * value is corrupt. The two are distinct because Redis's checker exits immediately on a corrupt
-   * value, even when it is checking an AOF preamble. An early end counts as a corrupt value where
-   * Redis has a specific message for it (see `RdbSource.read`).
+   * Checks the file. Returns `bad` for a structural error and `broken` for a corrupt value. The two
+   * are distinct because Redis's checker exits immediately on a corrupt value, even when it is
+   * checking an AOF preamble. A file that ends early is normally `bad`. It is `broken` if Redis has
+   * a specific error message for a file that ends at that point (see `RdbSource.read`).
    */
   run(): 'good' | 'bad' | 'broken' {
     try {

@@ -107,8 +107,8 @@ function helloHasPassword(rest: readonly string[]): boolean {
 }
 
 /**
- * `rest` holds the arguments after the timeout: [COPY] [REPLACE] [AUTH password] [AUTH2 user
- * password] [KEYS key…].
+ * `rest` holds the arguments after the timeout:
+ * [COPY] [REPLACE] [AUTH password] [AUTH2 user password] [KEYS key…].
  */
 function migrateHasPassword(rest: readonly string[]): boolean {
   const keys = rest.indexOf('keys');

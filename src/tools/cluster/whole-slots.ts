@@ -33,8 +33,9 @@ export interface WholeMove {
 }
 
 /**
- * Migrates the slots atomically. If either node does not support this, changes nothing and returns
- * `unable`. On any other error, prints the error and returns `failed`.
+ * Migrates the slots atomically. Returns `unable`, with nothing changed, if atomic migration is
+ * unavailable, for example because a node lacks support or the source cannot authenticate to the
+ * target. On any other error, prints the error and returns `failed`.
  */
 export async function moveWhole(move: WholeMove): Promise<'moved' | 'unable' | 'failed'> {
   const { moved, slots, source, target } = move;

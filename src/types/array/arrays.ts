@@ -40,7 +40,7 @@ import {
 const sliceWords = 3;
 /** One past the highest possible slice number. */
 const slicesEnd = 2 ** 52;
-/** A slice with a larger capacity is repacked when less than a fifth of its cells are used. */
+/** A slice with more cells than this is repacked when less than a fifth of them are used. */
 const capacityKept = 16;
 const sparseCellBytes = cellBytes + offsetBytes;
 
