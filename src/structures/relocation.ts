@@ -74,8 +74,8 @@ function moveSegment(mover: Relocator, root: number, prefix: number): number {
 }
 
 /**
- * Moves the tree's nodes. The tree's records are moved by the walk of the hash table that also
- * holds them, and that walk updates the tree with `OrderedTrees.replace`.
+ * Moves the tree's nodes, but not its records. The owner of the records moves them, usually while
+ * it walks its hash table, and updates the tree with `OrderedTrees.replace`.
  */
 export function* relocateOrderedTree(mover: Relocator, tree: Locator): Walk {
   const { arena } = mover;
@@ -101,7 +101,7 @@ export function* relocateOrderedTree(mover: Relocator, tree: Locator): Walk {
 }
 
 /**
- * Moves the blocks owned by an entry of an id tree (a B+tree of stream ids). The entry's payload
+ * Moves the blocks owned by an entry of an id tree (a B+tree of 128-bit ids). The entry's payload
  * starts at `word` of `leaf`. If the function returns false, it is called again for the same entry
  * after a yield.
  */

@@ -134,8 +134,8 @@ export function knowsAll({ server }: SentinelMember, name: string): boolean {
 // A cluster.
 
 /**
- * Returns true if the nodes in the majority partition serve all slots, and each of those nodes sees
- * it that way.
+ * Returns true if the nodes in the majority partition serve all slots, and each of those nodes
+ * agrees that all slots are served.
  */
 export function areSlotsServed(nodes: readonly DataMember[]): boolean {
   const reached = connectedMajority(nodes);

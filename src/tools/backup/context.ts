@@ -48,8 +48,8 @@ export interface LocalServer {
 }
 
 /**
- * Returns the backups in the destination. It may hold a single server's backup, or a separate
- * backup for each of several servers or shards.
+ * Returns the backups in the destination. The destination may hold a single server's backup, or a
+ * separate backup for each of several servers or shards.
  */
 export async function openSources({
   options,
