@@ -90,7 +90,7 @@ export const key: ArgumentDoc = { name: 'key', type: 'key', keySpec: 0 };
 export const keyAndItem: readonly ArgumentDoc[] = [key, { name: 'item', type: 'string' }];
 export const items: ArgumentDoc = { name: 'item', type: 'string', multiple: true };
 
-/** Describes an optional argument that consists of a keyword and a value. */
+/** Describes an optional keyword. A value follows the keyword unless `type` is `pure-token`. */
 export function option(token: string, type: ArgumentType = 'integer'): ArgumentDoc {
   return { name: asciiLower(token), type, token, optional: true };
 }

@@ -26,8 +26,8 @@ export const firstPart = 9;
 export const partHeadDoubles = 2;
 
 /**
- * The maximum total size of a filter's parts. An RDB string and a DUMP payload must stay below 2
- * GiB.
+ * The maximum total size of a filter's parts. The limit exists because an RDB string and a DUMP
+ * payload must stay below 2 GiB.
  */
 export const filterBytesMax = 2000 * 2 ** 20;
 /** The maximum size of a sketch. In the AOF, a sketch must fit in one argument of RESTORE. */

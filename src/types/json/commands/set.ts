@@ -90,8 +90,8 @@ export function mset(ctx: Context): void {
       changed(ctx, 'json.mset', at);
     }
   } catch (error) {
-    // An assignment can still fail here, if the earlier ones have grown the document so that it
-    // would exceed a limit. Propagate only the assignments that were made.
+    // An assignment that passed the first check can still exceed a limit, because the earlier
+    // assignments may have changed its document. Propagate only the assignments that were made.
     const made = Array.from({ length: at }, (_, i) => ctx.args.slice(i));
     ctx.engine.propagateAs(ctx.db.index, made);
     throw error;

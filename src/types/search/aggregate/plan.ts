@@ -24,7 +24,8 @@ import {
 } from './steps.ts';
 
 /**
- * The slot `document` holds the document's position in the document table of this server's index.
+ * The first slots of every row that enters the pipeline. The slot `document` holds the position of
+ * the row's document in the document table of this server's index.
  */
 export const fixedSlots = { document: 0, score: 1, terms: 2 } as const;
 export const firstSourceSlot = 3;
