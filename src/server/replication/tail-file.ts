@@ -30,7 +30,8 @@ export class TailFile {
     const { aof, log, platform, replication } = this.#server;
     const { history, ledger } = replication;
     replication.flushStream();
-    // With the AOF on, no tail file is needed: the next start reads the stream from the AOF.
+    // With the AOF on, a tail file would not be used. The next start does not restore the
+    // replication ID, and lost writes are looked up in the AOF.
     if (history.backlog === undefined || aof.log.state !== 'off') return;
     const { backlog, id } = history;
     const { formerNames: names, landmarks, ownSince } = ledger;

@@ -21,7 +21,7 @@ import type { Frame } from '../../../src/lua/trace.ts';
 import { ProgramWriter } from './programs.ts';
 
 const functionsPerProgram = 500;
-/** Functions per program when line events are compared. One in 50 has unrealistic code. */
+/** Functions per program when line events are compared. */
 const linedFunctions = 8;
 const programs = Number(process.env.LUA_PROGRAMS ?? 4);
 const firstSeed = Number(process.env.LUA_SEED ?? 1);
