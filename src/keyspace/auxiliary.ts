@@ -43,7 +43,7 @@ export interface FrozenBulk {
   end(): void;
 }
 
-/** These two types pair a kind's name with its frozen data and with one bulk item, respectively. */
+/** In both of these tuples, `name` identifies the kind of auxiliary state (`AuxiliaryKind`). */
 export type FrozenAuxiliary = readonly [name: string, data: ThreadData];
 export type BulkItem = readonly [name: string, item: Uint8Array];
 

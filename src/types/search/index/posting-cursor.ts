@@ -35,8 +35,8 @@ export class ListCursor implements PostingCursor {
   readonly #tail: number;
   readonly #tailLength: number;
   /**
-   * The index of the current block. The `#sealed` full blocks come first. They are followed by the
-   * tail block, which takes new entries and has the index `#sealed`.
+   * The index of the current block. The full blocks come first, and `#sealed` is their count. They
+   * are followed by the tail block, which takes new entries and has the index `#sealed`.
    */
   #block = -1;
   #bytes: Uint8Array;
