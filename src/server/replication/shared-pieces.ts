@@ -2,9 +2,11 @@
  * Holds the pieces (consecutive byte ranges) of one diskless RDB payload while they are sent to
  * several replicas, each at its own pace. For example:
  *
- *   pieces   … 4 5 6 7 8        4 to 7 have been sent to the fast replica, 8 is being sent
- *              ^                4 has been sent to the slow replica, 5 is being sent
- *              released         so 4 is no longer needed
+ *   piece          4      5         6      7      8
+ *   fast replica   sent   sent      sent   sent   sending
+ *   slow replica   sent   sending
+ *
+ * Piece 4 has been sent to both replicas, so it is released. Pieces 5 to 8 are still needed.
  *
  * (1) The producer reuses a piece's memory, so a piece is released only after it has been sent to
  *     every replica. Each replica has a reader. When a reader is asked for the next piece, the
