@@ -9,8 +9,8 @@
  * Piece 4 has been sent to both replicas, so it is released. Pieces 5 to 8 are still needed.
  *
  * (1) The producer reuses a piece's memory, so a piece is released only after it has been sent to
- *     every replica. Each replica has a reader. When a reader is asked for the next piece, the
- *     previous piece has been sent.
+ *     every replica. Each replica has a reader, which counts a piece as sent when it is asked for
+ *     the next piece.
  */
 import type { Payload, PayloadPiece } from './replica.ts';
 
