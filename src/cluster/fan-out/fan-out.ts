@@ -71,6 +71,7 @@ export class FanOut {
     const role = this.shards.roleOf(session);
     if (role === 'shard') {
       const request = this.#requests.get(session) ?? fail('ERR invalid shard request');
+      // `setScope` checks only key patterns. The user's database rules must allow the query too.
       if (session.user?.mayAccessAllKeys(request.database, access.read) === false) {
         fail(needsAllKeys);
       }

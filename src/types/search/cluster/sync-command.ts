@@ -66,12 +66,13 @@ function repeat(ctx: Context, action: string): void {
  * an error here, because the command that drops the index reports that error.
  */
 function purge(ctx: Context, deletes: boolean): void {
-  const { args, db, engine } = ctx;
+  const { args, db, engine, session } = ctx;
+  // This checks the user that the other node logged in with. The client's user is checked below.
+  if (session.user?.mayAccessAllKeys(db.index, access.write) === false) fail(keyRefused);
   const indexer = indexerOf(engine);
   const entry = indexer.catalog.find(db.index, args.text(2));
   const content = entry && (indexer.complete(entry, immediateKeysMax) ?? fail(building));
   const keys = (): string[] => (content === undefined ? [] : keysOf(content));
-  if (ctx.session.user?.mayAccessAllKeys(db.index, access.write) === false) fail(keyRefused);
   if (args.count > 3) {
     const user = engine.acl.users.get(args.text(3)) ?? fail('NOPERM The user is missing');
     checkMayWrite({ db, session: { user } }, keys());
