@@ -30,7 +30,7 @@ usage: run-suite.sh -S SUITE -s "SERVER CMD" [options] FILE... [-- extra harness
                            (matters to tests that run ldd on it: crash report / stack trace tests)
   -t, --timeout SEC        wall-clock limit for one file; then everything is SIGKILLed   [600]
       --stall SEC          runtest --timeout: no progress for SEC seconds                [240]
-      --start-timeout SEC  how long a spawned server may take to log its readiness       [30]
+      --start-timeout SEC  how long a server may take to start or restart                [30]
   -c, --clients N          runtest --clients                            [1]
   -j, --jobs N             files run in parallel (each has its own port block)           [1]
       --port N             first port; a block of 400 ports per job, +10000 must be free too (cluster bus)  [11111]
@@ -174,6 +174,8 @@ build_tree() { # ROOT
 #     Unpatched, the harness pops its server stack twice and exits.
 #  3. Report an exception at file level as an error instead of exiting the harness client.
 #  4. Make the start-up timeout configurable, and stop waiting when the server has exited.
+#     Unpatched, a cluster or Sentinel file aborts if a restart takes 5 seconds, which happens
+#     when 40 servers share two cores.
 #  5. For cluster and Sentinel files, take ports from the environment, print machine-readable
 #     results and retry a failed start 3 times.
 write_edits() { # DIR
@@ -233,6 +235,8 @@ edit $H {^ *source .path} line {
     }}
 edit $S {120.1000} part {$::env(SUITE_START_TIMEOUT)*1000}
 edit $S {^ *after .checkperiod} before {if {[suite_gone $pid $stdout $config_file]} break}
+# The harness makes 20 attempts per second.
+edit $S {^proc server_is_up} after {set retrynum [expr {max($retrynum, $::env(SUITE_START_TIMEOUT)*20)}]}
 
 edit $I {^set ::sentinel_base_port} line {set ::sentinel_base_port $::env(SUITE_PORT); set ::curfile {}}
 edit $I {^set ::(redis|valkey)_base_port} part [expr {[file exists tests/support/valkey.tcl] ? "set ::valkey_base_port \$::env(SUITE_PORT); #" : "set ::redis_base_port \$::env(SUITE_PORT); #"}]
@@ -304,7 +308,7 @@ run_one() { # FILE SLOT
     kind!="unit" && /^@@R\t/ { split($0,c,"\t"); emit(c[2],c[3],c[4]); if (c[2]=="ok") ok++; else if (c[2]=="err") bad++; else errs++; next }
     kind!="unit" && /GOOD! No errors|WARNING [0-9]+ test\(s\) failed/ { done=1 }
     kind!="unit" && /no files matched glob pattern "\*\/log.txt"/ { if (!done) { errs++; emit("error","","no instance wrote its logfile (log.txt in dir): the harness exits with this error"); note="no log.txt"; done=1 } }
-    kind!="unit" && /Aborting the test/ { errs++; emit("error","","harness aborted"); ab=1 }
+    kind!="unit" && /Aborting the test/ { errs++; getline; sub(/^>+ /,""); emit("error","","harness aborted: " $0); next }
     kind!="unit" && /has leaked fds/ { errs++; emit("error","",$0) }
     kind!="unit" && /\*\*\* Crash report found/ { errs++; emit("error","",$0) }
     kind=="unit" && /^\[ok\]: / { s=substr($0,7); ms=""; if (match(s,/ \([0-9]+ ms\)$/)) { ms=substr(s,RSTART+2,RLENGTH-6); s=substr(s,1,RSTART-1) } emit("ok",ms,s); ok++ }
@@ -323,6 +327,11 @@ run_one() { # FILE SLOT
     }' "$log"
   if [ $KEEP = 1 ]; then echo "scratch: $root" >>"$log"; else rm -rf "$root"; fi
   say "$(awk -F'\t' '{printf "%-9s %-42s ok %-4d fail %-3d err %-3d skip %d ign %d  %ds %s",$3,$2,$4,$5,$6,$7,$8,$11,$14}' "$OUT/.sum.$id")"
+  # CI keeps only the console output, so print the end of the log if the file did not finish.
+  case $(cut -f3 "$OUT/.sum.$id") in
+    PASS|FAIL) ;;
+    *) say "$(grep -av -e '^@@R' -e '^killing stale instance' "$log" | tail -n 20 | sed 's/^/    /')";;
+  esac
 }
 
 # ---------------------------------------------------------------- all files
