@@ -53,6 +53,39 @@ test('the save at shutdown opens its file before any thread starts', () => {
   assert.equal(disk.kindOf(`/temp-${server.platform?.host.pid}.rdb`), undefined);
 });
 
+/** Starts a server that is writing its first AOF and will take several seconds to finish. */
+function writingInitialAof(): SimServer {
+  const server = new SimServer(1);
+  server.start(['--rdb-key-save-delay', '1000000']);
+  assert(server.isReady());
+  server.ask('MSET', 'a', 1, 'b', 2, 'c', 3);
+  assert.equal(server.ask('CONFIG', 'SET', 'appendonly', 'yes'), 'OK');
+  assert.match(String(server.ask('INFO', 'persistence')), /aof_rewrite_in_progress:1/);
+  return server;
+}
+
+test('SIGTERM during the initial AOF rewrite is refused and must be sent again', () => {
+  const server = writingInitialAof();
+  server.machine.signal('SIGTERM');
+  server.advance(10_000);
+  assert(server.machine.lines.some((line) => line.includes("Writing initial AOF, can't exit.")));
+  assert.match(String(server.ask('INFO', 'persistence')), /aof_rewrite_in_progress:0/);
+  server.machine.signal('SIGTERM');
+  server.advance(1000);
+  assert.equal(server.machine.isRunning, false);
+  server.start(['--appendonly', 'yes']);
+  assert(server.isReady());
+  assert.deepEqual(server.ask('MGET', 'a', 'b', 'c'), ['1', '2', '3']);
+});
+
+test('SHUTDOWN during the initial AOF rewrite needs FORCE', () => {
+  const server = writingInitialAof();
+  assert.equal(server.ask('SHUTDOWN', 'NOSAVE'), '-ERR Errors trying to SHUTDOWN. Check logs.');
+  assert.equal(server.ask('SHUTDOWN', 'FORCE'), undefined);
+  server.advance(10_000);
+  assert.equal(server.machine.isRunning, false);
+});
+
 test('the number of clients is limited by the open file limit', () => {
   const server = new SimServer(1);
   server.start([], (platform) => {
