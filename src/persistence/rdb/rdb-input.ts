@@ -78,7 +78,8 @@ export class RdbInput {
   at = 0;
   end = 0;
   /**
-   * True if the last call of `length` found the number of a string encoding instead of a length.
+   * True if the last call of `length` read an encoding type instead of a length. An encoding type
+   * indicates that a string is stored as an integer or is compressed with LZF.
    */
   isEncoded = false;
   /** The low and high 32 bits of the length that `unsigned` read. */
@@ -221,9 +222,9 @@ export class RdbInput {
   }
 
   /**
-   * Reads a length. A length above 2^53 is rounded. If the bytes hold the number of a string
-   * encoding instead, returns that number and sets `isEncoded`. As in Redis, callers that expect no
-   * encoding treat the number as a length.
+   * Reads a length. A length above 2^53 is rounded. If the bytes hold an encoding type instead,
+   * returns that type and sets `isEncoded`. As in Redis, callers that expect no encoding treat the
+   * returned value as a length.
    */
   length(): number {
     this.isEncoded = false;

@@ -72,8 +72,9 @@ class Indexer implements KeyObserver {
   constructor(engine: Engine) {
     this.#engine = engine;
     this.catalog = catalogOf(engine.keyspace);
-    // Create the object that saves the search state that Redis's RDB format cannot represent
-    // (storage/own-state.ts). It is created on first use, and is saved only if it exists.
+    // Search state that Redis's RDB format cannot represent is saved by a separate object
+    // (storage/own-state.ts). Snapshots include that state only if the object exists, so create
+    // the object here.
     engine.keyspace.auxiliary.of(auxiliaryKind('search')!);
   }
 
