@@ -14,8 +14,9 @@
  *              01nnnnnn nnnnnnnn    n + 1 zeros
  *              1vvvvvnn             n + 1 registers of value v + 1
  *
- * An element's hash selects a register and a value: the position of the lowest set bit among the
- * remaining 50 bits. A register keeps its maximum. This file has the readers; the writers are in
+ * The lowest 14 bits of an element's 64-bit hash select a register. The element's value is the
+ * position of the lowest set bit among the other 50 bits, counted from 1. A register keeps the
+ * highest value of its elements. This file has the readers; the writers are in
  * hyperloglog-editor.ts.
  *
  * (1) A client can write any string, so the runs of a sparse value are never trusted.

@@ -47,7 +47,8 @@ export function addToWord(arena: Arena, ref: number, word: number, amount: numbe
 /**
  * Divides the entries in `text` among new leaves, which are inserted at `position`. Returns the
  * number of entries. In an array, the directory holds a cumulative element count for each leaf. The
- * caller must already have added the new entries to the counts of the leaves that follow them.
+ * counts of the leaves after the insertion point are not updated here, so they must already include
+ * the inserted elements.
  */
 export function insertLeaves(arena: Arena, tree: number, position: number, text: JsonText): number {
   const { bytes, end } = text;

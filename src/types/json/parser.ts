@@ -116,7 +116,7 @@ export class JsonParser {
   }
 
   /**
-   * Leaves the input in [from, to) out of the output. Returns the output buffer, to which the
+   * Omits the input range [from, to) from the output. Returns the output buffer, to which the
    * caller appends any replacement.
    */
   #replace(from: number, to: number): TextBuffer {
