@@ -59,7 +59,10 @@ function productHi(lo: number, hi: number): number {
   return (carryOf(lo) + Math.imul(hi, factorLo) + Math.imul(lo, factorHi)) | 0;
 }
 
-/** Returns the high 32 bits of `value` (uint32) times `factorLo`, computed in 16-bit parts. */
+/**
+ * Multiplies `value` (uint32) by `factorLo` in 16-bit parts. Returns the high 32 bits of the
+ * product.
+ */
 function carryOf(value: number): number {
   const low = value & 0xffff;
   const high = value >>> 16;

@@ -24,11 +24,13 @@ import {
 /** Expressions with more steps are rejected. */
 const stepsMax = 20_000;
 /**
- * Limits the parse tree nodes visited during compilation. `stepsMax` alone is not enough, because
- * some nodes produce no step.
+ * The maximum number of visits to parse tree nodes during compilation. `stepsMax` alone is not
+ * enough, because some nodes produce no step.
  */
 const visitsMax = 200_000;
-/** Limits the steps visited while building states, to a few seconds of work. */
+/**
+ * The maximum number of steps visited while building states. It amounts to a few seconds of work.
+ */
 const workMax = 500_000_000;
 /**
  * Limits the size of the state cache, counted in transitions plus the steps that each state holds.

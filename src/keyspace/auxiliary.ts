@@ -21,8 +21,9 @@ export interface AuxiliaryState {
   /** The items to save; none if there is no state. */
   save(): readonly ModuleItem[];
   /**
-   * Returns the bulk items, which are saved after the items of `save`. They are separate because
-   * encoding them at the start of a snapshot would take too long.
+   * Returns the bulk items: the large parts of the state, such as the graphs of vector indexes.
+   * They are saved after the items of `save`. They are separate because encoding them at the start
+   * of a snapshot would take too long.
    */
   bulk?(): Iterable<Uint8Array>;
   /**

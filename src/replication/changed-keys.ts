@@ -5,7 +5,9 @@
  *
  *     promotion at 700            promotion at 1500
  *     ├── record since 700 ───────┼── record since 1500 ──────▶
- *     changed since 700: in either record         changed since 600: unknown
+ *
+ * A key that has changed since 700 is in at least one of the two records. The keys that have
+ * changed since 600 are unknown, because no record starts that early.
  *
  * (1) There are no false negatives. The false positive rate is 2% with 100,000 changed keys and 21%
  *     with a million.

@@ -4,7 +4,7 @@ import { idLength } from './history.ts';
 export class Origin {
   id = '';
   offset = -1;
-  /** The stream's selected database, or -1 if not recorded. */
+  /** The database that is selected in the replication stream, or -1 if not recorded. */
   database = -1;
 
   get isKnown(): boolean {

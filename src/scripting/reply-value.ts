@@ -29,7 +29,7 @@ const hash = 35;
 const bar = 124;
 const carriageReturn = 13;
 const zero = 48;
-/** Memory overhead per reply element. */
+/** The overhead that each reply element counts against the script's memory allowance. */
 const valueBytes = 48;
 const okHash = hashOfString('ok');
 

@@ -1,4 +1,8 @@
-/** Shared code for API calls that change a server's data without a client connection. */
+/**
+ * Shared code for API calls that change a server's data without a client connection. Each change
+ * runs as a server *event*: one call into the server, like the call that is made when bytes arrive
+ * or a timer fires.
+ */
 import { Prng } from '../../base/prng.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -53,7 +57,9 @@ export async function settled({ server, turns }: Holder): Promise<void> {
   server.event(() => {});
 }
 
-/** Runs `change` as a separate server event, then waits for the replicas to acknowledge it. */
+/**
+ * Runs `change` as a separate server event, then waits for the replicas to acknowledge the change.
+ */
 export async function changed(holder: Holder, change: () => void): Promise<void> {
   const { server, turns } = holder;
   const { replication } = server;

@@ -1,8 +1,9 @@
 /**
  * Encodes and decodes cluster bus packets.
  *
- *   header (2256 bytes) | body
- *   body of PING, PONG or MEET: gossip entries | extensions: length, type, data, padding
+ *   packet:                      header (2256 bytes) | body
+ *   body of PING, PONG or MEET:  gossip entries | extensions
+ *   each extension:              length | type | data | padding
  *
  * (1) Input is untrusted. Every length is checked against the available bytes, and an inconsistent
  *     packet is rejected as `broken`.

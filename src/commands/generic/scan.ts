@@ -13,8 +13,9 @@
  * A value with a compact encoding, such as a listpack, is returned in full, with 0 as the next
  * cursor.
  *
- * (1) Validation follows Redis's order, which decides the error that a client sees: cursor, key and
- *     type, then options. If the key does not exist, the options are not checked.
+ * (1) Validation follows Redis's order, because the order decides which error a client sees. The
+ *     cursor is checked first, then the key and its type, and then the options. If the key does not
+ *     exist, the options are not checked.
  * (2) The MATCH pattern points into the request's bytes, so the options are valid only during the
  *     command that parsed them.
  */

@@ -108,7 +108,7 @@ export function fieldTimeAt(
   const time = args.integer(index);
   if (time < 0) fail('ERR invalid expire time, must be >= 0');
   const atMs = time * unitMs + baseMs;
-  // A Valkey primary or AOF may set times beyond our maximum (in the year 4199). Clamp such times.
+  // Our maximum is in the year 4199. A Valkey primary or AOF may set later times, so clamp them.
   if (atMs > timeMaxMs && session.repeats) return timeMaxMs;
   return atMs > timeMaxMs ? fail(`ERR invalid expire time in '${command.name}' command`) : atMs;
 }

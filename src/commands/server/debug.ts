@@ -1,7 +1,7 @@
 /**
  * DEBUG: testing and introspection. Subcommands that act on the server itself do so through the
- * `DebugMachine` interface. Subcommands that higher layers implement, such as RELOAD and REPLICATE,
- * are passed to `debugFamily`.
+ * `DebugMachine` interface. Higher layers implement some subcommands, such as RELOAD and REPLICATE,
+ * and pass their handlers to `debugFamily`.
  */
 import { globMatch } from '../../base/glob.ts';
 import { parseDoubleLoosely, parseMemory } from '../../base/number.ts';

@@ -30,8 +30,9 @@ export class Outbox {
     const handles = this.#handles;
     const ranges = this.#ranges;
     let request = new WriteRequest();
-    // The recursion loads all handles and ranges from memory before the first write. The function
-    // is a closure because V8 compiles captured values as constants, which need no memory loads.
+    // Each call loads its handle and range before it recurses, and writes afterwards. All handles
+    // and ranges are therefore loaded from memory before the first write. `sendUntil` is a closure
+    // because V8 compiles captured values as constants, which need no memory loads.
     const sendUntil = (i: number): void => {
       const handle = handles[i];
       const range = ranges[i];

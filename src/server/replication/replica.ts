@@ -1,6 +1,7 @@
 /**
- * The primary's state for one replica. It also supplies the RDB payload and the replication stream
- * to the replica's connection, which sends them after any pending command replies.
+ * A `Replica` object holds the primary's state for one replica. The object also supplies the RDB
+ * payload and the replication stream to the replica's connection, which sends them after any
+ * pending command replies.
  *
  *   waiting ──▶ transfer: RDB payload ──▶ sent ──▶ online: the stream, from the backlog
  *      └─── partial resync ────────────────────────────▲

@@ -1,4 +1,7 @@
-/** Translates an HTTP request into commands. Each character of a string stands for one byte. */
+/**
+ * Translates an HTTP request into commands. Command names and arguments are strings in which each
+ * character stands for one byte.
+ */
 import { asciiLower } from '../../base/ascii.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { HttpRequest } from '../../platform/http.ts';

@@ -71,7 +71,7 @@ export class Writers {
     this.#mayLose ||= syncReplicas === 0 || (!needsAll && away.length > syncReplicas);
   }
 
-  /** Slows the clients down after healing. */
+  /** Slows the clients down. Called when the simulation ends all faults. */
   calmDown(): void {
     for (const writer of this.#writers) writer.isCalm = true;
   }

@@ -1,13 +1,14 @@
 /**
- * The formats of stored vectors: an element type and a measure of distance. Each vector is stored
- * with a scale, a factor that accounts for its quantization or normalization. For bit vectors the
- * scale is the dimension. The measures are:
+ * The formats of stored vectors. A format consists of an element type and a measure of distance.
+ * Each vector is stored with a scale, which is a factor that accounts for the vector's quantization
+ * or normalization. For bit vectors the scale is the dimension. The measures are:
  *
  *   dot       1 - (a · b) × the scales of both vectors; float64 vectors have no scale
  *   l2        the squared Euclidean distance
  *   hamming   2 × the number of different bits / the query's scale
  *
- * Distances have single precision, except for float64. NaN is replaced by infinity.
+ * Distances have single precision, except between float64 vectors. A distance of NaN is replaced by
+ * infinity.
  */
 
 export type ElementKind = 'float32' | 'float64' | 'float16' | 'bfloat16' | 'int8' | 'uint8' | 'bit';

@@ -1,13 +1,14 @@
 /**
- * Vector sets: named vectors with nearest-neighbour search. An element holds a name and points to
- * the node that holds its vector in an HNSW graph. The layout is in layout.ts and the graph is in
- * structures/vectors/.
+ * Vector sets: named vectors with nearest-neighbour search. An element holds a name and points to a
+ * node of an HNSW graph. That node holds the element's vector. The layout is in layout.ts and the
+ * graph is in structures/vectors/.
  *
  * `ref` is always the key's record, the memory block that stores the key. The record points to
  * `root`, the top-level block of the set.
  *
  * (1) The caller that removes the last element must delete the key.
- * (2) A node's highest layer is derived from the keyed hash of its element's name.
+ * (2) A node's highest layer is derived from its element's name, using the server's randomly keyed
+ *     hash function.
  * (3) Input bytes must not be in the arena (the memory that holds all data).
  */
 import type { Arena } from '../../memory/arena.ts';

@@ -1,8 +1,8 @@
 /**
- * A slot holds the run-time value of one directive; it is unrelated to cluster hash slots. It
- * parses arguments, formats the value for CONFIG GET, supports rollback and writes its line for
- * CONFIG REWRITE. Its `row` is the directive's definition in the directive table. There is one slot
- * class for each kind of directive, such as boolean or integer.
+ * A slot holds the run-time value of one directive. (It is unrelated to cluster hash slots.) The
+ * slot parses the directive's arguments, formats the value for CONFIG GET, supports rollback and
+ * writes the directive's line for CONFIG REWRITE. Its `row` is the directive's definition in the
+ * directive table. There is one slot class for each kind of directive, such as boolean or integer.
  *
  * (1) A slot that rejects its arguments keeps its value.
  * (2) Setting a slot to the result of `get` leaves its value unchanged.

@@ -1,4 +1,6 @@
-/** The parts of CBOR (RFC 8949) and its typed arrays (RFC 8746) that Redis uses for documents. */
+/**
+ * The parts of CBOR (RFC 8949) and its typed arrays (RFC 8746) that Redis uses for JSON documents.
+ */
 import { floatFormats } from '../floats.ts';
 
 export const majors = {
@@ -16,8 +18,8 @@ export const majors = {
 export const simples = { false: 20, true: 21, null: 22, fp16: 25, fp32: 26, fp64: 27 } as const;
 
 /**
- * If the low five bits of an item's first byte are 24 to 27, an argument of 1, 2, 4 or 8 bytes
- * follows.
+ * If the low five bits of an item's first byte are 24 to 27, the next 1, 2, 4 or 8 bytes hold a
+ * number, such as the item's value or length. CBOR calls this number the item's argument.
  */
 export const firstSizeCode = 24;
 

@@ -23,7 +23,8 @@ interface State {
 
 /**
  * The callback of a synchronization. On failure, it receives an error message. On success, it
- * receives the primaries that claim to own slot 0.
+ * receives the primaries that claim to own slot 0, because every change of the definitions must run
+ * on the owner of that slot (change.ts).
  */
 type Done = (outcome: string | readonly Primary[]) => void;
 

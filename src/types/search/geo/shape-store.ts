@@ -1,7 +1,8 @@
 /**
- * Stores the rings (closed outlines) of each document's shape, looked up by the document's slot
- * number. Each shape occupies one block within a single array of doubles. Block sizes are powers of
- * two. Freed blocks are kept in one list per size, linked through their first element.
+ * Stores the rings (closed outlines) of each document's shape. A shape is looked up by the
+ * document's slot, which is its position in the search index's arrays. Each shape occupies one
+ * block within a single array of doubles. Block sizes are powers of two. Freed blocks are kept in
+ * one list per size, linked through their first element.
  *
  *   block   size class | number of rings | for each ring: number of positions, then x and y of each
  */
