@@ -20,8 +20,8 @@ export interface KeyScope {
    */
   readonly includes: ((key: Uint8Array, start: number, end: number) => boolean) | undefined;
   /**
-   * Set if the part covers keys that this node is importing. The node may also supply another part,
-   * for its own slots.
+   * Set if the part covers keys that this node is importing. Such a part is in addition to any part
+   * that the node computes for its own slots.
    */
   readonly isSupplement?: true;
 }
@@ -41,8 +41,8 @@ export interface FanOutQuery<Part> {
    */
   collect(scope: KeyScope): Part;
   /**
-   * Checks the parts of several shards before they are merged. If it returns false, the query is
-   * repeated for as long as the client waits.
+   * Checks the parts of several shards before they are merged. If this method returns false, the
+   * query is repeated until the method returns true or the client stops waiting.
    */
   isReady?(parts: readonly Part[]): boolean;
   /** Writes the reply. Every key is covered by exactly one of the parts. */

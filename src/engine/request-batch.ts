@@ -9,7 +9,8 @@
  *             ──▶ repeat for the first member or field of each value that is a hash table
  *             ──▶ run the requests one by one
  *
- * (1) Prefetching changes nothing. It is only a hint, and each key is looked up again.
+ * (1) Prefetching changes nothing. It is only a hint, and each request looks up its keys again when
+ *     it runs.
  * (2) The bytes that a batch refers to must not move until its last request has run.
  */
 import { bytesEqual, sourceView } from '../base/bytes.ts';
@@ -136,7 +137,8 @@ export class RequestBatch {
 
   /**
    * True if all requests have the same command, key and argument count, and the command has a batch
-   * handler. That handler looks up the key itself, so no prefetch is needed.
+   * handler, which runs many such requests in one call. That handler looks up the key itself, so no
+   * prefetch is needed.
    */
   get isRow(): boolean {
     return this.alike === this.count - 1 && this.commands[0]?.runSimilar !== undefined;
@@ -302,9 +304,10 @@ export class RequestBatch {
   }
 
   /**
-   * Adds the requests from `at` onward that equal the last request of the batch, except for the
-   * content of their last argument. Returns the offset of the first request that was not added. The
-   * comparison includes the last argument's length header, so all bounds shift by the same amount.
+   * Starting at `at`, adds requests for as long as they are copies of the batch's last request. A
+   * copy can differ in the content of its last argument, unless that argument is the key. The
+   * argument's length must match, so all bounds shift by the same amount. Returns the offset of the
+   * first request that was not added.
    */
   #addCopies(at: number, end: number): number {
     const { bytes } = this;

@@ -1,7 +1,8 @@
 /**
  * The replication IDs that a data set descends from. Each ID is stored with the offset up to which
- * the data includes that replication stream. `History` keeps only one former ID. With more IDs, a
- * server that returns after several failovers can still find the writes that no other server has.
+ * the data includes that replication stream. `History` keeps only one former ID. This class keeps
+ * more, so that a server that returns after several failovers can still determine which of its
+ * writes no other server has.
  *
  * (1) Only the `streamsMax` most recently added IDs are kept.
  */

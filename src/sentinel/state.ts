@@ -73,7 +73,7 @@ export class State {
   /** Credentials for connecting to other Sentinels. */
   authUser = '';
   authPass = '';
-  /** Our `requirepass`, used for other Sentinels if `authPass` is not set. */
+  /** Our `requirepass`, used to authenticate to other Sentinels if `authPass` is not set. */
   ownPassword = '';
   resolvesNames = false;
   announcesNames = false;
@@ -82,8 +82,8 @@ export class State {
   tiltedMs = 0;
   isChanged = false;
   /**
-   * The primaries for which this Sentinel wants to be elected failover leader, but has not yet
-   * saved its own vote.
+   * The primaries for which this Sentinel has started a failover election. A primary is listed
+   * while this Sentinel's vote for itself is waiting to be saved.
    */
   readonly candidacies = new Set<Primary>();
   #effects: Effect[] = [];
@@ -148,7 +148,8 @@ export class State {
 
   /**
    * Emits an event about an instance. The text of the event is the instance's description followed
-   * by `more`. `reason` is appended only in the journal, so that subscribers get Redis's format.
+   * by `more`. `reason` is appended only to the journal entry, so that the published event has the
+   * same format as in Redis.
    */
   event(level: Level, type: string, about: AnyWatched, more = '', reason = ''): void {
     this.emitEvent(level, type, about, this.identityOf(about) + more, reason);

@@ -1,23 +1,25 @@
 /**
- * Returns unused memory to the operating system. Memory that the arena (the allocator for the data
- * set) has dropped is returned only by a garbage collection. V8 might never start a collection on
- * its own, because its heap hardly grows.
+ * Returns unused memory to the operating system. When the arena (the allocator for the data set) no
+ * longer needs a buffer, it drops its reference to the buffer. Only a garbage collection returns
+ * this *dropped* memory. V8 might never start a collection on its own, because its heap hardly
+ * grows.
  *
- * A synchronous collection stalls the server for a few milliseconds, or 20 ms under load, so
- * background collections are incremental. They run at most once a second, unless a lot of memory
- * was dropped. They never take more than a small share of the server's time.
+ * A synchronous collection stalls the server for a few milliseconds, or 20 ms under load, so the
+ * routine collections that return dropped memory are incremental. They run at most once a second,
+ * unless a lot of memory was dropped. They never take more than a small share of the server's time.
  *
  * V8 keeps up to 32 MiB for new objects, even when the server is idle. A collection releases that
  * memory only if the previous collection was at least 5 seconds earlier and little has been
- * allocated since. Two collections therefore run after the server becomes idle.
+ * allocated since. To meet that condition, two collections run more than 5 seconds apart after the
+ * server becomes idle.
  */
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../platform/host.ts';
 
 const pauseUs = 1_000_000;
 /**
- * Dropped memory below this fraction of the data size is not worth a garbage collection pause. Such
- * memory is returned when the server is idle.
+ * If the dropped memory is at most this fraction of the data size, it is not worth a garbage
+ * collection pause. It is then returned when the server is idle.
  */
 const negligibleShare = 0.01;
 const significantBytes = 256 * 1024 * 1024;

@@ -1,6 +1,7 @@
 /**
  * Lists of named memory blocks, sorted by name, such as a stream's groups and a group's consumers.
- * Besides its name, a block has 32-bit words that its owner (the code that uses the list) defines.
+ * Besides its name, a block holds 32-bit words. The *owner*, which is the code that uses the list,
+ * defines their meaning.
  *
  *   list    word 0 count, then the block references
  *   block   word 0 name length, then the owner's words, then the name (at `nameAt`)

@@ -3,8 +3,8 @@
  * an owner, and are the first to be claimed.
  *
  * Replicas get the change as an XCLAIM, which every Redis version supports (stream-propagation.ts).
- * That XCLAIM assigns the entry to a hidden consumer with an empty name, called the keeper. See
- * invariant (2) of values/stream/stream-groups.ts.
+ * That XCLAIM assigns the entry to the *keeper*, a hidden consumer whose name is the empty string.
+ * See invariant (2) of values/stream/stream-groups.ts.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';

@@ -5,8 +5,8 @@
  *
  * (1) `mark` saves the read position, and the data between two marks is called a unit. If a read
  *     returns `missing`, the caller rewinds to the mark and retries the unit once `isFilled` is
- *     true. `isFilled` requires all bytes that are known to be missing, so a unit is retried only a
- *     few times, however small the chunks are.
+ *     true. `isFilled` becomes true only when all the bytes that the failed read needed have
+ *     arrived, so a unit is retried only a few times, however small the chunks are.
  * (2) Chunks are read in place. Only a unit that spans chunks is copied to a buffer. That buffer
  *     grows as bytes arrive, and is never sized from a length that the data declares.
  * (3) The caller must not modify a chunk until the next call of `feed` or `release`.
@@ -37,7 +37,10 @@ const bytesFirst = 4096;
 
 const noBytes = new Uint8Array(0);
 
-/** A decoded string. It points into the input, or to its own buffer if it was encoded. */
+/**
+ * A decoded string. It normally points into the input. If the string was stored as an integer or
+ * compressed, it points to its own buffer.
+ */
 export class RdbString {
   bytes: Uint8Array = noBytes;
   start = 0;
@@ -164,7 +167,7 @@ export class RdbInput {
     this.at = this.#mark;
   }
 
-  /** Copies the unread rest of the last chunk, so that the caller can reuse its buffer. */
+  /** Copies the unread rest of the last chunk, so that the caller can overwrite the chunk. */
   release(): void {
     const left = this.end - this.at;
     if (this.bytes === this.#gathered || left === 0) return;

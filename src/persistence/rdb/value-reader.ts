@@ -70,14 +70,20 @@ export class ValueReader {
   #isLoading = false;
   #isOrdering = false;
   /**
-   * Initialized to NaN. If it were an integer, the first fractional score would make V8 recompile
-   * all readers.
+   * Initialized to NaN, so that V8 stores this field as a double from the start. With an integer as
+   * the initial value, the first fractional score would make V8 recompile the reading code.
    */
   #score = Number.NaN;
   #type: RdbType = valueTypes.string;
-  /** True if the list has exactly one node, which has not been read yet. No record exists yet. */
+  /**
+   * True if the list has exactly one node, which has not been read yet. The record is not created
+   * until that node is read.
+   */
   #mayBeSole = false;
-  /** True while it is still possible to read the whole set as one unit. No record exists yet. */
+  /**
+   * True while it is still possible to read the whole set as one unit. The record is not created
+   * until that has been tried.
+   */
   #mayBeSmall = false;
   /** Remaining elements or nodes; -1 before the count is read. */
   #left = -1;
@@ -244,7 +250,10 @@ export class ValueReader {
     this.#builder.createCollection(types.list, encodings.quicklist, root);
   }
 
-  /** Creates a table presized for `count` elements, as far as that count is plausible. */
+  /**
+   * Creates a table presized for `count` elements, or for fewer if `count` is implausibly large for
+   * the bytes received so far.
+   */
   #tableFor(count: number): number {
     return this.#builder.host.tables.createFor(this.#input.plausibleCount(count));
   }
@@ -294,7 +303,8 @@ export class ValueReader {
   #smallSet(): number {
     const { listpacks, sets } = this.#values;
     // Reuse `#first` instead of a separate buffer. The arena (the data set's memory) caches a
-    // DataView for only the last two buffers that it copied from.
+    // DataView for only the last two buffers that it copied from, so a third buffer would evict
+    // one of those views.
     const listpack = this.#first;
     const length = this.#smallSets.read(this.#left, sets.maxListpackValueBytes, listpack);
     if (length < 0) return length;

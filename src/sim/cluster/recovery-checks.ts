@@ -1,6 +1,7 @@
 /**
- * Operations that must succeed once the cluster has healed and converged. Three scenario options
- * select them, and the indented entries are variants:
+ * Operations that must succeed once the cluster has healed and converged. Each operation is enabled
+ * by the scenario option in the left column. The names in backticks are values of that option,
+ * which select variants of the operation:
  *
  *   handover   a replica receives CLUSTER FAILOVER and takes over within the failover timeout
  *              `struck`: a primary briefly loses power just after voting for the replica
@@ -191,7 +192,7 @@ export class RecoveryChecks {
       this.#replicasOf(other)[0].order(({ operator }) => operator.replicate(id));
     }
     tell(victim.name, 'is permanently removed');
-    // Do not heal the partitions, so that the packets that they delay are lost with the victim.
+    // Leave any partitions in place, so that the victim's delayed packets are never delivered.
     victim.machine.crash();
     const left = members.filter((member) => member !== victim);
     const { handover, nodeTimeoutMs, replicasEach } = scenario;

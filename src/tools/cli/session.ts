@@ -45,7 +45,7 @@ export class Session {
   pushes: PushHandling = 'drop';
   /** SHUTDOWN was sent, so losing the connection means success. */
   shutdownSent = false;
-  /** Set if the last reply redirected the command to another node. */
+  /** The kind of redirection in the last reply (MOVED or ASK), or `no` if there was none. */
   redirected: 'no' | 'moved' | 'ask' = 'no';
   /** The command help, which is loaded on first use. */
   help: CommandHelp | undefined;

@@ -1,7 +1,7 @@
 /** Converts the regular expression of a filter to the text that the RE2 library compiles. */
 import { unicodeText } from '../../base/byte-text.ts';
 
-/** `source` is UTF-8 text with one byte per character. */
+/** `source` holds undecoded UTF-8: each character of the string represents one byte. */
 export function patternText(source: string): string {
   return withoutVerboseMode(unicodeText(source));
 }

@@ -1,6 +1,7 @@
 /**
  * FILTER expressions, which select the elements of a vector set by their attributes, for example
- * `.year > 1980 and .genre in ["drama", "comedy"]`.
+ * `.year > 1980 and .genre in ["drama", "comedy"]`. An element has at most one attribute: a JSON
+ * object, whose fields the expression refers to.
  *
  *   source ──▶ tokens ──▶ steps in postfix order ──▶ evaluated for each attribute
  *

@@ -25,8 +25,9 @@ const sizings = new Map<string, Sizing>([
 ]);
 
 /**
- * Returns the size command and unit of a type from `types/registry.ts`, such as JSON. Unlike the
- * types above, these types appear in the report only if the scan finds keys of that type.
+ * Returns the size command and unit for a type that is listed in `types/registry.ts`, such as JSON.
+ * Unlike the types above, such a type appears in the report only if the scan finds a key of that
+ * type.
  */
 function registeredSizing(name: string): Sizing | undefined {
   return registeredTypes.find((type) => type.name === name)?.size;

@@ -9,8 +9,8 @@ import type { BytePool } from './byte-pool.ts';
 import { IntColumn } from './columns.ts';
 
 /**
- * The 32-bit words of an entry. `nextWord` holds 1 plus the number of the next entry in the bucket
- * or free list.
+ * The 32-bit words of an entry. `nextWord` links to the next entry in the bucket or in the free
+ * list. It holds that entry's number plus 1, or 0 if there is no next entry.
  */
 const addressWord = 0;
 const lengthWord = 1;

@@ -1,8 +1,8 @@
 /**
  * The dictionaries of FT.DICTADD and FT.SPELLCHECK. They belong to no database, and are saved as
  * the RDB auxiliary data of the module type `scdtype00`. That data starts with the number of
- * dictionaries. Each dictionary follows as its name, its number of terms, and each term with a
- * score that is always 1. Strings end in NUL.
+ * dictionaries. For each dictionary, it then has the name, the number of terms, and the terms. Each
+ * term is followed by a score, which is always 1. Strings end in NUL.
  */
 import { latin1, latin1Bytes } from '../../../base/bytes.ts';
 import type { AuxiliaryState, ModuleItem } from '../../../keyspace/auxiliary.ts';
