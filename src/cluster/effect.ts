@@ -3,8 +3,9 @@
  * effects, which are actions for the server to perform. It reads the server's configuration through
  * `Settings`, and the state of the data and replication through `DataState`.
  *
- * (1) Effects are performed in order. `save` comes first, so that no node learns of a vote or an
- *     epoch that a crash could undo.
+ * (1) Effects are performed in order. `save` comes first, so that a vote or an epoch is written to
+ *     nodes.conf before any other node learns of it. Otherwise a crash could undo what we
+ *     announced.
  */
 import type { Link } from './node.ts';
 import type { MigrationStep } from './slot-migration/step.ts';
@@ -43,8 +44,9 @@ export type Effect =
   | { readonly do: 'deleteKeys'; readonly slots: readonly number[] }
   | { readonly do: 'deleteAll' }
   /**
-   * For slots that have moved to another node or become unassigned, ends the subscriptions to
-   * their shard channels, notifies the subscribers and resets the slots' statistics.
+   * Releases slots that have moved to another node or become unassigned. This ends the
+   * subscriptions to their shard channels, notifies the subscribers and resets the slots'
+   * statistics.
    */
   | { readonly do: 'releaseSlots'; readonly slots: SlotSet }
   | {

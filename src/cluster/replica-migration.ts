@@ -5,10 +5,11 @@
  * (1) The primary that gives up a replica keeps `cluster-migration-barrier` working replicas. Only
  *     replicas that have synced count, because a replica without the data could not replace the
  *     primary. A nonzero offset shows that a replica has synced, but all offsets are 0 if nothing
- *     has been written yet. In that case we assume that all replicas have synced once a packet from
- *     the primary arrives more than `copyMs` after the last replica joined.
- * (2) The candidate with the smallest ID migrates. Each replica decides independently, so two
- *     replicas might migrate at once. A later migration corrects the imbalance.
+ *     has been written yet. In that case we wait for a packet from the primary that arrives more
+ *     than `copyMs` after the last replica joined. We then assume that all replicas have synced.
+ * (2) Among the replicas of the primaries with the most replicas, the one with the smallest ID
+ *     migrates. Each replica decides independently, so two replicas might migrate at once. A later
+ *     migration corrects the imbalance.
  * (3) The target must have been orphaned for a while, because after a failover replicas need time
  *     to announce their new primary.
  */

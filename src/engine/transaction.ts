@@ -18,8 +18,8 @@ export class Transaction {
   /** A command was rejected while queueing, so EXEC will fail. */
   isAborted = false;
   /**
-   * `flags` has each command flag that at least one queued command has. `lacking` has each flag
-   * that at least one queued command lacks.
+   * A command flag is set in `flags` if at least one queued command has it. It is set in `lacking`
+   * if at least one queued command lacks it.
    */
   flags = 0;
   lacking = 0;
@@ -31,7 +31,10 @@ export class Transaction {
    */
   slot = -1;
 
-  /** `flags` are the command's flags or, for a script, the script's effective flags. */
+  /**
+   * `flags` are the command's flags. If the command runs a script, they are adjusted for the flags
+   * that the script declares, such as `no-writes`.
+   */
   add(command: Command, args: Args, flags: number): void {
     const queued = keepArgs(command, args);
     this.queue.push(queued);

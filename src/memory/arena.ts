@@ -6,17 +6,17 @@
  *   regular chunks:  16-byte units, 64 MiB per chunk, 48 GiB in total
  *   fine chunks:     8-byte units, 32 MiB used per chunk, 8 GiB in total
  *
- * Every fourth chunk is a fine chunk, so its references have bits 22 and 23 set. The expression
- * `(ref >>> 22) & (ref >>> 23) & 1` below tests for this. Fine chunks hold the blocks whose size is
- * an odd multiple of 8. If all fine chunks are full, such a block is padded by 8 bytes and goes to
- * a regular chunk.
+ * Every fourth chunk (3, 7, 11, ...) is a fine chunk, so references into fine chunks have bits 22
+ * and 23 set. The expression `(ref >>> 22) & (ref >>> 23) & 1` below tests for this. Fine chunks
+ * hold the blocks whose size is an odd multiple of 8. If all fine chunks are full, such a block is
+ * padded by 8 bytes and goes to a regular chunk.
  *
  * A chunk is divided into 4 KiB pages (page-runs.ts), which the allocator (allocator.ts) divides
  * into blocks. A block above 32 MiB has a dedicated chunk. All other chunks start with a page table
- * that records the use of each page, so that a snapshot can also find the size of a block.
+ * that records the use of each page, so that even a snapshot reader can find the size of a block.
  *
- * (1) Memory is modified only through the write methods of this class, which call the write barrier
- *     first. Reads need no barrier.
+ * (1) Memory is modified only through the write methods of this class. They first call the write
+ *     barrier, a hook that lets an active snapshot copy the old contents. Reads need no barrier.
  * (2) A block has exactly one owner, which frees it.
  * (3) `usedBytes` is exactly the total size of the allocated blocks.
  * (4) Reference 0 is never allocated, because chunk 0 starts with its page table.
@@ -62,7 +62,7 @@ const fullFrom = 31 / 32;
 /** Words per CPU cache line. */
 const lineWords = 16;
 /**
- * Up to this length, `move` uses a loop if the distance is an odd number of words. For such a
+ * Up to this length, `move` uses a loop if the bytes move by an odd number of words. For such a
  * distance, `moveShared` needs three copies and takes 250 ns (base/shared-copy.ts).
  */
 const wordMoveBytesMax = 512;
@@ -130,7 +130,7 @@ export class Arena implements View {
     return this.#allocator.alloc(length);
   }
 
-  /** Like `alloc`, but blocks up to 32 MiB go to chunks for WebAssembly (kernel-memory.ts). */
+  /** Like `alloc`, but puts blocks of at most 32 MiB in WebAssembly chunks (kernel-memory.ts). */
   allocForKernels(length: number): number {
     return this.#allocator.allocForKernels(length);
   }
@@ -267,7 +267,7 @@ export class Arena implements View {
 
   // Reading.
 
-  /** Prefetches blocks. These loads overlap in the CPU, unlike the dependent loads of a search. */
+  /** Prefetches blocks. The CPU overlaps these reads, whereas a search must wait for each read. */
   prepare(refs: Int32Array, count: number, leadsTo: Lead | undefined): void {
     this.loadAll(refs, count);
     if (leadsTo === undefined) return;
@@ -477,7 +477,7 @@ export class Arena implements View {
 
   // Chunks, for the allocator.
 
-  /** Like `setBarrier`, for copying a chunk to new memory. Ignored while a snapshot is active. */
+  /** Sets the barrier used while a chunk is copied to new memory. Ignored during a snapshot. */
   watchWrites(barrier: WriteBarrier | null): void {
     if (!this.#hasSnapshot) this.#barrier = barrier;
   }
@@ -538,8 +538,8 @@ export class Arena implements View {
 
   /**
    * True if few chunks are left. Callers must then refuse new writes, because a write must not run
-   * out of memory halfway. The remaining chunks are a reserve for writes in progress: one request
-   * with its arguments can take 1 GiB, plus a chunk for each value above 32 MiB.
+   * out of memory halfway. The remaining chunks are a reserve for writes in progress. One request
+   * can need 1 GiB, including its arguments, and one more chunk for each value above 32 MiB.
    */
   get isLowOnMemory(): boolean {
     return this.#isLowOnMemory;

@@ -4,8 +4,9 @@ import { clearTimeout, dateNow, monotonicMs, SystemDate, setTimeout } from './ti
 import { Turn } from './turn.ts';
 
 /**
- * `turn` runs the `soon` callbacks at the end of each event loop iteration, and is shared with the
- * network. With `keepsProcess`, timers keep the process alive.
+ * The `turn` object runs the `soon` callbacks at the end of each event loop iteration. The
+ * platform's `Network` uses the same object. If `keepsProcess` is true, timers keep the process
+ * alive.
  */
 export function nodeClock(turn = new Turn(), keepsProcess = true): Clock {
   return {

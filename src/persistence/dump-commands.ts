@@ -135,7 +135,10 @@ function readOptions({ args }: Context): RestoreOptions {
   return options;
 }
 
-/** Propagates and notifies the deletion of the old key when its replacement has already expired. */
+/**
+ * Propagates the deletion of the old key and sends its keyspace notification. Called when RESTORE
+ * replaces the key with a value that has already expired.
+ */
 function announceLoss(ctx: Context): void {
   const { args, keyspace } = ctx;
   ctx.propagateAs(keyspace.settings.lazyServerDel ? 'UNLINK' : 'DEL', args.copy(1));

@@ -1,8 +1,8 @@
 /**
- * The state needed to replay lost writes safely. Lost writes are writes that a server discarded
- * because its history had diverged from its new primary's. The state records which writes were
- * replayed, which keys have changed since the divergence, and which replication streams the data
- * descends from. It belongs to the data set, and is saved and replicated with the data:
+ * Holds the state that is needed to replay lost writes safely. Lost writes are writes that a server
+ * discarded because its history had diverged from its new primary's. The state records which writes
+ * were replayed, which keys have changed since the divergence, and which replication streams the
+ * data descends from. The state belongs to the data set, and is saved and replicated with the data:
  *
  *   in RDB files and full syncs    as aux fields
  *   in the stream and the AOF      as arguments of PING, which Redis and Valkey ignore
@@ -33,13 +33,15 @@ export class DivergenceState {
   readonly changed = new ChangedKeys();
   readonly ancestors = new Ancestors();
   /**
-   * Digests of the values that replays produced, indexed by database and key. Only keys that were
-   * safe to replay are included.
+   * Digests of the values that replays produced, indexed by database and key. A key is included
+   * only if the replay plan (replay-plan.ts) judged its writes safe to replay.
    */
   readonly #made = new Map<string, ReplayedValue>();
   readonly #observers: KeyObservers;
 
-  /** Changed keys are tracked through `observers`. Tracking starts at the first promotion. */
+  /**
+   * Changed keys are tracked through `observers`, from the first time that a replica is promoted.
+   */
   constructor(observers: KeyObservers) {
     this.#observers = observers;
   }
@@ -102,7 +104,10 @@ export class DivergenceState {
     this.#watch();
   }
 
-  /** Records a possible divergence point. Returns the PING arguments that announce it. */
+  /**
+   * Records a stream position from which other servers' histories may diverge from ours. Returns
+   * the PING arguments that announce the position.
+   */
   part(position: StreamPosition): string[] {
     this.changed.begin(position);
     this.#watch();

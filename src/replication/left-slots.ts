@@ -1,9 +1,9 @@
 /**
  * Slots that other cluster nodes have taken over from this node. This node deletes its keys in
- * those slots, and the deletions appear in its replication stream. Before a full sync discards
- * writes that the new primary never received, the node saves those writes so that they can be
- * replayed. The deletions must be left out, because replaying them would delete the keys on the
- * slots' new owner.
+ * those slots, and the deletions appear in its replication stream. If the node later becomes a
+ * replica, a full sync may discard writes that its new primary never received. The node first saves
+ * those writes so that they can be replayed. The deletions must be left out of the saved writes,
+ * because replaying them would delete the keys on the slots' new owner.
  */
 import { keySlot } from '../base/crc16.ts';
 import type { KeptRequest } from '../engine/args.ts';

@@ -142,8 +142,8 @@ export function lostChannel(contact: Contact, channel: Channel): void {
 }
 
 /**
- * Resets a primary's replicas, failover state and connections. Also forgets its Sentinels unless
- * `keepsPeers` is set.
+ * Resets a primary's replicas, failover state and connections. Unless `keepsPeers` is set, also
+ * forgets the other Sentinels that monitor this primary.
  */
 export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean): void {
   for (const replica of primary.replicas.values()) forget(state, replica);

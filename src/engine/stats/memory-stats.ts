@@ -1,7 +1,8 @@
 /**
  * A breakdown of the server's memory usage, in bytes. `used` is the sum of:
  *
- * - the exact allocations in the arena, the memory outside the JavaScript heap that holds the data;
+ * - the exact size of the allocations in the arena, which holds the data outside the JavaScript
+ *   heap;
  * - the heap memory of data other than keys, such as search indexes;
  * - client memory, which is the actual buffers plus an estimate per session;
  * - the output buffer that all replicas share.

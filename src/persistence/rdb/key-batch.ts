@@ -1,7 +1,7 @@
 /**
- * Inserts loaded records (keys with their values) into a database in batches. A key's slot in a
- * large hash table is rarely in the CPU cache, so the slots of a whole batch are prefetched before
- * the first insert (bench/rdb.ts).
+ * Collects the records (keys with their values) that are being loaded, and inserts them into a
+ * database in batches. A key's position in a large hash table is rarely in the CPU cache, so the
+ * positions for a whole batch are prefetched before the first insert (bench/rdb.ts).
  *
  * (1) The batch owns its records until `flush` passes them to the database. If `flush` finds a
  *     duplicate key, it frees the records that follow the duplicate.

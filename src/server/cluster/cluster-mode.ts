@@ -193,7 +193,8 @@ export class ClusterMode implements ClusterService {
 
   /**
    * Joins the cluster once the data set is loaded. `isNew` means that the node has never been a
-   * member, so no replica can have been promoted while the node was down.
+   * member. Such a node skips the usual wait before serving clients, because no replica can have
+   * been promoted in its place while it was down.
    */
   start(isNew: boolean): void {
     this.cluster.health.isNew = isNew;

@@ -138,8 +138,8 @@ export class BackupReplica {
   }
 
   /**
-   * Writes the shard's slots to the backup if they or the epoch have changed. If the write fails,
-   * the next call tries again.
+   * Writes the shard's slots to the backup if the slots or the primary's config epoch have changed.
+   * If the write fails, the next call tries again.
    */
   async claim(slots: readonly number[]): Promise<void> {
     const { server } = this.#local;

@@ -62,7 +62,7 @@ class Prompt {
     this.#preferences = preferences;
   }
 
-  /** Returns `restart` if the user wants to debug the script again from the start. */
+  /** Returns `restart` if the user is debugging a Lua script and asks to start it again. */
   async run(): Promise<'quit' | 'restart'> {
     for (;;) {
       const line = await this.#lines.next(this.#session.prompt);

@@ -53,7 +53,7 @@ export async function printSentinelJournal(
     else entries.push(...sentinelTimeline(noted, sentinel.id));
   }
   const addresses = new Map(sentinels.map((sentinel) => [sentinel.id, address(sentinel)]));
-  // If an event's node is not a Sentinel ID, it is already the address of a server.
+  // If `node` is not a Sentinel ID, it is a server's address or name, and is printed unchanged.
   for (const { node } of entries) if (!addresses.has(node)) addresses.set(node, node);
   const lines = timeline(entries, addresses, isVerbose);
   const known = 1 + others.length;

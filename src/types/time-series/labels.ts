@@ -1,6 +1,6 @@
 /**
- * The labels of a series. All their names and values are stored in a single string, each preceded
- * by its length in 3 bytes.
+ * The labels of a series. All label names and values are stored in a single string. Each name or
+ * value is preceded by a 3-byte length.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { View } from '../../memory/view.ts';

@@ -8,8 +8,9 @@
  *     Links therefore need no update when a key is deleted, expires, is overwritten or is moved.
  *     For the same reason, a crafted RESTORE payload cannot add a rule that writes into an
  *     unrelated series.
- * (2) The rule or source name that a broken link leaves behind is removed only by write commands,
- *     so that replicas remove it at the same point as the primary.
+ * (2) A broken link can leave a stale rule in the source, or a stale source name in the
+ *     destination. Only write commands remove these, so that replicas remove them at the same point
+ *     as the primary.
  */
 import { latin1, latin1Bytes, textBytesMax } from '../../base/bytes.ts';
 import { aggregatorNames } from '../../engine/config/compaction-policy.ts';
@@ -85,8 +86,8 @@ export class Links {
   }
 
   /**
-   * Adds a rule to the series `root`, and records that series as the source in the rule's
-   * destination.
+   * Adds a rule to the series `root`. Also stores the name of `root` as the source name of the
+   * destination series.
    */
   connect(root: number, definition: RuleDefinition): void {
     const arena = this.#arena;

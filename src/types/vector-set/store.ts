@@ -1,6 +1,6 @@
 /**
- * The vector set version of the operations that every data type provides, such as copying, freeing
- * and defragmenting a value.
+ * Implements the keyspace's generic value operations, such as copying, freeing and defragmenting,
+ * for vector sets.
  */
 import { Digest } from '../../base/digest.ts';
 import type { Arena } from '../../memory/arena.ts';
