@@ -64,7 +64,7 @@ export interface SubcommandRow {
 export interface CommandRow extends SubcommandRow {
   readonly group: CommandGroup;
   readonly subcommands?: Readonly<Record<string, SubcommandRow>>;
-  /** True if the container can also run without a subcommand. The handler for that is `self`. */
+  /** True if the container can also run without a subcommand, using the handler named `self`. */
   readonly runsWithoutSubcommand?: true;
 }
 

@@ -2,7 +2,7 @@
  * Deletes expired hash fields, publishes the event, and propagates the deletion to replicas and the
  * AOF.
  *
- *   lazy expiry       deletes the fields that a command names, before the command runs
+ *   lazy expiry       deletes the expired fields that a command names, before the command runs
  *   active expiry     deletes the rest, earliest first
  *
  * (1) A hash that loses its last field is deleted too.

@@ -77,8 +77,8 @@ export class GroupClock implements TestClock {
     let isCancelled = false;
     const due = (): void => {
       if (isCancelled) return;
-      // Without a freeze since the timer started, the timer is due as soon as the machine's clock
-      // fires it, even if that clock rounded the delay.
+      // If the test clock has not been frozen since the timer started, the timer is due as soon as
+      // the machine's clock fires it, even if the machine's clock rounded the delay.
       const isDue = this.#behindUs === frozenAtUs;
       const leftUs = isDue ? 0 : dueUs - (this.#run.world.nowUs - this.#behindUs);
       if (leftUs <= 0) run();

@@ -1,6 +1,7 @@
 /**
- * The syntax tree of a chunk. Variables are resolved; their names are kept for error messages. Line
- * numbers are those of PUC Lua's instructions, so that errors report the same lines.
+ * The syntax tree of a chunk. Variables are resolved; their names are kept for error messages. A
+ * node has the line number that PUC Lua gives to the corresponding instruction, so that errors
+ * report the same lines as in PUC Lua.
  */
 import type { LuaValue } from './value.ts';
 
@@ -30,7 +31,10 @@ export interface Variable {
 export interface FunctionBody {
   readonly parameters: Variable[];
   readonly isVariadic: boolean;
-  /** The implicit `arg` of a vararg function. It holds the extra arguments unless `...` is used. */
+  /**
+   * The implicit `arg` of a vararg function. It holds the extra arguments unless the function's
+   * body uses `...`.
+   */
   readonly arg: Variable | undefined;
   usesVarargs: boolean;
   block: Block;

@@ -28,7 +28,8 @@ export function nodeRandom(): Random {
     next32,
     below(limit) {
       assert(limit >= 1 && limit <= twoTo32, 'random: a limit is in the range 1 … 2^32');
-      // Reject values from the last, incomplete multiple of `limit` to avoid modulo bias.
+      // To avoid modulo bias, accept only values below `fair`, which is 2^32 rounded down to a
+      // multiple of `limit`.
       const fair = twoTo32 - (twoTo32 % limit);
       for (;;) {
         const drawn = next32();

@@ -1,7 +1,7 @@
 /**
  * The background job that streams a snapshot, as RDB or as commands, to replicas and other nodes.
- * It reports each chunk to its owner, the code that started the job. The owner acknowledges the
- * chunks that it has consumed.
+ * It splits its output into chunks and reports each chunk to its owner, the code that started the
+ * job. The owner acknowledges the chunks that it has consumed.
  *
  * Chunks are passed in reusable buffers of shared memory, called slots (unrelated to hash slots).
  * Sending each chunk as a message would make the owner's thread run a full GC marking pass for

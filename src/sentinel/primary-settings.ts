@@ -2,8 +2,8 @@
  * Per-primary settings, under their names in sentinel.conf and SENTINEL SET. Each entry of
  * `primarySettings` defines how a value is parsed and written back to the file.
  *
- * (1) An invalid value changes nothing. It is refused with the same message as in Redis, which
- *     depends on whether the value came from the file or from SENTINEL SET.
+ * (1) An invalid value changes nothing. It is refused with the same message as in Redis. The
+ *     message depends on whether the value came from the file or from SENTINEL SET.
  */
 import { asciiLower } from '../base/ascii.ts';
 import { disconnect } from './members.ts';
@@ -25,7 +25,7 @@ export interface PrimarySetting {
   set(state: State, primary: Primary, words: readonly string[]): Refusal | undefined;
   /** The value is masked in events. */
   readonly isSecret?: true;
-  /** The minimum value that SENTINEL SET accepts, if it is higher than the minimum in the file. */
+  /** The minimum value that SENTINEL SET accepts, if sentinel.conf allows lower values. */
   readonly commandMin?: number;
 }
 

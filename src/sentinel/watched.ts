@@ -73,7 +73,7 @@ abstract class Watched {
   }
 }
 
-/** The counts of writes lost in failovers that a Starling server reported under one run ID. */
+/** How many writes a Starling server lost in failovers, as it reported under one run ID. */
 interface Losses {
   readonly runId: string;
   readonly commands: number;
@@ -92,9 +92,9 @@ abstract class DataServer extends Watched {
   /** The replica priority. 0 means that the server must not be promoted. */
   priority = 100;
   /**
-   * The server's configured priority, if `priority` is 0 only because the server lacks its
-   * primary's data. Otherwise 0. The value comes from the last INFO that the server sent as a
-   * replica.
+   * While a server lacks its primary's data, its `priority` is 0 and this field holds its
+   * configured priority. Otherwise this field is 0. The value comes from the last INFO that the
+   * server sent as a replica.
    */
   withheldPriority = 0;
   /** True if the server had any keys according to its latest INFO. */
@@ -222,8 +222,8 @@ export class Replica extends DataServer {
   /** It was the primary, and has not replied to INFO since the switch. */
   wasJustPrimary = false;
   /**
-   * This server reports the primary role and lists `primary` as its replica. It is not demoted
-   * until `primary` has replied to INFO again.
+   * This server reports the primary role and lists `primary` as its replica. This server is not
+   * demoted until `primary` has replied to INFO again.
    */
   isRival = false;
   primaryHost = '';

@@ -5,12 +5,15 @@ import { ioThreadsMax } from './clients/io-threads.ts';
 import type { LogLines } from './log-lines.ts';
 
 /**
- * The descriptors reserved for the server itself. Node and the network backend keep 23 open.
- * Listeners, the log, and an RDB save and an AOF rewrite that run concurrently take up to 15 more.
- * The replication link and a client that is being rejected take a few.
+ * The descriptors reserved for the server itself. Node and the network backend keep 23 open. Up to
+ * 15 more are used by the listeners, the log, an RDB save and an AOF rewrite, all at once. The
+ * replication link and a client that is being rejected take a few.
  */
 const ownFiles = 48;
-/** An I/O thread's event loop and its channels to the main thread take 9 descriptors. */
+/**
+ * An I/O thread's event loop and its channels to the main thread take 9 descriptors. The remainder
+ * is reserved for sockets that are in transit to the thread.
+ */
 const filesPerThread = 10;
 
 /** Returns the maximum number of clients, or undefined if the system limit is unknown. */

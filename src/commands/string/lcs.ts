@@ -3,8 +3,8 @@
  *
  * Cell (i, j) of the table is the LCS length of the first i bytes of `a` and the first j bytes of
  * `b`. It depends on (i-1, j-1), (i-1, j) and (i, j-1), so only two rows are kept. Backtracking
- * also needs to know, for each cell, whether (i-1, j) is greater than (i, j-1). Starling therefore
- * stores 1 bit per cell, whereas Redis stores 32.
+ * visits earlier rows, but it only needs to know whether (i-1, j) is greater than (i, j-1).
+ * Starling stores that 1 bit for each cell, whereas Redis stores 32 bits.
  *
  * Redis rejects inputs for which its table would exceed `proto-max-bulk-len`. Starling rejects the
  * same inputs, although its table is smaller.

@@ -75,7 +75,10 @@ export function logIn(user: string, password: string): Promise<unknown> {
   return ask('login', { user, password });
 }
 
-/** Logs in with the token from the link that an embedded server prints with `console: true`. */
+/**
+ * Logs in with the token from a console link. An embedded server prints such a link when it is
+ * started with `console: true`.
+ */
 export function logInByToken(token: string): Promise<unknown> {
   return ask('login', { token });
 }

@@ -11,7 +11,10 @@ import type { HttpLimits } from './limits.ts';
 
 /** The callbacks through which a request reports its progress to its connection. */
 export interface RequestTurn {
-  /** The whole request has arrived. Its connection is no longer a preferred choice for eviction. */
+  /**
+   * The whole request has arrived. If a connection must be closed to make room for a new one,
+   * connections that are idle or still receiving a request are closed first.
+   */
   received(): void;
   /** The response has been sent, or the connection is closed. */
   finished(): void;

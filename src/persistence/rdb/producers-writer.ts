@@ -42,8 +42,8 @@ export class ProducersWriter {
   }
 
   /**
-   * Writes the next message, producer name or final counters. Returns false once it has written the
-   * counters.
+   * Writes the next item: a producer's name, one of the messages recorded for that producer, or the
+   * counters that follow the last producer. Returns false once it has written the counters.
    */
   next(): boolean {
     if (this.#hasMessage) this.#message();

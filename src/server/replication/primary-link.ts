@@ -57,7 +57,8 @@ export class PrimaryLink {
   readonly host: string;
   readonly port: number;
   /**
-   * True if the server resumed replication from its RDB file at start-up and still uses that link.
+   * True if this link was created at start-up, to resume replication from the position that was
+   * saved in the server's RDB file.
    */
   readonly startedWithFile: boolean;
   /** False from when the local data is dropped for a full sync until a sync succeeds. */
@@ -65,8 +66,8 @@ export class PrimaryLink {
   /** The replication history that the primary reported. */
   lineage: Lineage | undefined;
   /**
-   * True if the primary reported that it can replay lost writes, which are writes that a full sync
-   * discarded on another server.
+   * True if the primary reported that it can replay lost writes. These are the writes that a
+   * server, such as this one, discards in a full sync because its primary lacks them.
    */
   canReplay = false;
   readonly session: Session;
@@ -86,7 +87,7 @@ export class PrimaryLink {
   #avoidsPipelining = false;
   /** True if stream data that arrived while clients were paused is waiting to be applied. */
   #isHeld = false;
-  /** An ACK is due once the AOF is fsynced up to this offset. It is -1 if no ACK is pending. */
+  /** An ACK is due once the AOF is fsynced up to this offset. -1 means that no ACK is pending. */
   #owedOffset = -1;
   readonly #fence = new Fence();
   #receiver: PayloadReceiver | undefined;

@@ -45,8 +45,8 @@ export interface Part {
 const uploadMs = 7000;
 const pollMs = 1000;
 /**
- * If the `--before` command is found on several shards within this time, the matches count as one
- * command that was sent to the whole cluster.
+ * If several shards ran the `--before` command within this many seconds of each other, the matches
+ * count as one command that was sent to the whole cluster.
  */
 const incidentSeconds = 60;
 
@@ -164,7 +164,10 @@ function partBefore(context: Context, source: BackupSource, plan: PlanBefore): P
   return { source, plan, before: filterOf(context), pointMs };
 }
 
-/** Checks for a gap, which could hide a later occurrence of the `--before` command. */
+/**
+ * Checks for a gap in the change log after `fromMs`. Such a gap could hide a more recent occurrence
+ * of the `--before` command than the one that was found.
+ */
 function checkSearched(
   context: Context,
   { files, directory }: BackupSource,

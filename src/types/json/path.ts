@@ -61,7 +61,10 @@ const cachedPathsMax = 512;
 const cachedPathBytesMax = 256;
 const cache = new Map<string, JsonPath>();
 
-/** Compiles a path that has one byte per character. Throws a reply error if it is invalid. */
+/**
+ * Compiles a path. Each character of `text` holds one byte of the path's UTF-8 encoding. Throws a
+ * reply error if the path is invalid.
+ */
 export function compilePath(text: string): JsonPath {
   let path = cache.get(text);
   if (path !== undefined) return path;
@@ -242,8 +245,8 @@ class PathParser {
 }
 
 /**
- * Quotes and escapes a string the same way as in stored documents. `content` is UTF-8, with one
- * byte per character.
+ * Quotes and escapes a string the same way as in stored documents. Each character of `content`
+ * holds one byte of the string's UTF-8 encoding.
  */
 export function quoted(content: string): Uint8Array {
   if (!/[^ !#-[\]-\xff]/.test(content)) return latin1Bytes(`"${content}"`);

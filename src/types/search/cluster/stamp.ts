@@ -11,8 +11,9 @@ import { creationCommands } from '../storage/rewrite.ts';
 import { dictionariesOf } from '../suggest/dictionary-commands.ts';
 
 /**
- * `count` is the number of indexes and dictionaries, and `digest` is a hash of the index names.
- * They are needed because FLUSHDB removes definitions from one node without changing the version.
+ * `version` is the version number of the definitions, `count` is the number of indexes and
+ * dictionaries, and `digest` is a hash of the index names. `count` and `digest` are needed because
+ * FLUSHDB removes definitions from one node without changing `version`.
  */
 export type Stamp = readonly [version: number, count: number, digest: number];
 

@@ -1,7 +1,7 @@
 /**
  * Decodes the arguments of FT._RESTOREIFNX. For this command, Redis serializes one index as it does
- * in the RDB auxiliary data of `ft_index0` (docs/formats/search.md), but without a module ID, a
- * count or an end tag.
+ * in an RDB file, where indexes are auxiliary data of the module type `ft_index0`
+ * (docs/formats/search.md). However, it omits the module ID, the index count and the end tag.
  */
 import type { Args } from '../../../engine/args.ts';
 import { fail, wrongArity } from '../../../engine/reply-error.ts';

@@ -1,8 +1,8 @@
 /**
  * The memory layout of FT.SUGADD suggestions. The suggestions of one Redis key are records in a
  * B+tree (structures/ordered-tree.ts), which sorts by score and then by record key. The score given
- * to the tree is always 0, so suggestions with a common prefix are adjacent. A suggestion's real
- * score is in its record.
+ * to the tree is always 0, so the records are sorted by their case-folded text, and suggestions
+ * with a common prefix are adjacent. A suggestion's real score is in its record.
  *
  *   record   word 1: score (f32) | 2: bytes of the folded text | 3: characters | 4: payload bytes
  *            key: the case-folded text, a zero byte, the text | the payload
