@@ -143,7 +143,7 @@ export class SimConnection implements Connection {
       if (first.start === first.end) this.#pending.shift();
       this.#pendingBytes -= length;
       this.#inFlightBytes += length;
-      this.#send(0, () => peer.#arrived(piece));
+      if (length > 0) this.#send(0, () => peer.#arrived(piece));
       if (length < wanted) this.#break();
     }
   }

@@ -145,7 +145,10 @@ export class Wire {
     for (const run of waiting) this.#world.after(0, run);
   }
 
-  /** Breaks a connection on this route after `afterBytes` more bytes, which must be at least 1. */
+  /**
+   * Lets `afterBytes` more bytes (at least 1) through on this route, and breaks the connection that
+   * sends the next byte.
+   */
   snip(from: Machine, to: Machine, afterBytes: number): void {
     this.#world.note(from.name, `snips to ${to.name}`, afterBytes);
     this.#snips.set(wayOf(from, to), afterBytes);
@@ -160,7 +163,7 @@ export class Wire {
     const way = wayOf(from, to);
     const left = this.#snips.get(way);
     if (left === undefined) return length;
-    if (left > length) this.#snips.set(way, left - length);
+    if (left >= length) this.#snips.set(way, left - length);
     else this.#snips.delete(way);
     return Math.min(left, length);
   }

@@ -92,6 +92,21 @@ test('a one-way partition holds bytes back in one direction, and healing deliver
   assert.equal(far.text, 'one two three');
 });
 
+test('a scheduled break lets exactly its number of bytes through, even at the end of a write', () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    for (let afterBytes = 1; afterBytes < 8; afterBytes++) {
+      const { world, a, b, near, far } = joined(seed);
+      world.wire.snip(a, b, afterBytes);
+      send(near, 'abcd');
+      rest(world);
+      if (near.reason === undefined) send(near, 'efgh');
+      rest(world);
+      assert.equal(far.text, 'abcdefgh'.slice(0, afterBytes));
+      assert.equal(far.reason, 'Connection reset by peer');
+    }
+  }
+});
+
 test('bytes stay in order across any partitions', () => {
   fc.assert(
     fc.property(
