@@ -6,7 +6,7 @@
  * (1) Every operation rounds the exact result once, to nearest with ties to even.
  * (2) The sign of zero is not preserved, because it is never printed.
  * (3) There is no NaN. Operations return undefined instead.
- * (4) Input is limited to `longDoubleTextMax`, which bounds the time that a client can consume.
+ * (4) Input is limited to `longDoubleTextMax` bytes, which bounds the CPU time spent on one number.
  */
 import { asciiLower } from './ascii.ts';
 import {

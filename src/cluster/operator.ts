@@ -132,8 +132,8 @@ export class Operator {
   }
 
   /**
-   * Called after loading data. Handles the slots in which this node has keys but which it does not
-   * own. Claims each such slot that has no owner, and sets the others to IMPORTING (see `reopen`).
+   * Called after loading data. Looks for keys in slots that this node does not own. Claims each
+   * such slot that has no owner, and sets the other such slots to IMPORTING (see `reopen`).
    */
   verify(): void {
     const cluster = this.#cluster;
@@ -246,7 +246,7 @@ export class Operator {
     if (myself.isPrimary) return 'ERR You should send CLUSTER FAILOVER to a replica';
     if (primary === undefined) return "ERR I'm a replica but my master is unknown to me";
     // If our primary is itself a replica, taking over would make us a primary with keys but no
-    // slots. We allow such a failover only if that node and this node replicate from each other.
+    // slots. We allow such a failover only if our primary in turn replicates from us.
     if (primary.primary !== undefined && primary.primary !== myself) {
       return 'ERR My master is a replica itself, and has no slots to take over';
     }

@@ -15,8 +15,8 @@
  *     dropped. The last dropped block is reused, because a busy server fills hundreds of blocks per
  *     second.
  * (4) Blocks that pile up for a slow replica are cut from large buffers, called regions. A region's
- *     memory returns to the operating system when the region is garbage collected, which is not
- *     true of small, separately allocated blocks. `resp/reply-regions.ts` explains why.
+ *     memory returns to the operating system when the region is garbage collected. The memory of
+ *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
@@ -114,7 +114,7 @@ export class Backlog {
       else droppedBytes += bytes.length;
       this.#start = next;
     }
-    // Dropping this many blocks usually means that a replica has stopped lagging far behind or has
+    // Dropping this many blocks usually means that a replica that was far behind has caught up or
     // disconnected. Free the spare block too.
     if (before - blocks.length > blocksWanted) this.#spare = undefined;
     if (this.#excessBytes < excessBytesMin / 2) this.#region = undefined;

@@ -1,9 +1,9 @@
 /**
  * Selects the replica to promote. To be eligible, a replica must be reachable and have a recent
- * INFO reply. Its replication link must not have gone down long before the primary went down. Among
- * the eligible replicas, the lowest priority wins, then the highest offset, then the smallest run
- * ID. While the replicas are fenced, that is, told to stop acknowledging writes (fence.ts), the
- * offset is compared before the priority.
+ * INFO reply. A replica is not eligible if it lost its replication link long before the primary
+ * went down. Among the eligible replicas, the lowest priority wins, then the highest offset, then
+ * the smallest run ID. While the replicas are fenced, that is, told to stop acknowledging writes
+ * (fence.ts), the offset is compared before the priority.
  *
  * (1) A replica that lacks some of its primary's data reports priority 0. Such a replica is chosen
  *     only as a last resort, and only in the cases that `tiers` lists.
@@ -33,8 +33,8 @@ const tiers = {
   /** The replica stopped at a command that it could not apply, and lacks all later writes. */
   stalled: 2,
   /**
-   * The primary died before the replica completed its first sync, but neither the primary nor any
-   * replica had a key according to its latest INFO.
+   * The primary died before the replica completed its first sync. However, the latest INFO replies
+   * of the primary and of all its replicas showed no keys.
    */
   unsynced: 3,
   never: 4,
@@ -106,8 +106,8 @@ function isEligible(state: State, primary: Primary, replica: Replica): boolean {
 function primaryDownMs({ nowMs, periods }: State, primary: Primary): number {
   if (!primary.isDown) return 0;
   const downMs = nowMs - primary.downSinceMs;
-  // A primary that has become a replica stopped serving its own replicas up to one INFO period
-  // before we saw the role change.
+  // A primary stops serving its own replicas when it becomes a replica. We may see that role change
+  // as much as one INFO period later.
   const isReplica = primary.role === 'slave';
   return isReplica ? Math.max(downMs, nowMs - primary.roleSinceMs + periods.infoMs) : downMs;
 }

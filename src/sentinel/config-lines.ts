@@ -3,7 +3,7 @@
  *
  *   global settings ──▶ `monitor` lines ──▶ per-primary lines
  *
- * (1) Lines are applied in this order, regardless of their order in the file.
+ * (1) Lines are applied in the order shown above, wherever they appear in the file.
  * (2) The output can always be read back: words are quoted if necessary, no primary is listed as
  *     its own replica, and no instance is listed twice.
  */

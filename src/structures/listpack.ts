@@ -14,8 +14,8 @@
  *     parameter, `start`. The listpack ends within the block.
  * (2) A count of 65535 in the header means that the elements must be counted by a traversal.
  * (3) A string that is the canonical decimal form of a 64-bit integer is stored as an integer, in
- *     the shortest encoding. External listpacks might break this rule, so comparisons never rely on
- *     it.
+ *     the shortest encoding. Comparisons never rely on this rule, because a listpack from an RDB
+ *     file or from RESTORE might break it.
  * (4) Positions are valid until the listpack is modified.
  */
 import {
@@ -221,8 +221,8 @@ function isWanted(bytes: Uint8Array, at: number): boolean {
  * Returns the position of the first element from `at` on that equals the bytes, or 0. It skips
  * `skip` elements after each comparison. If `at` is 0, there is nothing to search. @hot
  *
- * Short strings, the most common case, have a fast path: 6 ns instead of 10 per skipped pair
- * (bench/listpack.ts).
+ * Short strings, the most common case, have a fast path. Skipping one field-value pair of a hash
+ * takes 6 ns instead of 10 (bench/listpack.ts).
  */
 export function find(
   view: View,

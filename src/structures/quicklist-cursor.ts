@@ -7,8 +7,8 @@
  *   while (cursor.next()) { cursor.read(element); … }
  *
  * (1) After `next` returns true, the current element is given by `nodeRef`, its `index` within the
- *     node, and its position `at` in the node's listpack (0 in a plain node, which holds one large
- *     element instead of a listpack).
+ *     node, and its position `at` in the node's listpack. A plain node holds one large element
+ *     instead of a listpack, and `at` is 0 in such a node.
  * (2) Any change to the list other than `remove` or an in-place `replace` invalidates the cursor,
  *     which must then be restarted.
  */

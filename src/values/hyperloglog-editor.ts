@@ -1,11 +1,11 @@
 /**
- * Modifies a HyperLogLog (hyperloglog.ts) in a private buffer. The caller loads the value, raises
- * registers, and stores the first `length` bytes of `bytes`.
+ * Modifies a HyperLogLog (hyperloglog.ts) in a private buffer. The caller loads the HyperLogLog,
+ * increases registers with `raise`, and then stores the first `length` bytes of `bytes`.
  *
- * (1) A sparse value is run-length encoded, and its runs depend on the order of updates. They are
- *     built as in Redis: the run that contains the updated register is split around that register,
- *     then nearby runs of the same value are merged.
- * (2) A sparse value becomes dense when a register exceeds 32 or the value would grow beyond
+ * (1) A sparse HyperLogLog is run-length encoded, and its runs depend on the order of updates. The
+ *     runs are built as in Redis: the run that contains the updated register is split around that
+ *     register, then nearby runs of the same value are merged.
+ * (2) A sparse HyperLogLog becomes dense when a register exceeds 32, or when its size would exceed
  *     `sparseBytesMax`.
  */
 import {
@@ -143,8 +143,8 @@ export class HllEditor {
     while (at < length) {
       run = runLength(bytes, at, length);
       if (index < first + run) break;
-      // Merging may change the run before the updated run, so the next search starts one run
-      // earlier still.
+      // The next search starts two runs before the updated run, because merging may change the run
+      // in between.
       this.#searchAt = previousAt;
       this.#searchIndex = previousFirst;
       previousAt = at;

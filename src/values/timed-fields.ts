@@ -5,8 +5,8 @@
  *
  * (1) A field is in the tree if and only if its record has an expiry time, and the score equals
  *     that time.
- * (2) A field that expires before the host's `hidesBefore` time, normally the current time, is
- *     hidden from readers. The field is still counted until it is deleted or overwritten.
+ * (2) A field that expires before `ValueHost.hidesBefore`, normally the current time, is hidden
+ *     from readers. The field is still counted until it is deleted or overwritten.
  * (3) The tree is allowed to become empty. `makePlain` frees an empty tree.
  */
 import type { Arena } from '../memory/arena.ts';
@@ -98,7 +98,7 @@ export class TimedFields {
     if (keepsTime && atMs >= 0) this.setTime(ref, hash, moved, atMs);
   }
 
-  /** Sets the expiry time of a field record. `hash` is the hash of the field name. */
+  /** Sets the expiry time of a field record. `hash` is the hash code of the field name. */
   setTime(ref: number, hash: number, record: number, atMs: number): void {
     const times = timesOf(this.#arena, ref);
     const had = fieldTime(this.#arena, record);

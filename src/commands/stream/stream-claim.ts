@@ -1,7 +1,7 @@
 /**
  * XCLAIM and XAUTOCLAIM transfer pending entries to another consumer, typically after the consumer
- * that owns them has failed. If a pending entry has been deleted from the stream, they remove it
- * from the pending list instead.
+ * that owns them has failed. A pending entry that has been deleted from the stream is not
+ * transferred, but is removed from the pending list.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
@@ -57,8 +57,8 @@ function begin(ctx: Context, ref: number, group: number): void {
   claim.group = group;
   if (session.repeats && args.length(3) === 0 && claim.deliveredMs < releasedMax) {
     // A primary or the AOF represents an entry released by XNACK as an XCLAIM with an empty
-    // consumer name. Its delivery time is the entry's position in the queue of released entries. A
-    // hidden consumer, the keeper, owns such entries.
+    // consumer name. In place of a delivery time, that XCLAIM carries the entry's position in the
+    // queue of released entries. A hidden consumer, the keeper, owns such entries.
     claim.consumer = groups.keeper(group);
     return;
   }

@@ -83,8 +83,8 @@ export class RdbWriter {
   #next = 0;
   #isInDatabase = false;
   /**
-   * While a stream is written with an RDB type that cannot hold idempotent producer (IDMP) state,
-   * this is the reference to that stream's key. Otherwise it is 0.
+   * The reference to the current key, if it is a stream whose RDB type cannot hold idempotent
+   * producer (IDMP) state. Otherwise 0.
    */
   #stream = 0;
   #isInValue = false;

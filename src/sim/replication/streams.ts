@@ -8,7 +8,8 @@
  *
  * (1) A position is a stream and an offset. A position at or before the fork belongs to the parent,
  *     so `positionOf` returns the same result for every ID that shares that point in history.
- * (2) Only the owner supplies a stream's bytes. What other servers apply is compared with them.
+ * (2) Only the owner supplies a stream's bytes. The bytes that other servers apply are compared
+ *     with the owner's bytes.
  */
 
 /** Initial capacity of a stream's buffer. */

@@ -12,9 +12,10 @@
  *        previous attempt found no replica. An unresponsive primary is detected in time.
  *   I50  In TILT mode, a Sentinel takes no action and reports no primary as down.
  *   I51  A Sentinel can start from the file that it wrote. No primary is listed as its own replica.
- *   I52  No clearly eligible replica is better than the promoted one, and a replica with priority 0
- *        is never promoted. The exception is a replica that reports priority 0 only because it
- *        lacks its primary's data. It may be promoted if no server in the shard has any keys.
+ *   I52  No clearly eligible replica is better than the promoted one. (`#chose` defines "clearly
+ *        eligible", which includes being connected and having just answered INFO.) A replica with
+ *        priority 0 is never promoted, with one exception: it reports 0 only because it lacks its
+ *        primary's data, and no server in the shard has any keys.
  */
 import type { Sentinel } from '../../sentinel/sentinel.ts';
 import type { Primary, Replica } from '../../sentinel/watched.ts';
@@ -91,8 +92,8 @@ export class Observer {
   }
 
   /**
-   * `acting` is the only machine that can have changed since the last check. It is undefined if any
-   * machine can have changed.
+   * If `acting` is given, no other machine has changed since the last check. If it is undefined,
+   * any machine may have changed.
    */
   check(members: readonly SentinelMember[], nowMs: number, acting: Machine | undefined): void {
     const isDue = nowMs - this.#checkedMs >= checkIntervalMs;
@@ -264,9 +265,9 @@ export class Observer {
       const isReported = isFresh(infoMs) && infoMs >= other.infoAskedMs;
       const isFit = isThere && isReported && linkDownMs <= freshMs && priority !== 0 && isOwn;
       // Fenced replicas have stopped acknowledging the old primary's writes
-      // (src/sentinel/fence.ts). Among them, the offset takes precedence over the priority. The
-      // check for lost writes (I53) covers that rule, so only replicas with the same replication ID
-      // and offset are compared here.
+      // (src/sentinel/fence.ts). When Sentinel chooses among fenced replicas, it compares offsets
+      // before priorities. The check for lost writes (I53) covers that rule, so only replicas with
+      // the same replication ID and offset are compared here.
       const isAsFar = positionOf(other) === positionOf(chosen);
       if (isFit && (primary.fence === undefined || isAsFar) && isBetter(other, chosen)) {
         this.report('I52', `${key}: ${chosen.name} is chosen, ${other.name} is better`);

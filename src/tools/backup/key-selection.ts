@@ -16,7 +16,10 @@ export class KeySelection {
     this.#matchesAll = patterns.includes('*');
   }
 
-  /** Returns undefined if no keys are selected, which means that the whole data set is restored. */
+  /**
+   * Returns undefined if neither `--only` nor `--match` is given. The whole data set is then
+   * restored.
+   */
   static of(options: Options): KeySelection | undefined {
     const isPartial = options.keys.length + options.patterns.length > 0;
     return isPartial ? new KeySelection(options) : undefined;

@@ -9,8 +9,8 @@
  * (3) The last of several conflicting options wins, except for the pairs that `checkPairs` rejects.
  * (4) All words and option values, including host and file names, are byte strings (latin1 strings
  *     with one character per byte).
- * (5) With `--cluster` there is no server command. The arguments of the cluster subcommand can
- *     follow its name or appear anywhere among the options.
+ * (5) With `--cluster`, the command line has no command to send to a server. The arguments of the
+ *     cluster subcommand can follow the subcommand's name or appear anywhere among the options.
  *
  * docs/decisions/command-line-parsing.md explains why no library is used.
  */
@@ -23,7 +23,7 @@ import { UsageError } from './usage-error.ts';
 
 export type OutputFormat = 'standard' | 'raw' | 'csv' | 'json' | 'quoted-json';
 
-/** The program's mode. `command` includes the interactive prompt. */
+/** The program's mode. The interactive prompt also runs in the mode 'command'. */
 export type Mode =
   | 'command'
   | 'pipe'

@@ -26,7 +26,7 @@ export type Step<N> =
   | { readonly do: 'say'; readonly tone: Tone; readonly text: string }
   /** The node takes the slot and bumps its config epoch to the highest in the cluster. */
   | { readonly do: 'take'; readonly node: N }
-  /** The node gives up the slot, but keeps its keys for migration; see (2). */
+  /** The node gives up the slot, but keeps the slot's keys until they are migrated; see (2). */
   | { readonly do: 'yield'; readonly node: N; readonly owner: N }
   /** Migrates the slot and its remaining keys. */
   | { readonly do: 'move'; readonly source: N; readonly target: N }

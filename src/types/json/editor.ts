@@ -186,8 +186,8 @@ export class JsonEditor {
       return;
     }
     const tree = array.ref;
-    // The directory's cumulative element counts do not include the removals yet for the leaves from
-    // position `settled` on.
+    // The tree's directory stores a cumulative element count for each leaf. From leaf `settled`
+    // onwards, the removed elements have not been subtracted from those counts yet.
     let settled = 0;
     let position = leafOfIndex(arena, tree, ranges[0]);
     for (; removal.next < ranges.length; position++) {

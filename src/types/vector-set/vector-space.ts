@@ -1,6 +1,6 @@
 /**
- * The vectors of a vector set. Their cosine distance is 0 for the same direction and 2 for the
- * opposite one.
+ * The vectors of a vector set. The cosine distance between two vectors is 0 if they point in the
+ * same direction, and 2 if they point in opposite directions.
  *
  *   client's floats ──project──▶ floats ──take──▶ normalized and quantized Vector
  *

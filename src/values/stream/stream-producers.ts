@@ -1,7 +1,8 @@
 /**
- * A stream's state for idempotent producers (XADD with IDMP). It records each producer's latest
- * messages by the message IDs that the producer chose, so that duplicates can be detected. The code
- * calls this state the stream's `memory`. The numbers below are offsets of 32-bit words.
+ * A stream's state for idempotent producers (XADD with IDMP). Each message has a message ID, which
+ * the producer chooses and which is separate from the stream's entry ID. The state records each
+ * producer's latest message IDs, so that duplicates can be detected. The code calls this state the
+ * stream's `memory`. The numbers below are offsets of 32-bit words.
  *
  *   memory     0 retention in seconds | 1 maximum messages per producer
  *              2, 3 messages ever added | 4, 5 duplicates detected | 6 producers
@@ -9,8 +10,9 @@
  *   producer   1 its messages | 2 entry ID ──▶ message, for this producer
  *   message    1 its producer | 4-7 entry ID
  *
- * Each producer and each message is a memory block that contains its name. These blocks are stored
- * in lists sorted by name (named-blocks.ts). The state is allocated on first use.
+ * Each producer and each message is a memory block that contains a name: the producer ID or the
+ * message ID. These blocks are stored in lists sorted by name (named-blocks.ts). The state is
+ * allocated on first use.
  *
  * (1) A producer exists as long as it has at least one message.
  */

@@ -46,8 +46,8 @@ export function bucketAddress(
   const address = parseAddress(followsRegion ? amazonEndpoint('s3', region) : endpoint);
   if (address instanceof Failure) return address;
   // By default, put the bucket in the host name only for Amazon, because other providers seldom
-  // have a host name per bucket. Bucket names with dots are excluded, because Amazon's wildcard
-  // certificate does not cover them.
+  // have a host name per bucket. A bucket name with dots goes in the path even for Amazon, because
+  // Amazon's wildcard certificate would not cover the resulting host name.
   const prefersVirtual = endpoint === '' && /^[a-z0-9-]+$/.test(bucket);
   const isVirtual = addressingStyle === 'virtual' || (addressingStyle !== 'path' && prefersVirtual);
   return isVirtual

@@ -23,7 +23,10 @@ interface Parsed {
   readonly shape: Shape;
 }
 
-/** The work, as reported to `spend`, of preparing one edge of a stored shape for the exact test. */
+/**
+ * The cost of preparing one edge of a stored shape for the exact test. The cost is reported to
+ * `spend`, in units of about one comparison.
+ */
 const unitsPerEdge = 8;
 
 export class ShapeIndex implements FieldIndex<Parsed> {
