@@ -1,6 +1,6 @@
 /**
- * Runs a server on a worker thread, so that the test and the server cannot block each other. The
- * worker loads the whole package and executes the calls that are forwarded to it.
+ * Runs a server on a worker thread, so that the server and the test that uses it cannot block each
+ * other. The worker loads the whole package and executes the calls that are forwarded to it.
  *
  *   startServer({ thread: true }) ──▶ Worker(thread.cjs) ──▶ serveThread ──▶ startServer
  *   server.load(…)                ──▶ { id, name, args } ──▶ server.load(…)

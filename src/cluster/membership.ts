@@ -1,7 +1,7 @@
 /**
- * Cluster membership. A node joins through CLUSTER MEET, or when a known node gossips about its ID.
- * Knowing a node's address is never enough, because a node of another cluster might have taken over
- * that address.
+ * Cluster membership. A new node joins through CLUSTER MEET, or when gossip from a known node
+ * includes the new node's ID. Knowing a node's address is never enough, because a node of another
+ * cluster might have taken over that address.
  *
  *   MEET ──▶ handshake under a random ID ──▶ the reply carries the real ID ──▶ member
  *

@@ -163,7 +163,10 @@ export function writeManyPairs(
 /** The number of bytes that the latest call of `pieceOf` copied. */
 let pieceBytes = 0;
 
-/** Copies up to `most` bytes from offset `at` into the module's memory. Returns the address. */
+/**
+ * Copies up to `most` bytes from offset `at` of the listpack into the module's memory. Returns the
+ * address of the copy.
+ */
 function pieceOf(
   bytes: Uint8Array,
   arena: Arena,

@@ -14,8 +14,9 @@ import type { RequestBatch } from './request-batch.ts';
 import type { Session } from './session.ts';
 
 /**
- * The maximum size in bytes of a row that is passed to a batch handler. The limit ensures that the
- * row's commands are small enough to be timed as a group.
+ * The maximum size in bytes of a row that is passed to a batch handler, a function that runs a
+ * whole row in one call. The limit ensures that the row's commands are small enough to share one
+ * clock reading.
  */
 const similarBytesMax = 65_536;
 
@@ -28,8 +29,8 @@ const unfit = commandFlags.blocking | commandFlags.pubsub;
 
 /**
  * Runs the consecutive requests that have the same command, key and argument count, starting at
- * index `first`. They go through the command's batch handler, if it has one and (1) allows it.
- * Returns how many were run; the rest are executed individually.
+ * index `first`. They go through the command's batch handler, if the command has one and invariant
+ * (1) above allows it. Returns how many were run; the rest are executed individually.
  */
 export function executeSimilar(
   engine: Engine,

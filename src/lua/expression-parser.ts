@@ -102,7 +102,8 @@ export abstract class ExpressionParser {
 
   /**
    * Sets the expression's line to the line of the last token read. Call this at the point where PUC
-   * Lua emits the instruction that loads the expression, so that the line numbers match.
+   * Lua (the reference implementation) emits the instruction that loads the expression, so that our
+   * line numbers match PUC Lua's.
    */
   protected load(expression: Expression | undefined): void {
     const { lastLine } = this.lexer;
@@ -304,8 +305,9 @@ export abstract class ExpressionParser {
   }
 
   /**
-   * Sets the line of a table constructor's item that has no key. PUC Lua loads such an item only
-   * after reading the next token. It stores a keyed item immediately, so that line is not changed.
+   * Sets the line of a table constructor's item if the item has no key. PUC Lua loads such an item
+   * only after reading the next token. An item with a key keeps its line, because PUC Lua stores
+   * that item immediately.
    */
   #loadItem(item: TableExpression['items'][number] | undefined): void {
     if (item?.key === undefined) this.load(item?.value);

@@ -4,7 +4,7 @@
  *   age-encryption.org/v1
  *   -> X25519 EPHEMERAL-SHARE           one stanza per recipient, with the wrapped file key
  *   WRAPPED-KEY
- *   --- MAC                             of the header, with a key derived from the file key
+ *   --- MAC                             the header's MAC, made with a key derived from the file key
  *   nonce, then chunks of 64 KiB, each with its authentication tag
  */
 import type { KeyObject } from 'node:crypto';
@@ -64,7 +64,10 @@ export const nodeEncryption: Encryption = {
   },
 };
 
-/** Identity types that are skipped. An identity file shared with other programs may have them. */
+/**
+ * Matches the types of identity (secret key) that are skipped. These types can occur in an identity
+ * file that other programs also use.
+ */
 const unsupportedIdentity = /^AGE-(?:SECRET-KEY-PQ-1|PLUGIN-)/i;
 
 function invalidRecipient(recipient: string): Failure {

@@ -209,7 +209,10 @@ export class LinkStateMachine {
     return this.syncFailures.waitMs(nowMs) === 0 ? [{ do: 'connect', isQuiet: false }] : [];
   }
 
-  /** Reconnects immediately, at most `most` times a second. Further attempts wait for `second`. */
+  /**
+   * Reconnects immediately, at most `most` times a second. Beyond that limit, the next attempt is
+   * made by the once-a-second timer (the method `second`).
+   */
   #retryNow(why: string, most: number): LinkEffect[] {
     if (this.#fastRetries >= most) return [];
     this.#fastRetries++;

@@ -23,7 +23,7 @@ const operations = [...plainOperations, ...pairOperations, 'one'] as const;
 type PairOperation = (typeof pairOperations)[number];
 type Operation = (typeof operations)[number];
 
-/** Both buffers together fit in the L1 cache. */
+/** At this size, the buffers `result` and `operand` together fit in the L1 cache. */
 const windowBytes = 8192;
 
 const result = new Uint8Array(windowBytes);

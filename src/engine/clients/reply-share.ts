@@ -21,7 +21,8 @@ export interface ShareRules {
 export class ReplyShare {
   #bytes = replyBufferBytes;
   /**
-   * Starts at the maximum, so that the share does not shrink before the session's first replies.
+   * The peak usage. It starts at the full size of the share, so that the share does not shrink
+   * before the session's first replies.
    */
   #peak = replyBufferBytes;
   #resetMs: number;

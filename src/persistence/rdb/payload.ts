@@ -156,7 +156,7 @@ export class PayloadReader {
     this.#values.sanitizes = isOn;
   }
 
-  /** Number of values that were checked for duplicates. */
+  /** The number of decoded values that were checked for duplicate elements. */
   get sanitized(): number {
     return this.#values.sanitized;
   }

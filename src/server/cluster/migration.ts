@@ -14,8 +14,8 @@ export function migrationOf(server: Server): Migration {
     },
     get mayDeleteKeys() {
       if (server.replication.isReplica) return 'never';
-      // A failover pauses writes to compare replication offsets. A deletion would change our
-      // offset, so it must wait until the pause ends.
+      // A failover pauses writes to compare replication offsets. Deleting a key would change our
+      // offset, so deletions must wait until the pause ends.
       return engine.pause.holdsCommand(engine.keyspace.nowMs, true) ? 'later' : 'yes';
     },
   });

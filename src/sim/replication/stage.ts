@@ -3,7 +3,7 @@
  * administrative commands), clients send requests, and the observer checks the invariants.
  * Invariant numbers such as I5 refer to docs/internals/simulation.md.
  *
- *   faults ──▶ heal into one tree ──▶ all reach one offset ──▶ compare all data sets
+ *   faults ──▶ heal, form one replication tree ──▶ all reach one offset ──▶ compare all data sets
  *
  * (1) The simulated operator sees only what a real operator could see: which servers are running,
  *     and the offsets in INFO.
@@ -29,8 +29,8 @@ const convergenceUsMax = 240_000_000;
 /** Commands sent before the faults ended may still arrive for this long. */
 const lateUs = 100_000;
 /**
- * Full syncs allowed per server after healing. A server is allowed one more for each server
- * upstream of it.
+ * The number of full syncs allowed per server after the faults have ended. A server is allowed one
+ * more for each server upstream of it.
  */
 const fullSyncsMax = 1;
 

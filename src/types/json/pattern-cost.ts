@@ -1,7 +1,8 @@
 /**
- * Estimates the cost of compiling a regular expression, in the steps that limit the evaluation of a
- * path (limits.ts). The estimate is charged before compilation, which cannot be interrupted and can
- * take seconds even for a short pattern. Three constructs make a pattern expensive:
+ * Estimates the cost of compiling a regular expression. The cost is measured in steps, and the
+ * evaluation of a JSONPath may use only a limited number of steps (limits.ts). The estimate is
+ * charged before compilation, which cannot be interrupted and can take seconds even for a short
+ * pattern. Three constructs make a pattern expensive:
  *
  * - A counted repetition such as `x{1000}` is compiled to that many copies of `x`.
  * - A Unicode class such as `\pL` is expanded to hundreds of ranges.
@@ -14,7 +15,7 @@ const stepsPerInstruction = 32;
 const stepsPerUnicodeClass = 2000;
 /** RE2 rejects a larger repetition count. */
 const repetitionsMax = 1000;
-/** No code point above this one has another case. */
+/** No code point above this one has an upper-case or lower-case counterpart. */
 const casedMax = 0x1e943;
 
 const escapeSequence = String.raw`\\[pPx]\{[^}]*\}?|\\[pP].|\\x..|\\.`;
@@ -27,7 +28,10 @@ const token = new RegExp(
   'gsu',
 );
 
-/** `source` is UTF-8 text with one byte per character. It need not be a valid pattern. */
+/**
+ * `source` holds undecoded UTF-8: each character of the string represents one byte. `source` need
+ * not be a valid pattern.
+ */
 export function compileSteps(source: string): number {
   const text = patternText(source);
   const unicodeClasses = text.match(/\\p/gi)?.length ?? 0;
@@ -69,7 +73,10 @@ function instructionsOf(text: string): number {
   return Number.isNaN(total) ? Number.POSITIVE_INFINITY : total;
 }
 
-/** Returns an upper bound on the characters in all ranges, by assuming that each starts at 0. */
+/**
+ * Returns an upper bound on the number of characters in all ranges, by assuming that each range
+ * starts at code point 0.
+ */
 function charactersInRanges(text: string): number {
   let count = 0;
   for (const [, hex, literal] of text.matchAll(/-(?:\\x\{([\da-f]+)\}|\\?([^\0-\x7f]))/giu)) {

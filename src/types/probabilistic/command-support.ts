@@ -16,7 +16,7 @@ export function failArity(ctx: Context): never {
   return fail(wrongArity(ctx.command.name));
 }
 
-/** Adds the key that argument 1 names, and returns its record (the block that stores the key). */
+/** Adds the key given in argument 1, and returns its record (the block that stores the key). */
 export function addKey(ctx: Context, tag: TypeTag, root: number): number {
   const { args, db } = ctx;
   return db.addCollection(args.bytes, args.start(1), args.end(1), tag, encodings.registered, root);
@@ -28,8 +28,8 @@ export function changed(ctx: Context): void {
 }
 
 /**
- * Returns the root block of the value in record `ref`. If `ref` is 0, throws a reply error with the
- * text `missing`.
+ * Returns the root block of the value in record `ref`. If `ref` is 0, throws a reply error whose
+ * text is given by the `missing` parameter.
  */
 export function requireRoot(ctx: Context, ref: number, missing: string): number {
   return ref === 0 ? fail(missing) : rootOf(ctx.keyspace.arena, ref);

@@ -12,7 +12,7 @@ import type { AggregateRequest } from './request.ts';
 
 export const scoreProperty = '__score';
 
-/** `yields` lists the names of the properties in which the query returns vector distances. */
+/** `yields` holds the property names under which the query returns its vector distances. */
 export function planAggregate(
   definition: IndexDefinition,
   request: AggregateRequest,

@@ -23,7 +23,7 @@ const mergeEntriesMax = 8;
 const keyBits = 32;
 const rootNode = 1;
 
-// The offsets of the 32-bit fields of an entry and of a node. The last constant of each list is the
+// The offsets of the 32-bit fields of an entry and of a node. The last constant on each line is the
 // total size in words. A node's two children are stored next to each other.
 const [eNext, ePrevious, eSlot, eSibling, entryWords] = [0, 1, 2, 3, 4];
 const [nCount, nChildren, nFirst, nodeWords] = [0, 1, 2, 3];
