@@ -1,4 +1,4 @@
-/** The test clock of a server or group, and the parsing of durations and dates. */
+/** The test clock of a server or a group of servers, and the parsing of durations and dates. */
 import { delayMsMax } from '../platform/clock.ts';
 import { held } from './guest-server.ts';
 import type { TestClock } from './index.ts';

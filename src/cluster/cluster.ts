@@ -10,8 +10,8 @@
  * fail) and requests a save if the view has changed.
  *
  * (1) Nothing here sends, waits or reads a clock.
- * (2) State that must survive a restart is saved before it is announced: `save` is the first effect
- *     of an input. State that other nodes rely on is also fsynced.
+ * (2) State that must survive a restart is saved before it is announced, because `save` comes first
+ *     in the list of effects returned for an input. State that other nodes rely on is also fsynced.
  * (3) `currentEpoch` never decreases, and no `configEpoch` exceeds it.
  * (4) `nowMs` is a monotonic clock. Adding `wallShiftMs` gives wall-clock time, which is used for
  *     timestamps that other nodes and users see.

@@ -53,7 +53,10 @@ export interface SessionTracking extends TrackingOptions {
   isAfterClientCaching: boolean;
 }
 
-/** The changes to one key name during the current event, such as one read from a socket. */
+/**
+ * The changes to one key name during the current event. An event is one call into the server, such
+ * as the arrival of data on a socket.
+ */
 interface Change {
   /** The client that made the last change. */
   author: Session | undefined;
@@ -162,7 +165,7 @@ export class Tracking {
     tracking.isAfterClientCaching = false;
   }
 
-  /** Tracks a key that the running command has read although its key specs omit it. */
+  /** Tracks a key that the running command has read but that the command's key specs omit. */
   alsoRead(args: Args, index: number): void {
     const client = this.#engine.running;
     if (client !== undefined && tracksReads(client)) this.#addReader(client, args, index);

@@ -5,8 +5,9 @@
  *
  *   choose sparse chunks ──▶ walk the keyspace and move their blocks out ──▶ return free pages
  *
- * The cycle makes passes until every sparse chunk has been processed. It is a generator that each
- * call of `step` resumes, and commands run between the steps (`memory/relocator.ts`).
+ * The cycle makes passes until every sparse chunk has been processed. The cycle is written as a
+ * generator. Each call of `step` resumes it, and commands run between the steps
+ * (`memory/relocator.ts`).
  *
  * (1) A step does a bounded amount of work, whatever the size of a value.
  * (2) Blocks are moved with the arena's copy-on-write methods, so a snapshot does not see the

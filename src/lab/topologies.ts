@@ -1,6 +1,6 @@
 /**
- * Simulated groups of nodes, with one machine per node. They have the same functions, options and
- * members as the real in-process groups that the `starling` module starts.
+ * Simulated groups of nodes, with one machine per node. They have the same methods, options and
+ * properties as the real in-process groups that the `starling` module starts.
  */
 
 import { initialNodesOf, isReady } from '../api/cluster.ts';

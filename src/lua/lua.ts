@@ -138,7 +138,10 @@ export class Lua {
     return new LuaTable(this.heap, arraySize, hashSize);
   }
 
-  /** Throws a `LuaError` on a syntax error. See `chunk-name.ts` for `name`. */
+  /**
+   * Throws a `LuaError` on a syntax error. `name` identifies the chunk in error messages; see
+   * `chunk-name.ts` for its format.
+   */
   compile(text: string, name: string): CompiledChunk {
     return compile(text, name, this.#compiler);
   }

@@ -1,6 +1,6 @@
 /**
- * CONFIG SET hooks for settings that must be applied rather than read on demand, including the
- * process title. Some hooks can reject the new value.
+ * CONFIG SET hooks for settings, such as the process title, that must be applied when they change
+ * rather than read on demand. Some hooks can reject the new value.
  */
 import { expandProcTitle } from '../engine/config/proc-title.ts';
 import { applyTlsConfig, tlsNames } from './clients/tls.ts';
@@ -16,8 +16,8 @@ export function installHooks(server: Server): void {
       saving.cancel();
       // Cancel a running full sync. The replicas reconnect and sync the data that is left.
       if (snapshots.running === 'replicas') snapshots.cancel();
-      // Restart a running AOF rewrite. Otherwise it would copy every freed memory page only to save
-      // data that has been deleted.
+      // Restart a running AOF rewrite. Otherwise its snapshot would keep the flushed data in
+      // memory, only to save keys that have been deleted.
       server.aof.rewrite.beginAgain();
     },
     ended: () => {

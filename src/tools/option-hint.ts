@@ -11,7 +11,8 @@ interface Row {
 export function optionHint(word: string, rows: Iterable<Row>): string {
   const options = new Map<string, string>();
   for (const { names, value } of rows) {
-    // Users often write `--port` for `-p <port>`.
+    // Users often take a value's placeholder for the option's name, and write `--port` instead of
+    // `-p <port>`.
     if (value !== undefined && names[0].length === 2) options.set(value, names[0]);
     for (const name of names) options.set(name, name);
   }

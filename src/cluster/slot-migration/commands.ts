@@ -183,8 +183,9 @@ export function syncSlots(ctx: Context, service: ClusterService): void {
     service.run(() => service.cluster.slotMigrations.heard(end.job, word));
   } else if (word === 'establish') establish(ctx, service);
   else if (word === 'finish') finish(ctx, service);
-  // Other subcommands are an error, unless they come from our primary or the AOF. Those are
-  // ignored, because a Valkey primary forwards some of them to its replicas.
+  // Any other subcommand is an error if it comes from a client. If it comes from our primary or the
+  // AOF, it is ignored, because a Valkey primary forwards some of these subcommands to its
+  // replicas.
   else if (!session.repeats) {
     const words = `CLUSTER SYNCSLOTS ${asciiUpper(word)}`;
     fail(`ERR ${words} should only be used by slot migration clients`);

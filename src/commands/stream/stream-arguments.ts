@@ -79,11 +79,12 @@ export class AddOptions {
   idAt = 0;
   readonly id = new Id();
   /**
-   * The part of the ID that the server generates: all for `*`, the sequence number for `<ms>-*`.
+   * The part of the ID that the server generates. For `*` it generates the whole ID, and for
+   * `<ms>-*` only the sequence number.
    */
   chooses: 'nothing' | 'sequence' | 'id' = 'nothing';
   createsKey = true;
-  /** Indexes of the producer ID and idempotent ID arguments, or 0. */
+  /** Indexes of the producer ID and idempotent ID arguments. Each is 0 if it was not given. */
   producerAt = 0;
   messageAt = 0;
   /** The KEEPREF, DELREF or ACKED option, if one was given. It applies to trimmed entries. */

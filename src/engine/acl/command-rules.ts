@@ -15,7 +15,10 @@ export class CommandRules {
   readonly #registry: Registry;
   /** 1 if the command is allowed, indexed by command ID. */
   readonly #allowed: Uint8Array;
-  /** Maps the ID of a denied command to the first arguments that still allow it (`+select|0`). */
+  /**
+   * Maps the ID of a denied command to the values of its first argument for which it is still
+   * allowed. For example, the rules `-select +select|0` allow SELECT only with the argument 0.
+   */
   readonly #firstArguments = new Map<number, string[]>();
   #rules: string[] = [];
   /** True if the rules are applied after `+@all`, false if after `-@all`. */
@@ -55,7 +58,7 @@ export class CommandRules {
     return this.allowsAll || this.#allowed[command.id] === 1;
   }
 
-  /** Returns the first arguments with which an otherwise denied command is allowed. */
+  /** Returns the values of the first argument for which an otherwise denied command is allowed. */
   firstArguments(command: Command): readonly string[] | undefined {
     return this.#firstArguments.get(command.id);
   }

@@ -5,7 +5,7 @@
  * accumulate.
  *
  *   # comment        empty lines and comments are skipped
- *   name value …     a directive from the table, by name or alias, case-insensitive
+ *   name value …     a known directive, by name or alias, case-insensitive
  *   include path     reads another file at this point, or all files that match a wildcard
  *   rename-command, user, loadmodule, sentinel, MODULE.NAME   collected for the caller
  *
@@ -113,7 +113,10 @@ const includeDepthMax = 100;
 
 const badDirective = 'Bad directive or wrong number of arguments';
 
-/** Undefined for a valid line; otherwise an error message or an included file's failure. */
+/**
+ * Undefined if the line is valid, or an error message if it is not. For an `include` line, the
+ * outcome can also be the failure to load the included file.
+ */
 type LineOutcome = undefined | string | LoadFailure;
 
 interface Line {

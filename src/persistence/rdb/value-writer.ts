@@ -178,7 +178,10 @@ export class ValueWriter {
     }
   }
 
-  /** Writes about `elements` elements or list nodes. Returns true when the value is complete. */
+  /**
+   * Writes roughly the given number of elements or list nodes. Returns true when the value is
+   * complete.
+   */
   step(elements: number): boolean {
     switch (this.#work) {
       case 'none':

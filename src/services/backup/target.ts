@@ -6,10 +6,11 @@
  *
  * (1) One server uploads changes; the others see its files and stand by. If two servers start at
  *     once, the one with the lower stream ID continues.
- * (2) A server that should stop uploading, such as a promoted replica, asks for a successor. It
- *     continues until the successor has stored a snapshot, so that there is no gap.
- * (3) A stream ID starts with digits that identify its server, so a restarted server does not
- *     mistake its own earlier files for those of another server and stand by.
+ * (2) A server that should stop uploading asks for a successor. An example is a promoted replica
+ *     when `backup-by` is `replica`. The server continues to upload until the successor has stored
+ *     a snapshot, so that there is no gap.
+ * (3) A stream ID starts with digits that identify its server. Otherwise a restarted server would
+ *     mistake its own earlier files for those of another server, and would stand by.
  */
 
 import { latin1Bytes } from '../../base/bytes.ts';
@@ -56,7 +57,10 @@ export class Target {
   safeMs: number | undefined;
   /** True if other servers might use this directory. False if it has this server's default name. */
   readonly isShareable: boolean;
-  /** The change files of the last listing, until `Continuity` has processed them. */
+  /**
+   * The change files found by the last listing. The `Continuity` class compares them with this
+   * server's recent changes to find gaps in the backup, and resets this field to undefined.
+   */
   news: readonly ChangesFile[] | undefined;
   readonly #server: BackupHost;
   /** The prefix of this server's stream IDs. */
@@ -121,8 +125,8 @@ export class Target {
   list(wantedMs: number, done: Done<undefined>): void {
     const { engine } = this.#server;
     const isFirst = this.listedUs === undefined;
-    // With the change log on, the server always starts with a new snapshot, so it does not need the
-    // full listing.
+    // If uploading of changes is enabled, the server always starts with a new snapshot, so it does
+    // not need the full listing.
     const isImmediate = isFirst && this.#server.config.integer('backup-changes-every') > 0;
     const knownMs = isImmediate ? engine.keyspace.nowMs : (this.lastMs ?? 0);
     const fromMs = Math.min(knownMs, wantedMs, engine.keyspace.nowMs - silentMsMax);
@@ -163,15 +167,16 @@ export class Target {
     if (other === undefined && !this.#leaving.has(this.#rival.stream)) return;
     this.#isAlive = other !== undefined && other.stream === this.#rival.stream;
     this.#rival = other ?? noRival;
-    // A file that is new to us may still be old, because the other server may have died since. If
-    // local changes are much newer than the file, count them as unsent since the file's time.
+    // A file that we see for the first time may be old, because the other server may have died
+    // after uploading it. If local changes are much newer than the file, treat them as having
+    // waited for upload since the file's time.
     const everySeconds = this.#server.config.integer('backup-changes-every');
     const isLate = this.#changedMs > this.#rival.atMs + overdueAfterMs(everySeconds);
     this.#unsentMs = isLate ? this.#rival.atMs : undefined;
   }
 
   /**
-   * Lists the destination and updates `safeMs` with the uploads of other servers, unless the last
+   * Lists the directory and updates `safeMs` with the uploads of other servers, unless the last
    * listing was within `periodMs`. A failed listing needs no report, because it shows as a growing
    * age of the restorable data.
    */

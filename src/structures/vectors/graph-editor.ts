@@ -41,7 +41,10 @@ export class GraphEditor {
   readonly links: Links;
   readonly #arena: Arena;
   readonly #search: GraphSearch;
-  /** The candidates of the current group that no chosen neighbour covers, and their distances. */
+  /**
+   * The current group of candidates, and their distances. A candidate is dropped from the group
+   * once a chosen neighbour covers the link to it.
+   */
   readonly #group = new Int32Array(comparedMax);
   readonly #groupDistances = new Float64Array(comparedMax);
   /** The distances from a full node to each of its neighbours. */

@@ -1,7 +1,8 @@
 /**
- * A count-min sketch (Cormode and Muthukrishnan, 2005). It is stored as a root block and one byte
- * array, called a part (probabilistic/layout.ts). The part holds `depth` rows of `width` saturating
- * 32-bit counters. Row i hashes an item with seed i.
+ * A count-min sketch (Cormode and Muthukrishnan, 2005). It is stored as a root block, which holds
+ * the dimensions and the total count, and one byte array. The array, called a part
+ * (probabilistic/layout.ts), holds `depth` rows of `width` saturating 32-bit counters. Row i hashes
+ * an item with seed i.
  */
 import { bigintOf, hiOfBigint, loOfBigint } from '../../base/number.ts';
 import type { Args } from '../../engine/args.ts';

@@ -7,8 +7,8 @@
  *
  * A value's data consists of byte arrays, called parts, which are stored in pages of up to 64 KiB.
  *
- * (1) A page is allocated only when its bytes have arrived. A length that the input declares is not
- *     enough to allocate pages.
+ * (1) A page is allocated only when its bytes have arrived. Pages are never allocated merely
+ *     because the input declares a length.
  */
 import type { View } from '../../memory/view.ts';
 import {

@@ -178,8 +178,8 @@ export class ExportEnd {
   copy(): void {
     const { clock } = this.#server.platform;
     this.#server.snapshots.whenIdle(() => {
-      // Start from a new callback, because the code that ended the previous snapshot may still
-      // start a snapshot of its own.
+      // Defer the start to a new callback. The code that ended the previous snapshot may not have
+      // returned yet, and may be about to start a snapshot of its own.
       clock.soon(() => this.#during(() => this.#copyNow()));
     });
   }

@@ -1,8 +1,8 @@
 /**
  * Converts the vectors of documents and queries to the format in which a vector index stores them.
- * The index stores each vector in a node, together with a scale factor.
+ * The index stores each vector in a block of memory called a node, together with a scale factor.
  *
- * (1) With the COSINE metric, FLOAT32 and FLOAT64 vectors are normalized. Vectors of the other
+ * (1) With the COSINE metric, FLOAT32 and FLOAT64 vectors are normalized. Normalizing the other
  *     types would lose precision, so their components are left unchanged, and the node's scale
  *     factor is set to the reciprocal of the norm.
  * (2) A zero vector has no direction, and its cosine distance from any vector is 1.
