@@ -33,8 +33,8 @@ export interface Feed {
   /** Propagates a rewritten command. */
   command(database: number, parts: readonly FeedPart[]): void;
   /**
-   * Ends the current unit. If not `isAtomic`, each of its commands is a separate unit. Returns
-   * false if the unit is empty.
+   * Ends the current unit. If `isAtomic` is false, the unit's commands are not wrapped in MULTI and
+   * EXEC, so each is a separate unit. Returns false if the unit is empty.
    */
   unitEnds(isAtomic: boolean): boolean;
   /**
@@ -76,7 +76,7 @@ const fullAnnotationIntervalBytes = 1024 * 1024;
 /** Prefix of a PING argument that gives the time of the following writes, in Unix milliseconds. */
 export const timeMark = 'starling:at ';
 
-/** The position of the replication stream after all units so far. */
+/** The position of the replication stream at the end of the latest unit. */
 export interface FeedPosition {
   readonly id: string;
   readonly offset: number;
@@ -384,7 +384,7 @@ export class FeedStream {
     this.takenBytes += length;
     this.length = 0;
     if (2 * length < bytes.length) return bytes.slice(0, length);
-    // Allocate a large buffer again, because the consumer will probably take as much next time.
+    // Allocate a large buffer again, because the next call will probably take as many bytes.
     this.bytes = new Uint8Array(Math.min(bytes.length, bytesKept));
     return bytes.subarray(0, length);
   }

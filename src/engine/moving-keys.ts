@@ -1,6 +1,6 @@
 /**
  * Keys that MIGRATE is transferring. A command that writes one of them waits until the transfer
- * succeeds or fails. Reads and other commands are not affected.
+ * succeeds or fails. Reads of these keys, and commands on other keys, are not affected.
  */
 import { latin1, textBytesMax } from '../base/bytes.ts';
 import type { Args } from './args.ts';

@@ -1,7 +1,7 @@
 /**
- * Handles error replies to the primary, a replica or the AOF loader, none of which reads replies.
- * Such an error means that the data has diverged or is about to. The error is logged and counted in
- * INFO. Depending on `propagation-error-behavior`, it is also fatal.
+ * Handles an error reply that is addressed to the primary, a replica or the AOF loader. None of
+ * these clients reads replies. Such an error means that the data has diverged or is about to. The
+ * error is logged and counted in INFO. Depending on `propagation-error-behavior`, it is also fatal.
  */
 import { Bug } from '../base/assert.ts';
 import type { Engine } from './engine.ts';

@@ -222,9 +222,9 @@ export class Keyspace {
   }
 
   /**
-   * On a replica, tracks the expiring keys that were written by clients rather than by the primary.
-   * Undefined on a primary. Also undefined while the replication stream is being applied, because
-   * expiry is off during that time.
+   * On a replica, tracks the keys that have a TTL and were written by the replica's own clients
+   * rather than by the primary. Undefined on a primary. Also undefined while the replication stream
+   * is being applied, because expiry is off during that time.
    */
   get ownKeys(): OwnKeys | undefined {
     return this.settings.expiry === 'hide' ? this.#ownKeys : undefined;
@@ -276,7 +276,11 @@ export class Keyspace {
     return false;
   }
 
-  /** Hides the keys of these slots from traversals, active expiry and eviction. */
+  /**
+   * Hides the keys of these hash slots from traversals, active expiry and eviction. A slot is
+   * hidden while it is being imported, or while its keys are being deleted after it has migrated
+   * away.
+   */
   hideSlots(slots: readonly number[]): void {
     this.#hidden = slots.length === 0 ? undefined : new HiddenSlots(slots);
   }

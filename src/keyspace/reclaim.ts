@@ -24,7 +24,10 @@ const effortMax = 64;
 /** The number of items that are freed between two clock checks. */
 const stepItems = 1000;
 
-/** Finished jobs are removed when no job is left to run, or when this many have finished. */
+/**
+ * Finished jobs stay in the queue until no job is left to run, or until this many jobs have
+ * finished.
+ */
 const jobsKeptMax = 1024;
 
 /** The dependencies that the reclaimer needs for freeing. */

@@ -297,7 +297,7 @@ export class ReplyParser {
 
 function openOf(type: string, count: number): Open {
   if (type === '%') return { is: 'map', items: [], left: 2 * count };
-  // The reply that the attributes describe follows them, and is stored as one extra item.
+  // Attributes are followed by the reply that they describe, which is stored as one extra item.
   if (type === '|') return { is: 'attribute', items: [], left: 2 * count + 1 };
   return { is: type === '*' ? 'array' : type === '~' ? 'set' : 'push', items: [], left: count };
 }

@@ -11,7 +11,7 @@
  * (1) The integers are strictly ascending.
  * (2) The width fits the widest integer that was ever added. It never decreases.
  * (3) The owner of the reference frees the block. An edit may move the intset to another block, so
- *     it returns the current reference.
+ *     each editing method returns the intset's current reference.
  */
 import { assert } from '../base/assert.ts';
 import { hiOf, joinInt64, loOf } from '../base/number.ts';

@@ -2,7 +2,7 @@
  * Runs a session's query over all shards. If the session is a normal client, this node coordinates
  * the query: it collects a partial result (a part) from each shard and merges the parts.
  *
- * If the session has sent the internal command SHARDSCOPE, it belongs to another node that is
+ * If the session has sent the internal command SHARDSCOPE, the client is another node that is
  * coordinating the query. This node then replies only with the encoded result of its own shard.
  */
 import { access } from '../../engine/acl/selector.ts';

@@ -1,6 +1,6 @@
 /**
  * Propagates the stream changes made by XNACK and idempotent XADD (IDMP). Redis has commands for
- * these changes only from version 8.8. We call them the *native* commands.
+ * these changes only from version 8.8. Those commands are called the *native* commands here.
  *
  * The AOF gets the native commands, unless `rdb-version 10` asks for files that older servers can
  * load. Replicas get a *portable* command instead, which every Redis version accepts and from which

@@ -1,4 +1,4 @@
-/** Detects problems (findings) with other nodes, which the INFO of a single node does not show. */
+/** Detects problems (findings) that involve other nodes and that one node's INFO does not show. */
 import { unicodeText } from '../../base/byte-text.ts';
 import type { Finding } from './findings.ts';
 import { slotCount, type Topology, type TopologyNode } from './topology.ts';

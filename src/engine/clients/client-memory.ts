@@ -1,9 +1,10 @@
 /**
  * Running totals of client memory. After each event, such as a socket read, the memory of the
  * connections that had input or output is recounted. The periodic tick (Redis's `serverCron`)
- * visits all connections in rotation and picks up other changes.
+ * recounts all connections in rotation, to catch memory changes that involve no input or output.
  *
- * (1) `bytes` and `evictableBytes` are the sums of `Counted` over all open connections.
+ * (1) `bytes` and `evictableBytes` are the sums of the same fields in the `Counted` objects of all
+ *     open connections.
  * (2) Nothing is counted unless a memory limit needs the totals (`isOn`).
  */
 import { memoryOf, overflowBytes } from '../client-line.ts';

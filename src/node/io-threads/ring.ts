@@ -7,8 +7,8 @@
  * payload's length, and the payload. Records never wrap around; a record of kind 0 pads the end of
  * the buffer.
  *
- * (1) Positions only increase, modulo 2^32. Published data does not change until the reader has
- *     freed it.
+ * (1) The read and write positions only increase, modulo 2^32. Published data does not change until
+ *     the reader has freed it.
  * (2) A reader sets its sleep flag and then checks for data again; a writer publishes and then
  *     checks the flag. Either the reader sees the data or the writer sees the flag, so no wake-up
  *     is lost. A writer that waits for space uses the same protocol.
@@ -156,7 +156,8 @@ export class RingWriter {
   }
 
   /**
-   * Returns true if a write was refused since the last call, so that the caller should retry it.
+   * Returns true if a write was refused since the last call. The caller should then retry that
+   * write.
    */
   mayRetry(): boolean {
     const wasRefused = this.#wasRefused;
@@ -164,7 +165,7 @@ export class RingWriter {
     return wasRefused;
   }
 
-  /** Whether the reader has freed all that was published. */
+  /** True if the reader has freed every published record. */
   get isRead(): boolean {
     return Atomics.load(this.#header, freedAt) === this.#publishedAt;
   }

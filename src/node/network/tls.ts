@@ -1,11 +1,12 @@
 /**
- * TLS on `node:tls`: validates the settings of `platform/network.ts`, converts them to Node's
- * options, and performs client and server handshakes.
+ * TLS on `node:tls`: validates the `TlsSettings` (defined in `platform/network.ts`), converts them
+ * to Node's options, and performs client and server handshakes.
  *
  * (1) All settings and files are read before anything changes. Errors use Redis's messages, with
  *     OpenSSL's reason.
- * (2) Each listener passes its sockets to a Node TLS server that never listens itself. After a
- *     change of settings, new sockets go to a new server and existing connections keep the old one.
+ * (2) Each listener passes its sockets to a Node TLS server, which does not listen on any port.
+ *     After a change of settings, new sockets go to a new TLS server, while existing connections
+ *     stay with the old server.
  * (3) As in Redis, host names in certificates are not verified. A certificate is valid if one of
  *     the configured CAs signed it.
  */
@@ -67,7 +68,7 @@ export class Tls {
         ...common,
         ...reader.identity(settings.own),
         ...reader.serverOnly(),
-        // All threads share these keys, so each can resume a TLS session that another thread began.
+        // All threads share these keys, so one thread can resume a TLS session that another began.
         ticketKeys: randomBytes(ticketKeysBytes),
       },
       clientCertificates: settings.clientCertificates,

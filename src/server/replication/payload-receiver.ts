@@ -35,7 +35,7 @@ export class PayloadReceiver {
   readonly #owner: ReceiverOwner;
   #isDropped = false;
 
-  /** Logs the error and returns undefined if the payload cannot be stored. */
+  /** Creates a receiver. If the payload cannot be stored, logs the error and returns undefined. */
   static begin(
     server: Server,
     point: SyncPoint,

@@ -4,7 +4,8 @@
  *
  * (1) The latest `entriesMax` notes are kept, each with at most `textMax` characters of text.
  * (2) A note that holds a count, such as the number of evicted keys, is updated in place for a
- *     minute. Adding a new note every second would push out all earlier events.
+ *     minute. If a new note were added every second instead, these notes would push out all earlier
+ *     events.
  */
 export interface Note {
   readonly atMs: number;

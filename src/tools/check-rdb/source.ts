@@ -8,8 +8,9 @@ import { missing, RdbInput, tooLong } from '../../persistence/rdb/rdb-input.ts';
 import type { Input } from '../file-input.ts';
 
 /**
- * An error in the file. `isEnd` is true if the file ends early or has a structural error, and false
- * if a value is corrupt.
+ * An error in the file. `isEnd` is true for a structural error and for the generic "Unexpected EOF"
+ * error. It is false if a value is corrupt, or if the file ends at a point for which Redis has a
+ * specific message (see `read`).
  */
 export class Fault {
   readonly reason: string;

@@ -32,7 +32,10 @@ export function readArray(ctx: Context): number {
   return ref === 0 ? 0 : rootOf(ctx.keyspace.arena, ref);
 }
 
-/** Returns the root block of the array in argument 1 for writing. Creates a missing key. */
+/**
+ * Returns the root block of the array in argument 1 for writing. If the key does not exist, creates
+ * an empty array.
+ */
 export function writeArray(ctx: Context): number {
   const { args, db, keyspace } = ctx;
   const ref = ctx.writeType(1, arrayTag);

@@ -63,7 +63,10 @@ export function failuresOf(ctx: QueryContext, { failures }: SearchIndex): Item[]
     }));
 }
 
-/** Writes a simple string, as Redis does, or a bulk string if the name contains a line break. */
+/**
+ * Writes `name` as a simple string, as Redis does. A name that contains a line break is written as
+ * a bulk string instead.
+ */
 export function replyName(reply: ReplyWriter, name: string): void {
   if (/[\r\n]/.test(name)) reply.bulkText(name);
   else reply.simple(name);
@@ -89,8 +92,8 @@ function flattened(pairs: Pairs): Item[] {
 }
 
 /**
- * Builds the reply of FT.INFO. The caller must fill in `attributes`, because its structure differs
- * between RESP2 and RESP3.
+ * Builds the reply of FT.INFO. The caller must fill in `attributes`, because the structure of that
+ * field differs between RESP2 and RESP3.
  */
 export function describe(ctx: QueryContext, entry: IndexEntry, index: SearchIndex): Pairs {
   const { definition, scan } = entry;

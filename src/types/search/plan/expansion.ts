@@ -136,9 +136,9 @@ class Expander {
   }
 
   /**
-   * Returns the synonym groups of a word, and enforces `postingListsMax` on the query's total. The
-   * planner checks the same limit, but the expanded tree could fill the heap before the planner
-   * runs.
+   * Returns the synonym groups of a word, and fails if the query's words have more than
+   * `postingListsMax` groups in total. The planner checks the same limit, but the expanded tree
+   * could fill the heap before the planner runs.
    */
   #synonymGroups(text: string): readonly string[] {
     const groups = this.#index.analyzer.synonymGroups(text);
