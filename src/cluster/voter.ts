@@ -81,8 +81,8 @@ export class Voter {
     this.#early = undefined;
     const isOpen = candidate.primary === primary && nowMs - atMs < electionMs(this.#cluster);
     if (!isOpen || candidate.isPfailOrFail || !myself.isVoter) return;
-    // Do not vote if a sibling has a higher replication offset. That sibling will also request
-    // votes, and it has writes that would be lost if this candidate won.
+    // Do not vote if a sibling has a higher replication offset than the candidate. That sibling
+    // will also request votes, and its additional writes would be lost if the candidate won.
     const isAhead = (sibling: ClusterNode): boolean =>
       sibling.offset > candidate.offset &&
       !sibling.isPfailOrFail &&

@@ -1,7 +1,8 @@
 /**
- * Runs Lua scripts. A pausable script is one whose functions are compiled to generators. The
- * machine keeps their call stack in an array instead of on JavaScript's stack. Such a script can
- * therefore pause at any loop or call, at any depth, and later be resumed or discarded.
+ * The `Machine` class runs Lua scripts. A pausable script is one whose functions are compiled to
+ * generators. The machine keeps the call stack of such a script in an array instead of on
+ * JavaScript's stack. The script can therefore pause at any loop or call, at any depth, and later
+ * be resumed or discarded.
  *
  * (1) One script runs at a time. Between calls of `run`, no function of the script is on the
  *     JavaScript stack.
@@ -226,6 +227,7 @@ export function runToCompletion(called: LuaFunction): LuaFunction {
 export function errorValue(thrown: unknown, heap: Heap): LuaValue {
   if (!(thrown instanceof LuaError)) throw thrown;
   const { value } = thrown.finalize();
-  // The source position was prepended to a message of any length. Count and flatten the result.
+  // Prepending the source position may have created a new string, of any length. Count that string
+  // towards the script's memory use, and have V8 copy it into one piece.
   return typeof value === 'string' ? heap.flatten(value) : value;
 }

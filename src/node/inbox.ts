@@ -3,8 +3,8 @@ import type { ConnectionHandler } from '../platform/network.ts';
 import { ReadWindow } from './network/read-window.ts';
 
 /**
- * The buffer's size does not affect short requests. Pipelines of 100 KB cost 20% less with a 128
- * KiB buffer than with 64 KiB, and 256 KiB brings no further gain.
+ * Short requests take the same time with any buffer size. A 100 KB pipeline costs 20% less to
+ * process with a 128 KiB buffer than with a 64 KiB one. A 256 KiB buffer brings no further gain.
  */
 const bytesMax = 131_072;
 

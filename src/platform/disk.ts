@@ -6,8 +6,8 @@
  *     after `sync` or `datasync` of the file. The creation, renaming or removal of a file survives
  *     a machine crash only after `syncDirectory` of its directory. That call does nothing on
  *     systems that cannot sync directories.
- * (2) Calls on one file are executed in order. A call is complete when its `done` callback runs.
- *     `done` never runs before the call has returned.
+ * (2) Operations on one file are executed in order. An operation is complete when its `done`
+ *     callback runs. `done` never runs before the method that started the operation has returned.
  * (3) The caller must not change bytes[start, end) until `done` runs.
  * (4) Methods whose names end in `Now` are synchronous and block the server. They are meant for
  *     start-up, for CONFIG REWRITE, and for AOF writes, which only go to the page cache.

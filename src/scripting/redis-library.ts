@@ -25,7 +25,7 @@ export interface ScriptHost {
   /**
    * Aborts a script in plain mode (fast, but unable to pause), so that it restarts in pausable
    * mode. Called when the journal, which records the results to replay after a restart, is full.
-   * In pausable mode, nothing more is recorded.
+   * The restarted script adds nothing more to the journal.
    */
   readonly restartPausable: () => never;
   /** Reports an error from a function of the `redis` table to the debugger. */

@@ -8,11 +8,12 @@
  *     ▲          │           │
  *     └─ refused ┘           └── the primary hangs ──▶ an ordinary failover
  *
- * (1) While the primary answers, no replica is promoted until the primary has agreed. The exception
- *     is a primary that keeps refusing for as long as this Sentinel would take to mark it as down.
- * (2) A hung primary delays the failover by at most `silenceMsMax`. If the primary reads our
- *     request after that time, it refuses the request, which carries a deadline on the primary's
- *     own clock.
+ * (1) While the primary answers, no replica is promoted until the primary has agreed. However, if
+ *     the primary keeps refusing, this Sentinel stops waiting for agreement. The time limit is the
+ *     same as for marking a silent primary as down.
+ * (2) A hung primary delays the failover by at most `silenceMsMax`. Our request carries this
+ *     deadline, expressed on the primary's own clock. If the primary reads the request after the
+ *     deadline, it refuses to hand over.
  * (3) If another failover is already in progress on the primary, this Sentinel adopts the result of
  *     that failover.
  */

@@ -66,8 +66,8 @@ export function sendHello(state: State, about: AnyWatched): void {
 }
 
 /**
- * Returns the primaries that the Sentinel `about` monitored under its old ID, and for which we do
- * not yet know it under its new ID. See (3).
+ * Returns the primaries that the Sentinel `about` monitored under its old ID. A primary is omitted
+ * once the new ID is listed among its Sentinels. See (3).
  */
 function unmetPrimaries(about: AnyWatched): Primary[] {
   if (about.kind !== 'sentinel') return [];

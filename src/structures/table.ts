@@ -40,7 +40,8 @@ import {
 } from './table-layout.ts';
 import { TableSegments } from './table-segments.ts';
 
-// Repeated from table-layout.ts, because V8 treats an exported constant as a variable.
+// These constants are repeated from table-layout.ts, because V8 treats an exported constant as a
+// variable and loads it on every use.
 const segmentHeadWords = 4;
 const fieldBits = 12;
 const fields = 1 << fieldBits;
@@ -59,8 +60,8 @@ const fullSlots = 1022;
 
 const rootBytes = 16;
 /**
- * The number of values of the hash's field that one `scan` call covers in a table with several
- * segments. They correspond to about two slots of a standard-size segment.
+ * In a table with several segments, one `scan` call covers this many values of the field (the low
+ * 12 bits of a hash). These values correspond to about two slots of a standard-size segment.
  */
 const scanFields = 8;
 /** The number of slots that one `sweep` call covers. */
@@ -233,7 +234,8 @@ export class Tables {
       if (entry > 0 && this.#entry(root, entry - 1) === segment) continue;
       const words = arena.words(segment);
       const base = arena.base(segment) >>> 2;
-      // There are so few slots compared with 2^32 that the bias is below one in a million.
+      // Scaling a 32-bit random number favours some slots slightly. There are so few slots compared
+      // with 2^32 that this bias is below one in a million.
       const slot = Math.floor((prng.next32() * words[base + sSlots]) / 2 ** 32);
       const at = base + segmentHeadWords + (slot << 1);
       if (words[at + 1] === 0) continue;

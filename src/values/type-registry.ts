@@ -20,9 +20,9 @@ import {
 import type { ValueHost } from './value-host.ts';
 
 /**
- * Manages the values of one type in one arena (the memory that holds all data). `ref` is always a
- * key's record, the block that stores the key. The record points to the value's root, its top-level
- * block.
+ * Manages the values of one type in one arena (the memory that holds all data). `ref` always refers
+ * to a key's record, which is the block that stores the key. The record points to the value's
+ * top-level block, called its root.
  */
 export interface TypeStore {
   /**

@@ -15,9 +15,9 @@ export interface ServerMachine {
   /** Saves synchronously. Returns `busy` if a background save is in progress. */
   save(): 'saved' | 'busy' | { readonly failure: string };
   /**
-   * Starts a background save. If a job other than a save, such as an AOF rewrite, is running and
-   * `mayWait` is set, the save is scheduled for later instead. During a backup, the save is
-   * scheduled even without `mayWait`.
+   * Starts a background save. If `mayWait` is set and another kind of job (such as an AOF rewrite)
+   * is running, the save is scheduled for later instead. During a backup, the save is scheduled
+   * even without `mayWait`.
    */
   saveInBackground(mayWait: boolean): 'started' | 'scheduled' | 'saving' | 'rewriting' | 'failed';
   /** Schedules a background save to start after this command. */

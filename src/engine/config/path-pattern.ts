@@ -18,8 +18,8 @@ export function matchingPaths(pattern: string, list: ListDirectory): string[] {
   // A Windows UNC path starts with two slashes: `//server/share/conf/*.conf`.
   let paths = [/^\/{0,2}/.exec(pattern)?.[0] ?? ''];
   for (const [i, part] of parts.entries()) {
-    // A directory name without wildcards is appended without listing its parent, because the parent
-    // might be unreadable.
+    // If a directory name has no wildcards, append it to the path directly. Listing its parent
+    // could fail, because the parent might be unreadable.
     const isCertain = i < parts.length - 1 && !hasWildcard(part);
     paths = paths.flatMap((path) => (isCertain ? [join(path, part)] : children(path, part, list)));
   }

@@ -17,8 +17,8 @@ import { BusConnection, type BusOwner } from './bus-connection.ts';
 import type { ClusterMode } from './cluster-mode.ts';
 
 /**
- * The maximum size of a packet from an unknown node. It fits a handshake with the largest possible
- * gossip section and some extensions.
+ * The maximum size of a packet from an unknown node. This is large enough for a handshake with the
+ * largest possible gossip section and some extensions.
  */
 const unknownNodeBytesMax = 8 * 1024 * 1024;
 const busPortMax = 65_535;

@@ -63,8 +63,8 @@ export function findSources(
   );
   const cut = path.lastIndexOf('/');
   const found: BackupSource[] = [];
-  // Each directory gets its own store, because a store remembers which files are encrypted only for
-  // its last listing.
+  // Each directory gets its own store. A store learns from a listing which files are encrypted, and
+  // it forgets this when it lists another directory.
   const read = (parent: string, directory: string, next: () => void): void => {
     const store = openStore(platform, parent, access);
     store.list(directory, (stored) => {
@@ -142,8 +142,8 @@ export function gapAfter(
 }
 
 /**
- * Returns true if `second` is after the end of an unbroken change log, but not later than the next
- * upload of an idle server would be expected.
+ * Returns true if the change log is unbroken and `second` is at most `idleMsMax` after the log's
+ * end. An idle server might not have made its next upload by then.
  */
 function isIdleTail(files: readonly BackupFile[], plan: RestorePlan, second: number): boolean {
   const endMs = recoveryPointMs(plan);

@@ -72,7 +72,8 @@ export class Histogram {
   }
 
   /**
-   * Returns the cumulative distribution. The steps are 0.1 ms up to 2.1 ms, and 1 ms above that.
+   * Returns the cumulative distribution. Latencies up to 2.1 ms are reported in steps of 0.1 ms,
+   * and higher latencies in steps of 1 ms.
    */
   cumulation(): Step[] {
     const steps: Step[] = [];

@@ -13,7 +13,8 @@ const colours = { red: 31, green: 32, yellow: 33, magenta: 35, cyan: 36, white: 
 type Colour = keyof typeof colours;
 
 /**
- * The style of a debugger line that contains each marker. If several match, the last entry wins.
+ * Each entry gives the style of the debugger lines that contain its marker. If a line contains
+ * several markers, the last matching entry wins.
  */
 const looks: readonly (readonly [mark: string, colour: Colour, isBold: boolean])[] = [
   ['<debug>', 'white', true],

@@ -32,7 +32,10 @@ export const treeWords = {
   storedBytes: 5,
   /** Objects: the member index (member-index.ts), or 0. */
   index: 6,
-  /** Arrays: the floating-point format of the elements (`floatFormats`), or 0 if ordinary. */
+  /**
+   * Arrays: the floating-point format of the elements (`floatFormats`), or 0 for an ordinary array.
+   * An array of doubles counts as ordinary.
+   */
   format: 7,
 } as const;
 export const treeBytes = 32;

@@ -95,9 +95,9 @@ export function indexLastMember(host: JsonHost, tree: number, name: Uint8Array):
 }
 
 /**
- * Removes one slot that matches the hash and the leaf. That slot may have been created for another
- * name. This is harmless, because an identical slot remains, and a lookup of the other name reaches
- * it by probing further.
+ * Removes the first slot that matches a member's hash and leaf position. That slot may have been
+ * created for another name with an identical slot value. This is harmless, because the removed
+ * member's own slot then remains, and a lookup of the other name reaches it by probing further.
  */
 export function unindexMember(
   { arena }: JsonHost,

@@ -28,8 +28,9 @@ export type FrozenGraph =
 const version = 1;
 const pieceWords = 1 << 16;
 /**
- * Each step of reading handles only a few records. The hash tables start as untouched memory, so
- * adding each of the first records causes two page faults.
+ * `StoredGraph.read` handles only a few records per step, because the first records are slow to add
+ * to its two hash tables. The tables start as untouched memory, so each of those records causes two
+ * page faults.
  */
 const recordsPerStep = 64;
 export const recordWords = { id: 0, hashLow: 1, hashHigh: 2, top: 3, layers: 4 } as const;
