@@ -1,7 +1,7 @@
 /**
  * Reads and writes nodes.conf, the state that must survive a restart. The file has one line per
  * node, as in CLUSTER NODES but with extra fields after the address, and a final line with the
- * epochs. The format is the same as in Redis, so each server can read the other's file.
+ * epochs. The format is the same as in Redis, so Starling and Redis can read each other's files.
  *
  *   id host:port@bus,hostname,key=value… flags primary ping-sent pong-received epoch link slot…
  *   vars currentEpoch 6 lastVoteEpoch 0

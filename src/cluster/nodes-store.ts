@@ -1,5 +1,5 @@
 /**
- * Stores nodes.conf and the log of changes since its last fsync (nodes-recent.ts).
+ * Stores nodes.conf, and a log of the changes since nodes.conf was last fsynced (nodes-recent.ts).
  *
  * (1) After a period without changes, nodes.conf is brought up to date and the log is removed.
  */

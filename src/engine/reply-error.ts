@@ -8,7 +8,7 @@ export class ReplyError {
   /** The reply without its leading '-': a code, a space and a message. */
   readonly text: string;
 
-  /** Trims trailing line breaks, as Redis does. They can come from client input in the text. */
+  /** Trims trailing line breaks, as Redis does. They can occur if `text` quotes client input. */
   constructor(text: string) {
     let end = text.length;
     while (end > 0 && isLineEnd(text.charCodeAt(end - 1))) end--;

@@ -165,7 +165,8 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   }
 
   async reinstall(): Promise<void> {
-    // A random kill fault restarts its node when the fault ends, so the node may be running again.
+    // The caller has already stopped the node, but it may be running again, because a random kill
+    // fault restarts its node when the fault ends.
     await this.powerOff();
     this.#loseFiles('/', []);
     this.boot();
@@ -175,7 +176,9 @@ export abstract class SimNode<Node extends Runtime = Runtime>
   /** Shuts the node down cleanly as the first step of `restart`. Random faults do not call this. */
   protected async leave(): Promise<void> {}
 
-  /** The files that survive a restart with an empty disk. They define group membership. */
+  /**
+   * The files that survive a restart with an empty disk. They make the node a member of its group.
+   */
   protected abstract readonly configurationFiles: readonly string[];
 
   #loseFiles(directory: string, kept: readonly string[]): void {

@@ -33,7 +33,7 @@ const once: Retries = {
 
 export const noHeldFiles: HeldFiles = { opening: once, replacing: once };
 
-/** `nowMs` is the timeout for synchronous calls. */
+/** `nowMs` is not the current time, but the timeout for synchronous calls (`retryNow`). */
 export function heldFiles(clock: Clock, nowMs = syncTimeoutMs): HeldFiles {
   return {
     opening: retries(clock, nowMs, ['EBUSY']),

@@ -3,7 +3,7 @@
  * them (`rename-command EVAL ""`), and such a line must not prevent start-up even if the command
  * does not exist.
  *
- * Listing a command that is implemented is harmless.
+ * It does no harm if the list below includes a command that is implemented.
  */
 const names =
   'acl asking cluster eval eval_ro evalsha evalsha_ro fcall fcall_ro function geoadd geodist ' +

@@ -2,9 +2,10 @@
  * Settings that are accepted and stored but have no effect in this version. A warning is logged
  * once for each such setting that is used.
  *
- * Each entry of `rows` stands for one feature. Its key is a directive, and its value lists any
- * other directives of the feature. `npm run tidy` reports an entry as obsolete once other code
- * reads the key directive. Reading one of the other directives does not make the entry obsolete.
+ * Each entry of `rows` stands for one feature. The entry's key is a directive, and its value lists
+ * any other directives of the feature. `npm run tidy` reports an entry as obsolete once other code
+ * reads the directive that is used as the key. Reading one of the other directives does not make
+ * the entry obsolete.
  */
 import { Config } from '../engine/config/config.ts';
 import type { DirectiveName } from '../engine/config/directives/table.ts';

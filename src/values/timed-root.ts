@@ -30,8 +30,8 @@ export function hasTimes(view: View, ref: number): boolean {
 }
 
 /**
- * Returns true for any listpack encoding: plain, timed, or `form`, in which the hash shares its
- * field names with other hashes (form.ts).
+ * Returns true for any listpack encoding: plain, timed or `form`. In the `form` encoding, the hash
+ * shares its field names with other hashes (form.ts).
  */
 export function isListpack(view: View, ref: number): boolean {
   const encoding = encodingOf(view, ref);

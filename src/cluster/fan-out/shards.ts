@@ -1,6 +1,6 @@
 /**
- * Lets a command handler send requests to the cluster's primaries. The requests use the same
- * connections as queries over all shards (shard-links.ts).
+ * Lets a command handler send requests to the cluster's primaries. The requests are sent on the
+ * connections that also carry cluster-wide queries (shard-links.ts).
  */
 import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -38,8 +38,8 @@ export class ClusterShards implements Shards {
   }
 
   /**
-   * Returns the primaries. Even requests to this node itself go through a connection, so that a
-   * write goes through the same checks on every node before it runs.
+   * Returns the primaries. A request is sent over a connection even if its target is this node, so
+   * that a write passes the same checks on every node before it runs.
    */
   primaries(): Primary[] {
     const { cluster, links } = this.#options;

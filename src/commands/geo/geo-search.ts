@@ -54,7 +54,7 @@ class Query {
   center: 'none' | 'member' | 'place' = 'none';
   shape: 'none' | 'circle' | 'box' | 'polygon' = 'none';
   corners: readonly GeoPoint[] = [];
-  /** The dimensions are in the unit that the request names. `unit` is its length in metres. */
+  /** The dimensions are in the request's unit. Multiplying them by `unit` gives metres. */
   radius = 0;
   width = 0;
   height = 0;

@@ -10,8 +10,8 @@ const { denyOom, loading, noAsyncLoading, readonly, stale, write } = commandFlag
 
 /**
  * A replica redirects a client to the primary if the client has sent `CLIENT CAPA redirect`. During
- * a failover, the old and the new primary are both replicas for a moment and would redirect to each
- * other, so the clients wait instead.
+ * a failover, the old and the new primary are both replicas for a moment, and each would redirect
+ * clients to the other. At that point, clients therefore wait instead of being redirected.
  */
 export const redirectGate: Gate = {
   concerns: (command) => (command.flags & (readonly | write)) !== 0 || isExec(command),

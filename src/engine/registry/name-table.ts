@@ -4,8 +4,8 @@
  * holds an entry number, which starts at 1 because 0 marks a free slot. The slot also holds the
  * name's length and its first eight bytes, which are enough to distinguish most names.
  *
- * (1) The fast case folding also maps some unrelated bytes to the same value, so a match is
- *     confirmed by comparing length and bytes.
+ * (1) A lookup ignores case by setting bit 0x20 of each byte. This is fast, but it also makes some
+ *     unrelated bytes equal, so a match is confirmed by comparing length and bytes.
  * (2) The load factor is at most 1/4, so a search for a missing name ends quickly.
  */
 import { asciiLower } from '../../base/ascii.ts';
@@ -14,8 +14,8 @@ import { assert } from '../../base/assert.ts';
 const slotsMin = 16;
 const slotInts = 4;
 /**
- * Set in a slot if the name has at most 8 bytes and all are letters. A match with the slot is then
- * exact, and the name need not be compared.
+ * This bit is set in a slot if the name has at most 8 bytes and all are letters. A match with the
+ * slot is then exact, and the name need not be compared.
  */
 const provenBit = 1;
 
@@ -127,8 +127,8 @@ function isLowerLetter(byte: number): boolean {
 
 /**
  * Packs up to four bytes into a word and sets the case bit of each. Bytes that differ only in case
- * fold to the same value, as do a few other pairs. Only a letter folds to a letter, so for letters
- * a match is exact.
+ * fold to the same value, as do a few other pairs. A non-letter never folds to a letter, so a match
+ * with a letter is exact.
  */
 function foldWord(bytes: Uint8Array, at: number, count: number): number {
   if (count >= 4) {

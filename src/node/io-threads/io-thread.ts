@@ -1,7 +1,7 @@
 /**
- * The main thread's side of an I/O thread and the connections that it serves. The threads exchange
- * records through two ring buffers in shared memory (see `port.ts`). The main thread's records are
- * called orders, and the I/O thread's records are called reports.
+ * Represents an I/O thread, and that thread's connections, on the main thread. The two threads
+ * exchange records through two ring buffers in shared memory (see `port.ts`). The main thread's
+ * records are called orders, and the I/O thread's records are called reports.
  *
  * (1) An ID identifies one connection from its `open` order until its `closed` or `left` report.
  *     All other records for that connection come between those two records, in order.
@@ -29,8 +29,9 @@ const receivedBytesMax = 2 * recordBytesMax;
 const readBytes = 64;
 
 /**
- * The token of a connection that has no fast path for short reads (under 4 KiB). All its reads go
- * to its handler.
+ * Short reads (under 4 KiB) can bypass a connection's handler and go to a callback, along with a
+ * token that identifies the connection. This value marks a connection without that fast path. All
+ * of its reads go to its handler.
  */
 const noToken = -1;
 

@@ -167,7 +167,8 @@ export class DirectReception implements Reception {
       this.reason = unsaved;
       return false;
     }
-    // Stop the AOF only after `replaces`, which can refuse the swap if lost writes cannot be saved.
+    // Stop the AOF only after `talk.replaces`, because that call can refuse the swap. It refuses if
+    // the current data has writes that the new primary lacks, and those writes cannot be saved.
     aof.suspend();
     log.write('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
     for (const db of keyspace.databases) {

@@ -1,11 +1,12 @@
 /**
- * Restores a backup to files that a server starts from:
+ * Restores a backup by writing the files that a server loads at start-up:
  *
  *   a snapshot alone         dump.rdb
  *   a snapshot and changes   an append-only directory with a base and one incremental file
  *
  * (1) No existing file is overwritten.
- * (2) The final name or the manifest is written last, so an interrupted restore is never loaded.
+ * (2) An interrupted restore is never loaded, because an RDB file gets its final name only when it
+ *     is complete, and the manifest of an append-only directory is written last.
  * (3) Every file is verified while it is copied.
  */
 
@@ -213,8 +214,8 @@ class SnapshotCopy {
     }
     const isFirst = this.#at === 0;
     this.#at += bytes.length;
-    // A short read marks the end of the file. The listed size cannot be used, because an encrypted
-    // file is longer than its decrypted contents.
+    // A short read marks the end of the file. The size in the store's directory listing cannot be
+    // used, because an encrypted file is longer than its decrypted contents.
     const isLast = bytes.length < pieceBytes;
     const fault = this.#check.add(bytes, isLast);
     if (fault !== undefined) {

@@ -6,7 +6,7 @@ const hourUs = 3_600_000_000;
 
 export interface GroupsPlan {
   readonly seed: number;
-  /** The kind of scenario to generate. If undefined, each seed chooses the kind. */
+  /** The kind of scenario to generate. If undefined, the kind is derived from each seed. */
   readonly profile: string | undefined;
   /** Number of seeds to run. 0 runs one seed with a full trace. */
   readonly seeds: number;

@@ -3,7 +3,7 @@
  * errors.
  *
  *   stdin ──chunks──▶ socket                reading pauses while the socket is full
- *   then  CR LF, ECHO <20 random bytes>     its reply marks the end, whatever the input was
+ *   then  CR LF, ECHO <20 random bytes>     the reply to ECHO marks the end, whatever the input was
  *
  * (1) Replies are read continuously, because the server stops reading commands if the client does
  *     not read its replies.

@@ -1,7 +1,7 @@
 /**
  * The allocator for an index's variable-length data: keys, terms, postings and sortable strings.
- * Indexes do not use the arena (the memory that holds the keyspace), because snapshots and `fork()`
- * would then copy the index data along with the keys.
+ * Indexes do not use the arena (the memory that holds the keyspace), because snapshots and the test
+ * kit's `server.fork()` would then copy the index data along with the keys.
  *
  *   address = page (14 bits) | 8-byte unit within the page (17 bits)
  *

@@ -1,7 +1,8 @@
 /**
  * The index of a VECTOR field. Each vector is stored in a node (structures/vectors/). The nodes of
  * an HNSW field form a graph; those of a FLAT field have no graph links. The nodes of a document
- * form a list, which is found by the document's slot in the index's document table:
+ * form a list. The list is looked up by the document's slot, which is its position in the index's
+ * document table:
  *
  *   slot ──▶ the document's first node ──▶ its next node ──▶ ...
  *
@@ -46,7 +47,7 @@ export class VectorIndex implements FieldIndex<readonly NodeImage[]>, NodeOwner 
   readonly #memory: VectorMemory;
   /** HNSW's `M`, or 0 for a FLAT field. */
   readonly #m: number;
-  /** The position within a node, in words, to which the offsets in `ownWords` are relative. */
+  /** The offsets in `ownWords` are relative to this word position within a node. */
   readonly #ownAt: number;
   #query: NodeImage | undefined;
   readonly #firstNodes = new IntColumn();
