@@ -160,7 +160,8 @@ export interface TestClock {
 export interface RestartOptions {
   /**
    * Whether the node keeps its files. Default: true. If you configured persistence, the server
-   * restarts with what it had written to disk. If you did not, it restarts with all its data.
+   * restarts with what it had written to disk. If you did not, the data is saved automatically
+   * before a kill or restart, so the server restarts with all its data.
    *
    * With `false`, the node starts with an empty disk, except for the configuration that makes it a
    * member of its group.
@@ -248,8 +249,9 @@ export type LoadSource = Data | string | URL | Uint8Array;
 
 export interface LoadOptions {
   /**
-   * If the source is an object of values, they are loaded into this database (default: 0). If the
-   * source is a file or a server, only this database is loaded from it (default: all databases).
+   * If the source is an object of values, this is the database to load the values into (default:
+   * 0). If the source is a file or a server, this is the only database to load from the source
+   * (default: all databases).
    */
   readonly database?: number;
 }

@@ -35,7 +35,10 @@ const cacheLineWords = 16;
 /** Copy numbers must fit in 31 bits. */
 const numberMax = 0x7fff_ffff;
 
-/** Returns 1 if the reference uses 8-byte instead of 16-byte units (arena.ts). */
+/**
+ * Returns 1 if the offset in the reference counts 8-byte units, and 0 if it counts 16-byte units
+ * (arena.ts).
+ */
 function fineness(ref: number): number {
   return (ref >>> 22) & (ref >>> 23) & 1;
 }
@@ -43,7 +46,7 @@ function fineness(ref: number): number {
 /** A chunk that existed at the start of the snapshot. */
 export interface GuardedChunk {
   readonly memory: SharedArrayBuffer;
-  /** For each page an int32: the number of its copy. */
+  /** Holds one int32 per page, which is the number of that page's copy. */
   readonly copyOf: SharedArrayBuffer;
   /** Allows the object to be passed to a thread as is. */
   readonly [name: string]: SharedArrayBuffer;
@@ -196,9 +199,9 @@ function shared(watched: Watched | undefined): GuardedChunk | undefined {
 }
 
 /**
- * The memory of a chunk, or a buffer that blocks are copied into. Blocks are copied as 64-bit
- * integers, which is three times as fast as copying 32-bit words. Copying them as doubles could
- * alter NaN bit patterns.
+ * The memory of a chunk, or a buffer into which blocks (arena allocations) are copied. Blocks are
+ * copied as 64-bit integers, which is three times as fast as copying 32-bit words. Copying them as
+ * doubles could alter NaN bit patterns.
  */
 export interface Memory {
   readonly bytes: Uint8Array;
@@ -348,7 +351,7 @@ export function memoryOf(buffer: ArrayBuffer | SharedArrayBuffer): Memory {
   };
 }
 
-/** A range of more 64-bit words than this is copied with `set`, which then beats a loop. */
+/** Up to this many 64-bit words are copied in a loop. For longer ranges, `set` is faster. */
 const loopLongsMax = 64;
 
 function copyLongs(source: Memory, start: number, end: number, target: Memory, at: number): void {

@@ -29,8 +29,8 @@ export function forgetHeapStatistics(): void {
 
 /**
  * Returns the configured size of the old generation, or infinity if none is configured. V8's
- * `heap_size_limit` is too high for this purpose: it includes the young generation (192 MB on Node
- * 24), which cannot hold long-lived objects.
+ * `heap_size_limit` overstates the room for long-lived objects, because it includes the young
+ * generation (192 MB on Node 24), which cannot hold such objects.
  */
 export function oldGenerationBytesMax(): number {
   const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');

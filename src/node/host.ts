@@ -47,7 +47,7 @@ const settingPaths: Record<KernelSetting, string> = {
 /** Set in the environment of the daemonized process. */
 const daemonVariable = 'STARLING_DAEMON';
 
-/** USER_HZ: the kernel reports CPU time in hundredths of a second on all machines. */
+/** USER_HZ. On every machine, the kernel reports CPU time in hundredths of a second. */
 const ticksPerSecond = 100;
 
 const recentMs = 100;
@@ -228,8 +228,8 @@ function releaseMemorySoon(): void {
 }
 
 /**
- * Returns V8's `gc` function, which exists in contexts created while `--expose-gc` is set. It is
- * called without arguments, because its parameters differ between V8 versions.
+ * Returns V8's `gc` function, which exists in contexts created while `--expose-gc` is set. We call
+ * `gc` without arguments, because its parameters differ between V8 versions.
  */
 function garbageCollector(): () => void {
   if (typeof globalThis.gc === 'function') return () => void globalThis.gc?.();
@@ -241,8 +241,8 @@ function garbageCollector(): () => void {
 
 /**
  * Caches the result of `read`, by default for 100 ms, which is also redis-server's sampling
- * interval. Sentinels and monitoring tools call INFO often, and reading /proc takes as long as all
- * the rest of that command.
+ * interval. Sentinels and monitoring tools call INFO often, and reading /proc on every call would
+ * double the time that INFO takes.
  */
 function recent<T>(read: () => T, forMs = recentMs): () => T {
   let known = { atMs: Number.NEGATIVE_INFINITY, value: undefined as T };

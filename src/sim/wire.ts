@@ -54,7 +54,10 @@ export class Wire {
   readonly #cuts = new Map<number, (() => void)[]>();
   /** End times of timed partitions. */
   readonly #cutUntilUs = new Map<number, number>();
-  /** Routes on which a connection is due to break (`snip`), each with the bytes left until then. */
+  /**
+   * For each route on which `snip` has scheduled a connection to break, the number of bytes that
+   * still get through.
+   */
   readonly #snips = new Map<number, number>();
   /** Lets an observer see every write before it is sent. */
   tap: ((from: Machine, to: Machine, bytes: Uint8Array) => void) | undefined;
@@ -197,7 +200,8 @@ export class Wire {
     }
     const at = this.#inFlightEnd;
     this.#inFlightEnd += length;
-    // Avoid `copyBytes`: it creates a view of each source buffer, and most are used only once.
+    // Avoid `copyBytes`: it creates a view of each source buffer, and most source buffers are used
+    // only once.
     const flying = this.#inFlight;
     if (length > loopBytesMax) flying.set(bytes.subarray(start, start + length), at);
     else for (let i = 0; i < length; i++) flying[at + i] = bytes[start + i];

@@ -1,9 +1,9 @@
 /**
- * The growth policy for structures that live in one block of memory. Block sizes come from a fixed
- * series, whose sizes are called steps. A block grows to the next step when it is full, and shrinks
- * when it is more than one step too large. Because of this slack, alternating insertions and
- * removals do not copy the block each time. Up to 512 bytes the steps are the allocator's size
- * classes; above that there are 8 steps per doubling.
+ * The growth policy for structures that live in one block of memory. Blocks grow through a fixed
+ * series of sizes, called steps. A block grows to the next step when it is full, and shrinks when
+ * it is more than one step too large. Because of this slack, alternating insertions and removals do
+ * not copy the block each time. Up to 512 bytes the steps are the allocator's size classes; above
+ * that there are 8 steps per doubling.
  */
 import type { Arena } from '../memory/arena.ts';
 

@@ -5,8 +5,8 @@
  * `insert`, `find` and `last` select the current entry, which `word` and `setWord` access. The
  * payload words of a new entry are uninitialised.
  *
- * (1) A leaf grows up to `nodeBytesMax` and is then split. If an id appended at the end of the tree
- *     causes the split, the old leaf stays full, because ids usually arrive in order.
+ * (1) A leaf grows up to `nodeBytesMax` and is then split. If the new id belongs at the very end of
+ *     the tree, the split leaves the old leaf full, because ids usually arrive in order.
  * (2) A node that is less than a quarter full is merged with a neighbour that has room for it.
  */
 import type { Arena } from '../memory/arena.ts';
@@ -28,8 +28,8 @@ import {
 const nodeBytesMax = 1024;
 const capacityFirst = 2;
 /**
- * A tree's only leaf never shrinks below this capacity, because some trees drain and refill
- * constantly.
+ * If a tree has only one leaf, that leaf never shrinks below this capacity, because some trees
+ * drain and refill constantly.
  */
 const capacityKept = 16;
 /** Far deeper than any tree that fits in 2^32 blocks. */

@@ -74,7 +74,7 @@ export class SetCursor {
     return true;
   }
 
-  /** Points `member` at the member at `place`, independently of any iteration. */
+  /** Sets `member` to the set member that is stored at `place`, independently of any iteration. */
   at(encoding: Encoding, root: number, place: number): void {
     const view = this.#view;
     this.place = place;

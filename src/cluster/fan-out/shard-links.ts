@@ -5,9 +5,9 @@
  *
  * (1) Each command is preceded by the internal command SHARDSCOPE, which tells the receiving node
  *     to run the command on its own keys only.
- * (2) No command is sent until the receiving node has accepted a first SHARDSCOPE. A node that
- *     refused SHARDSCOPE would treat the command as a normal client's and send it to all shards
- *     again.
+ * (2) A new connection first sends SHARDSCOPE alone. Commands are sent only after the receiving
+ *     node has accepted that SHARDSCOPE. A node that refused SHARDSCOPE would treat the next
+ *     command as coming from a normal client, and would send that command to all shards again.
  */
 import type { Config } from '../../engine/config/config.ts';
 import { Link, type Words } from '../../link/link.ts';
@@ -94,9 +94,9 @@ export class ShardLinks {
   }
 
   /**
-   * Returns the host and port to connect to. This node also connects to itself, and its own host is
-   * empty until another node has connected to it. An empty host is therefore replaced by the
-   * loopback address.
+   * Returns the host and port to connect to. This node also connects to itself, but the host in its
+   * own address is an empty string until another node has connected to it. An empty host is
+   * therefore replaced by the loopback address.
    */
   #endpointOf({ address }: ClusterNode): { host: string; port: number; isTls: boolean } {
     const isTls = this.#host.config.bool('tls-cluster') && address.tlsPort !== 0;

@@ -21,7 +21,7 @@ export const optionFlags = {
   px: 1 << 6,
   exAt: 1 << 7,
   pxAt: 1 << 8,
-  /** The current value, or its digest, equals (or does not equal) the next argument. */
+  /** Conditions that compare the option's argument with the current value or with its digest. */
   ifEqual: 1 << 9,
   ifNotEqual: 1 << 10,
   ifDigestEqual: 1 << 11,
@@ -84,7 +84,7 @@ export const setOptions: readonly Option[] = [
 
 /**
  * Redis 8.8 lets NX or XX follow a condition such as IFEQ, and propagates that SET unchanged. A
- * replicated SET must therefore be allowed to have both.
+ * replicated SET must therefore accept NX or XX after such a condition.
  */
 export const replicatedSetOptions: readonly Option[] = setOptions.map((option) =>
   (option.flag & (nx | xx)) === 0 ? option : { ...option, excludes: (nx | xx) & ~option.flag },

@@ -10,9 +10,9 @@
  * This uses undocumented parts of Node (`docs/decisions/io-threads.md`). `findPipes` checks that
  * they exist. If they do not, I/O threads are not available.
  *
- * (1) Node creates accepted pipes without IPC support, so a second pipe is opened on the same
- *     descriptor. Both pipes are kept until the process exits, because closing either would close
- *     the descriptor that they share.
+ * (1) When the listener accepts a connection, Node creates a pipe without IPC support. We therefore
+ *     open a second pipe, with IPC support, on the same descriptor. Both pipes are kept until the
+ *     process exits, because closing either would close the descriptor that they share.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -97,7 +97,10 @@ export class HandlePipe {
     if (error !== 0) setImmediate(sent, false);
   }
 
-  /** Starts receiving. A handle is undefined if the process has run out of descriptors. */
+  /**
+   * Starts receiving. If the process has run out of descriptors, `received` gets undefined instead
+   * of a handle.
+   */
   receive(received: (id: number, handle: Handle | undefined) => void): void {
     const { numbers, readAt } = this.#pipes;
     const pipe = this.#pipe;

@@ -4,7 +4,10 @@ import type { Handler } from '../../engine/command.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { Server } from '../server.ts';
 
-/** DEBUG DROP-CLUSTER-PACKET-FILTER type: drops received packets of this type; -1 disables it. */
+/**
+ * DEBUG DROP-CLUSTER-PACKET-FILTER type: drops received packets of this type. A type of -1 turns
+ * the filter off.
+ */
 export function debugDropPackets(server: () => Server): Handler {
   return ({ args, reply }) => {
     if (args.count !== 3)

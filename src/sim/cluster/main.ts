@@ -13,8 +13,9 @@ import {
 import { type ClusterOutcome, ClusterStage, type ClusterTrace } from './stage.ts';
 
 /**
- * Every seed that is a multiple of this number uses the `addresses` profile. Adding that profile to
- * the randomly chosen profiles would change the scenarios of the other seeds.
+ * A scenario's profile selects its kinds of faults. Every seed that is a multiple of this number
+ * uses the `addresses` profile. Adding `addresses` to the randomly chosen profiles would change the
+ * scenarios of the other seeds.
  */
 const addressSeedPeriod = 7;
 

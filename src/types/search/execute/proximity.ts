@@ -1,7 +1,8 @@
 /**
- * Checks how close together the children of an intersection match in a document, for phrases, SLOP
- * and INORDER. Each child is one part of the phrase. The slop is the number of other words between
- * the first part and the last. Parts without word positions, such as tags, are ignored.
+ * Checks that the parts of a phrase occur close enough together in a document. SLOP and INORDER use
+ * the same check. The parts are the children of an intersection (AND) in the query. The slop is the
+ * number of other words between the first part and the last. Parts without word positions, such as
+ * tags, are ignored.
  */
 import type { Deadline } from './deadline.ts';
 import type { Matcher } from './matcher.ts';

@@ -19,7 +19,7 @@ export interface Edge {
   readonly number: number;
 }
 
-/** The three lower bounds, then the three upper bounds. */
+/** A bounding box: the lower bounds of x, y and z, followed by their upper bounds. */
 type Box = number[];
 
 export type Location = 'inside' | 'boundary' | 'outside';

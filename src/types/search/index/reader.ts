@@ -4,7 +4,7 @@
  * A document has two numbers. Its ID is a positive 30-bit integer that orders the documents by
  * their last write: every write gives the document a new, higher ID. Its slot is a small integer
  * that can serve as an array index, and is unrelated to cluster hash slots. The slot stays the same
- * while the key is indexed, and is reused afterwards.
+ * while the key is indexed. Once the key leaves the index, another document can reuse the slot.
  *
  * (1) An index that `openIndex` returns is complete and current: it reflects every earlier write,
  *     and holds no expired key or hash field.
@@ -111,7 +111,10 @@ export interface PostingCursor extends IdCursor {
    * multiplied by the weight of its field. It is 1 with NOFREQS.
    */
   readonly frequency: number;
-  /** After `readPositions`, the first elements are the term's positions in increasing order. */
+  /**
+   * The term's positions in increasing order. `readPositions` fills the start of this array and
+   * returns the number of valid elements.
+   */
   readonly positions: Int32Array;
   /**
    * Decodes the positions in the current document and returns their number, which is 0 with

@@ -24,9 +24,9 @@ import { childrenOf, type QueryNode, type TermNode } from './tree.ts';
 type Expression = QueryNode | undefined;
 
 /**
- * Binding powers. An operator's operand extends as long as the next token has a higher power than
- * the operator. For a token that begins an operand, the power is that of the implied AND before the
- * token.
+ * Binding powers: a higher power binds tighter. The parser keeps extending an operator's operand
+ * while the next token has a higher power than the operator. Adjacent operands are joined by an
+ * implied AND. The entry for a token that begins an operand gives the power of that AND.
  */
 interface Precedence {
   readonly tokens: Partial<Record<TokenKind, number>>;
@@ -88,7 +88,7 @@ class Parser {
   readonly #precedence: Precedence;
   #depth = 0;
   #phraseWords = 0;
-  /** The TEXT fields to which the enclosing field prefixes, such as `@title:`, limit the search. */
+  /** The TEXT fields to search, as limited by enclosing field prefixes such as `@title:`. */
   #fields: readonly string[] | undefined;
 
   constructor(tokens: TokenStream) {
