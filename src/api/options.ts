@@ -23,7 +23,8 @@ export interface OptionTable<Options> {
   readonly example: string;
   readonly rows: OptionRows<Options>;
   /**
-   * Maps options that users often expect, but that do not exist, to the options to suggest instead.
+   * Suggestions for options that users often expect but that do not exist. Each key is such an
+   * option, and its value is the option to suggest instead.
    */
   readonly instead?: Readonly<Record<string, string>>;
 }

@@ -13,7 +13,10 @@ import type { Journal } from './journal.ts';
 
 /** The run that a program belongs to. */
 export interface ProgramOwner {
-  /** Called when application code runs, so that the next event waits for that code's microtasks. */
+  /**
+   * Called when application code runs, so that the simulator lets that code's microtasks finish
+   * before it runs the next simulated event.
+   */
   entered(): void;
   failed(error: unknown): void;
   readonly journal: Journal | undefined;

@@ -42,7 +42,8 @@ export interface StreamRefusal {
   /** Undefined if the command is unknown or has the wrong number of arguments. */
   readonly command: Command | undefined;
   /**
-   * True if other commands of the same transaction have run, so that the data matches no offset.
+   * True if other commands of the same transaction have run. The transaction is then partly
+   * applied, so the data does not correspond to any replication offset.
    */
   readonly isTorn: boolean;
 }
@@ -68,7 +69,10 @@ export class PrimaryStream {
   #end = 0;
   /** The number of bytes after the last complete unit that belong to the open transaction. */
   #unitBytes = 0;
-  /** During `#run`: the start of the current unit, and of the bytes not yet passed to `applied`. */
+  /**
+   * During `#run`, `#unitAt` is the start of the current unit, and `#fedAt` is the first byte not
+   * yet passed to `applied`.
+   */
   #unitAt = 0;
   #fedAt = 0;
   isBroken = false;

@@ -41,7 +41,7 @@ import {
   terminator,
 } from './listpack-entry.ts';
 
-/** The maximum block size, rounded down. */
+/** The maximum size of a listpack. The largest possible block is slightly larger. */
 const bytesMax = 512 * 1024 * 1024;
 /** The maximum space preallocated for the first entries of a new listpack. */
 export const roomBytesMax = 8192;
@@ -350,7 +350,7 @@ export class Listpacks {
     assert(newTotal <= bytesMax, 'listpack: at most 512 MiB');
     const moved = newTotal > total ? grown(arena, ref, total, newTotal) : ref;
     const tail = total - at - oldBytes;
-    // A move is a native call, which is not worthwhile for just the terminator.
+    // `arena.move` makes a native call, which is not worthwhile for just the terminator.
     if (tail === 1) arena.setU8(moved, newTotal - 1, terminator);
     else arena.move(moved, at + newBytes, at + oldBytes, tail);
     arena.setU32(moved, 0, newTotal);

@@ -8,9 +8,10 @@
  *
  * (1) The top node grows with its content, so that small trees stay small. All other nodes have
  *     full capacity.
- * (2) A node that is filled in ascending or descending order stays full when it splits. Any other
- *     full leaf passes entries to a neighbour, and splits in the middle only if no neighbour has
- *     enough room. This raises the average occupancy from 70% to 85%.
+ * (2) A node that is filled in ascending or descending order splits at the end where entries are
+ *     added, so one of the two resulting nodes is full or nearly full. Any other full leaf passes
+ *     entries to a neighbour, and splits in the middle only if no neighbour has enough room. This
+ *     raises the average occupancy from 70% to 85%.
  * (3) A node that is less than a quarter full is merged with its neighbour. If the merged node
  *     would have too little free space, the entries are redistributed between the two nodes
  *     instead.

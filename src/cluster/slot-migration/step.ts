@@ -19,7 +19,10 @@ export type MigrationStep =
   | { readonly is: 'propagate'; readonly words: readonly string[] }
   /** For each of the job's slots that this node does not own, deletes the keys in that slot. */
   | { readonly is: 'clean'; readonly job: SlotJob }
-  /** Refreshes the set of slots whose keys are hidden. */
+  /**
+   * Refreshes the set of slots that are being imported and are not yet owned. Keys in those slots
+   * are hidden from clients.
+   */
   | { readonly is: 'hide' };
 
 /** Builds a request of the protocol between source and target. */

@@ -44,7 +44,10 @@ export type Fault =
   | { readonly is: 'fill'; readonly sentinel: number; readonly forMs: number }
   /** An operator asks a Sentinel for a failover. */
   | { readonly is: 'failover'; readonly sentinel: number; readonly shard: number }
-  /** An operator sends REPLICAOF to `server`. `whom` is in the same shard, or -1 for NO ONE. */
+  /**
+   * An operator sends REPLICAOF to `server`. `whom` is the server to replicate from, which is in
+   * the same shard, or -1 for NO ONE.
+   */
   | { readonly is: 'follow'; readonly server: number; readonly whom: number }
   | ({ readonly is: 'rush' } & Rush);
 
@@ -116,8 +119,9 @@ const rushesMax = 4;
 const renewalMsMin = 11 * second;
 
 /**
- * Added to the seed for a second random generator. That generator chooses the profile and generates
- * `rushes` and `confirmed` scenarios, so these do not affect a seed's `accidents` scenario.
+ * Added to the seed for a second random generator. That generator chooses the profile (the kind of
+ * scenario) and generates the `rushes` and `confirmed` scenarios. A seed's `accidents` scenario
+ * uses only the first generator, so it is not affected by that work.
  */
 const lateSeed = 1e12;
 

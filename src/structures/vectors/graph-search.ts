@@ -1,8 +1,9 @@
 /**
  * Nearest-neighbour search in an HNSW graph. Layer 0 links every node to some of its nearest
- * neighbours, layer 1 contains one in every `M` nodes, and so on. A search descends from the
- * sparsest layer (Malkov and Yashunin, "Efficient and robust approximate nearest neighbor search
- * using Hierarchical Navigable Small World graphs").
+ * neighbours, layer 1 contains one in every `M` nodes, and so on. `M` is the maximum number of
+ * links that a new node gets per layer. A search descends from the sparsest layer (Malkov and
+ * Yashunin, "Efficient and robust approximate nearest neighbor search using Hierarchical Navigable
+ * Small World graphs").
  *
  *   entry ──layer 2──▶ nearest there ──layer 1──▶ nearest there ──layer 0──▶ the nearest of all
  *

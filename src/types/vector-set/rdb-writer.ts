@@ -23,7 +23,10 @@ import {
 
 /** Flags for the optional parts of a vector set. */
 export const vectorSetFlags = { projection: 1, attributes: 2 } as const;
-/** The header packs `M` and the quantization into one number. `M` starts at this bit. */
+/**
+ * The header packs the quantization and HNSW's `M` (the maximum number of links that a new node
+ * gets per layer) into one number. `M` starts at this bit.
+ */
 export const degreeShift = 8;
 
 export class VectorSetWriter {

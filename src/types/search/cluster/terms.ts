@@ -28,8 +28,8 @@ export function tagValues(ctx: Context): void {
 
 export function spellcheck(ctx: Context): void {
   // The request gets a placeholder for each dictionary: a set that holds only the dictionary's
-  // name. Each shard looks up the dictionary later, after it has computed the stamp that identifies
-  // the version of its indexes and dictionaries (stamp.ts).
+  // name. Later, each shard first computes its stamp, which identifies the version of its indexes
+  // and dictionaries (stamp.ts). The shard then looks up each dictionary by name.
   const request = parseSpelling(ctx, new QueryOptions(searchSettings(ctx)), (n) => new Set([n]));
   queryShards<SpellingResult>(ctx, {
     collect(shard) {

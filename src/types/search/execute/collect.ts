@@ -77,7 +77,8 @@ class Collector {
     const matches = this.#select().slice(this.#request.offset);
     const total = query.count;
     const rows: ResultRow[] = [];
-    // A partial result is useless without its rows, so reading them gets a new full timeout.
+    // Selecting the matches may have used up the timeout. A partial result is useless without its
+    // rows, so reading the rows gets a new full timeout.
     if (query.deadline.allowsPartial) query.deadline.restart();
     try {
       this.#describe(matches);

@@ -153,8 +153,8 @@ export class Intersection extends Group {
 }
 
 /**
- * If `scoresFirst` is true, only the first matching child contributes to the score. When a pattern
- * expands to several terms, they therefore count as one term.
+ * If `scoresFirst` is true, only the first matching child contributes to the score. This is used
+ * when a pattern expands to several terms, so that those terms are scored as one term.
  */
 export function unionOf(
   children: readonly Matcher[],
