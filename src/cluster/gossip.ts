@@ -5,8 +5,8 @@
  * (1) A packet describes a random tenth of the nodes (at least three). It also describes all
  *     suspected (PFAIL) nodes, so that failure reports reach the quorum quickly.
  * (2) Nodes in handshake are left out. A node whose address was taken over by another node is
- *     included only while it is flagged as failing. The majority needs those reports to agree on a
- *     failover.
+ *     included only while it is flagged as failing. It is included then because the majority needs
+ *     failure reports about it to agree on a failover.
  */
 import type { Extensions, Gossip as GossipEntry, HeartbeatType } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';

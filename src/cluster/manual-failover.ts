@@ -10,8 +10,9 @@
  * (1) Both sides time out after `manualFailoverMs`, and writes resume.
  * (2) The primary can pause at offset 0, so an unknown offset is stored as undefined rather than 0.
  * (3) The first packet that is marked as paused might be left over from an earlier pause, after
- *     which the primary accepted more writes. The replica therefore waits until it reaches the
- *     highest offset reported in any such packet, even if it has already requested votes.
+ *     which the primary accepted more writes. The replica therefore tracks the highest offset in
+ *     all packets that are marked as paused. It waits until it reaches that offset, even if it has
+ *     already requested votes.
  */
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode, Link } from './node.ts';

@@ -121,8 +121,8 @@ export class ClusterNode {
   pingSentMs = 0;
   pongReceivedMs = 0;
   /**
-   * When the node joined through MEET. 0 if it joined through gossip, or before our process
-   * started.
+   * When the node joined through MEET. The value is 0 if the node joined through gossip, or if it
+   * joined before our process started.
    */
   metMs = 0;
   /** When we last received any packet from it. */

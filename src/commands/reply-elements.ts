@@ -91,8 +91,8 @@ function replyOne(reply: ReplyWriter, arena: Arena, listpack: number, at: number
 }
 
 /**
- * Like `writeManyPairs`, but in JavaScript. Stops at the first pair whose name or value is a long
- * string or a large integer (see `isShort`).
+ * Writes up to `most` name-value pairs, like `writeManyPairs` but without WebAssembly. Stops at the
+ * first pair whose name or value is a long string or a large integer (see `isShort`).
  */
 function writePairs(
   reply: ReplyWriter,

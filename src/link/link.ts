@@ -57,7 +57,10 @@ export interface LinkOptions {
   readonly replyBytesMax?: number;
   /** The backoff for reconnecting. By default the link does not reconnect. */
   readonly retry?: BackOff;
-  /** Wraps each network or timer callback, so that the link's owner can run it as an event. */
+  /**
+   * Wraps each network or timer callback, so that the link's owner can run its own code before and
+   * after the callback. A server uses this to run the callback in `Runtime.event`.
+   */
   readonly event?: (work: () => void) => void;
 }
 

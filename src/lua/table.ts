@@ -37,9 +37,9 @@ const emptyNodes = Array.from({ length: 7 }, (_, i) => clearNodes(new Array<LuaV
 const noNodes = emptyNodes[0];
 
 /**
- * When a table outgrows a hash part whose length is in this range, the old array is kept for reuse.
- * The pool holds 8 MiB at most. V8 allocates fresh memory for each array of this size, and the
- * first write to such memory is slow.
+ * When a table outgrows its hash part, the old `nodes` array is kept in a pool for reuse if its
+ * length is in this range. The pool holds 8 MiB at most. V8 allocates fresh memory for each array
+ * of this size, and the first write to such memory is slow.
  */
 const pooledLengths = [2 ** 14, 2 ** 19] as const;
 
@@ -49,7 +49,10 @@ const blank: readonly undefined[] = Array.from({ length: 4096 }, () => undefined
 const arraySizeMax = 2 ** 26;
 /** A hash part with more nodes would not fit in one JavaScript array. */
 const nodesMax = 2 ** 24;
-/** While a long array part is being filled, memory is counted once per this many slots. */
+/**
+ * While a long array part is being filled, its memory is counted against the script's memory limit
+ * once per this many slots.
+ */
 const growthSlots = 2 ** 16;
 
 const doubles = new Float64Array(1);

@@ -39,8 +39,8 @@ export const types = {
 export type CoreType = (typeof types)[keyof typeof types];
 
 /**
- * Identifies a registered type, which is any type other than the core types above, in a record. A
- * tag is the whole byte that holds the type and the encoding, with `encodings.registered` as the
+ * A registered type is any type other than the core types above. A record identifies such a type by
+ * a tag: the whole byte that holds the type and the encoding, with `encodings.registered` as the
  * encoding. `Store` is the class that manages the type's values (type-registry.ts).
  */
 export type TypeTag<Store = unknown> = number & { readonly store: Store };

@@ -1,5 +1,6 @@
 /**
- * Builds the commands that apply an edit atomically, and only if the original value is unchanged.
+ * Builds the commands that apply an edit made in the console. The edit is applied atomically. If it
+ * has preconditions (`Basis`), it is applied only if the original value is unchanged.
  */
 
 export type Words = readonly string[];

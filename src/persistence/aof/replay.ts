@@ -8,8 +8,8 @@
  * (2) `goodUntil` is the end of the last complete command or transaction. Anything after it may be
  *     truncated.
  * (3) Memory use depends on the bytes received, never on a length that a header announces.
- * (4) A failed command stops the replay unless `propagation-error-behavior` says otherwise, because
- *     its data would be missing and later commands may depend on it.
+ * (4) A failed command stops the replay unless `propagation-error-behavior` says otherwise. The
+ *     command's changes would be missing, and later commands may depend on those changes.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Args } from '../../engine/args.ts';

@@ -95,7 +95,7 @@ export class Backups implements BackupActivity {
    */
   #roles = '';
   #rolesUs = 0;
-  /** The public keys in effect when the last successful snapshot started. */
+  /** The public encryption keys in effect when the last successful snapshot started. */
   #basedRecipients: string;
 
   constructor(server: BackupHost) {
@@ -164,8 +164,9 @@ export class Backups implements BackupActivity {
     if (link !== undefined && link.state !== 'connected') {
       return 'The replica has no link to its primary, so its data may be out of date';
     }
-    // Only the active server may take a snapshot. Restores start from the latest snapshot, and
-    // another server's change log would not continue from a snapshot taken here.
+    // Only the server that makes the backups (role `active`) may take a snapshot. Restores start
+    // from the latest snapshot, and another server's change log would not continue from a snapshot
+    // taken here.
     if (this.role === 'active') return undefined;
     return 'Another server makes these backups. Use the one whose backup_role is active';
   }
@@ -326,8 +327,9 @@ export class Backups implements BackupActivity {
       this.#leaveStream(target);
     }
     const needsStream = isContinuous && this.#sender === undefined;
-    // Change files are encrypted to new keys at once. A user who has only the new keys also needs a
-    // snapshot that is encrypted to them, so a change of keys makes a snapshot due.
+    // When the encryption keys change, change files are encrypted to the new keys at once. A user
+    // who has only the new keys also needs a snapshot that is encrypted to them, so a change of
+    // keys makes a snapshot due.
     const hasNewKeys = this.#recipients !== this.#basedRecipients;
     const isRequested = this.#request === 'waiting';
     const times = {
@@ -533,7 +535,10 @@ export class Backups implements BackupActivity {
 
   // Ending the change stream.
 
-  /** Ends the change stream because something other than commands changes the data set. */
+  /**
+   * Ends the change stream because the data set changes in a way that the stream does not record,
+   * for example through DEBUG RELOAD.
+   */
   interrupt(why: string): void {
     if (this.#target !== undefined) this.#continuity.rescue(this.#target);
     if (this.#target === undefined || this.#sender === undefined) return;

@@ -20,7 +20,7 @@ export interface HostedServer {
   readonly directory: string;
 }
 
-/** Returns the C# source as UTF-8. Each character of the string stands for one byte. */
+/** Returns the C# source as a string in which each character stands for one byte of UTF-8. */
 export function hostSource({ directory, name, words }: HostedServer): string {
   const [program, ...args] = words;
   return `\

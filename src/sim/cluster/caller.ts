@@ -123,7 +123,9 @@ export class ClusterCaller {
     } else this.#later(1 + this.#random.below(delayMsMax));
   }
 
-  /** Returns true if some replica of the slot's primary has marked that primary as failed (1). */
+  /**
+   * Returns true if some replica of the slot's primary has marked that primary as failed; see (1).
+   */
   #isBeingReplaced(slot: number): boolean {
     return this.#members.some(({ cluster }) => {
       const primary = cluster?.myself.primary;

@@ -1,10 +1,11 @@
 /**
  * Memory layout of arrays. Indexes are divided into slices of 4096, and only slices that contain
  * elements are stored. An offset is an index within a slice, and a cell stores one element. In the
- * root and slice entries below, fields are numbered in 32-bit words.
+ * table below, the fields of `root` and `slice` are numbered in 32-bit words.
  *
  *   root    0-1 element count (a double) | 2-3 index of the last insertion, all ones for none
- *           4 tree of slices, 0 if there is only one | 5-7 that slice | 8-9 its number (a double)
+ *           4 tree of slices, 0 if there is only one slice | 5-7 that single slice
+ *           8-9 that slice's number (a double)
  *   tree    (structures/id-tree.ts) slice number ──▶ slice
  *   slice   0 its cells | 1 element count (bits 0-14), sparse flag (15), last offset (16-31)
  *           2 offset of the first cell (0-15), capacity in cells (16-31)
