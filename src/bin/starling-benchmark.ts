@@ -3,6 +3,7 @@
 import { setConnectDefaults } from '../node/network/addresses.ts';
 import { main } from '../tools/benchmark/main.ts';
 
-// The explicit exit below prevents open connections from keeping the process alive.
+// When `main` finishes, `process.exit` is called so that open connections cannot keep the process
+// alive.
 setConnectDefaults();
 void main().then((code) => process.exit(code));

@@ -15,7 +15,7 @@ import { internalized, type LuaValue } from './value.ts';
 const fieldsMax = 32;
 const keyLengthMax = 64;
 const cacheSize = 64;
-/** Caching a layout is slow, so it is done only on every Nth cache miss. */
+/** Caching a layout is slow, so it is done only once per this many cache misses. */
 const missesPerEntry = 17;
 
 interface CachedLayout extends Layout {

@@ -8,9 +8,9 @@
  *
  * (1) The last event loop iteration brought new events. This extends the turn by up to `roundsMax`
  *     iterations.
- * (2) There are no new events, but fewer clients are waiting than the previous turn replied to.
- *     This wait is limited to 1/8 of the previous turn's fsync time. If there is only one client,
- *     this case never applies.
+ * (2) There are no new events, but the number of clients waiting for the fsync is below the number
+ *     that got a reply in the previous turn. The wait for more clients is limited to 1/8 of the
+ *     previous turn's fsync time. If there is only one client, this case never applies.
  */
 
 const roundsMax = 20;

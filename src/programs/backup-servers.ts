@@ -71,7 +71,7 @@ function launch(
 
 /**
  * Returns a function that opens outgoing connections with the given TLS client options. The
- * server's own TLS settings are not used, because they require a certificate.
+ * server's own TLS settings are not used, because they work only if the server has a certificate.
  */
 function tlsConnector(options: TlsOptions): Network['connect'] {
   const inbox = new Inbox();

@@ -32,7 +32,10 @@ export interface Resync {
   /** The peer, as named in the log. */
   readonly peer: string;
   readonly reason: ResyncReason;
-  /** The requested ID and first offset (1-based). The offset is -1 if a full sync was requested. */
+  /**
+   * The replication ID that the replica asked for, and the offset (1-based) of the first byte that
+   * it wanted. The offset is -1 if a full sync was requested.
+   */
   readonly askedId: string;
   readonly askedOffset: number;
   /** The number of bytes by which the requested offset is out of range, or 0 if not applicable. */

@@ -118,8 +118,9 @@ export function promote(server: Server): void {
 }
 
 /**
- * The empty keyspaces that a reset copies, shared by all servers of the process. They use a fixed
- * seed, so that one server's random numbers do not depend on the other servers.
+ * To reset a server, one of these empty keyspaces is copied into it. They are shared by all servers
+ * of the process. They use a fixed seed, so that one server's random numbers do not depend on the
+ * other servers.
  */
 const emptyKeyspaces = new Map<string, Keyspace>();
 const emptySeed = 1;

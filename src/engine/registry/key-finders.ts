@@ -1,6 +1,6 @@
 /**
- * A key finder is a function that locates the keys in a request. Only a few commands need one,
- * because their key specs cannot describe all their keys or access flags. A finder parses only as
+ * A key finder is a function that locates the keys in a request. It is needed only for the few
+ * commands whose key specs cannot describe all their keys or access flags. A finder parses only as
  * many options as it needs. For a request that the handler would reject, it might find too few keys
  * or none.
  */
@@ -109,8 +109,8 @@ function countedKeys(countAt: number, storeAt: number): KeyFinder {
 }
 
 /**
- * Parses like `atoi`: whitespace, a sign and digits, ignoring the rest. Returns the low 32 bits of
- * the 64-bit value.
+ * Parses like `atoi`: whitespace, a sign and digits, ignoring the rest. Clamps the number to the
+ * signed 64-bit range, and returns its low 32 bits.
  */
 function leadingInteger({ bytes, bounds }: Request, index: number): number {
   const end = bounds[2 * index + 1];

@@ -34,8 +34,8 @@ export class ValueBuilder {
   }
 
   /**
-   * Sets the next record's key, whose bytes must stay valid. If `expires` is set, the record gets
-   * room for an expiry time.
+   * Sets the next record's key. The key is not copied here, so its bytes must stay valid until the
+   * record has been created. If `expires` is set, the record gets room for an expiry time.
    */
   setKey(bytes: Uint8Array, start: number, end: number, expires: boolean): void {
     this.#key = bytes;

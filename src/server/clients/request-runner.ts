@@ -98,8 +98,8 @@ export class RequestRunner {
 
   /**
    * Like `#runBatch`, for a batch in which consecutive requests have the same command and key. The
-   * two loops are separate on purpose. In a shared loop, V8 would inline the code for such batches
-   * instead of the code for single commands, and SET would be 5% slower.
+   * two loops are separate on purpose. In a shared loop, V8 would inline the code that runs such
+   * batches and not the code that runs single commands, and SET would be 5% slower.
    */
   #runSimilar(): number {
     const session = this.#session;

@@ -1,8 +1,8 @@
 /**
  * Reads a server's log as an operator would, and checks the synchronizations that the log reports.
- * It also counts coverage marks, which record the rare branches of replication that a run has
- * reached. Ten times a second it samples blocked clients and replica acknowledgements. Labels such
- * as I5 name the invariants in docs/internals/simulation.md.
+ * `Journal` also counts coverage marks, which record the rare branches of replication that a run
+ * has reached. Ten times a second it samples blocked clients and replica acknowledgements. Labels
+ * such as I5 name the invariants in docs/internals/simulation.md.
  */
 import type { Transfer } from '../../replication/transfer.ts';
 import type { Marks } from './marks.ts';
@@ -138,9 +138,9 @@ export class Journal {
   }
 
   /**
-   * At shutdown, a primary waits up to `shutdown-timeout` for its replicas to catch up. If the wait
-   * ends early, checks that all replicas are in sync. A lagging replica would show that the primary
-   * wrote more data after that replica had caught up (I17).
+   * At shutdown, a primary waits up to `shutdown-timeout` for its replicas to catch up. The wait
+   * ends early once they have all done so, and this method then checks that they are still in sync.
+   * If one is behind, the primary must have written more data after the replicas caught up (I17).
    */
   #checkEnd(line: string): void {
     const [, synced, all] = /(\d+) of (\d+) replicas are in sync/.exec(line) ?? [];

@@ -5,8 +5,9 @@
  * A float array (JSON.SET … FPHA) holds numbers that were rounded to one of these formats. Each
  * number is stored as the shortest text that identifies it in that format, which is how Redis
  * prints the array. When a single element is read, its exact value is returned instead of that
- * short text. In text outside the arena, a float array has a mark: a byte with the format's number,
- * directly after the opening bracket.
+ * short text. In JSON text that is held outside the arena (the memory that stores keys and values),
+ * a float array has a mark. The mark is a byte with the format's number, directly after the opening
+ * bracket.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { parseDouble } from '../../base/number.ts';
@@ -60,7 +61,8 @@ export function roundFloat(value: number, format: number): number {
 export function narrowText(value: number, format: number): string {
   const isWhole = format !== floatFormats.fp32 && Number.isInteger(value);
   if (format === floatFormats.fp64 || isWhole || value === 0) return floatText(value);
-  // Start at 6 digits for a normal FP32 number: rounding to 6 also finds any shorter text.
+  // Start at 6 digits for an FP32 number that is not subnormal. If fewer digits identify the
+  // number, rounding to 6 gives those digits plus trailing zeros, which `floatText` drops.
   const digitsMin = format === floatFormats.fp32 && Math.abs(value) >= 2 ** -126 ? 6 : 1;
   for (let digits = digitsMin; digits <= fp32DigitsMax; digits++) {
     const short = Number(value.toPrecision(digits));

@@ -2,8 +2,9 @@
  * Defragments streams by moving their memory blocks, following the rules in `memory/relocator.ts`.
  *
  * The generators here yield so that commands can run, and must not keep a block reference across a
- * yield. They keep a `Locator` instead, which is a function that finds the block again. The locator
- * of a group, consumer, IDMP producer or IDMP message finds the block by its index in its list.
+ * yield. They keep a `Locator` instead, which is a function that finds the block again. Groups,
+ * consumers, idempotent producers (XADD with IDMP) and the producers' messages are stored in lists.
+ * The locator of such a block finds it by its index in the list.
  */
 import { assert } from '../../base/assert.ts';
 import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';

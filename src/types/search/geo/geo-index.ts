@@ -36,7 +36,10 @@ interface Locations {
  */
 const metresPerDegree = 111_000;
 const radiansPerDegree = Math.PI / 180;
-/** Only this many bytes of a hash field are read, because a longer value cannot be a location. */
+/**
+ * If the document is a Redis hash, at most this many bytes of the field's value are read. The text
+ * of a valid location is always shorter.
+ */
 const textBytesMax = 256;
 
 export class GeoIndex implements FieldIndex<Locations> {

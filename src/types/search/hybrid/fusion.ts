@@ -10,8 +10,8 @@ import { byScore, type Candidate, type Candidates } from './candidates.ts';
 import type { HybridRequest } from './request.ts';
 
 /**
- * The positions, within a row, of the properties that `planHybrid` lists in `sourceProperties`.
- * Both lists have the same order.
+ * The positions, within a row, of the properties that `planHybrid` lists in `sourceProperties`. The
+ * positions follow the order of that list.
  */
 const sourceSlots = {
   key: firstSourceSlot,

@@ -4,7 +4,7 @@
  *
  *   list       directory of sealed (full) blocks, and the tail block, which takes new entries
  *   directory  for each block: last ID, address, length
- *   entry      varint ID minus the previous ID in the block, varint payload length, payload
+ *   entry      ID minus the previous ID in the block (varint), payload length (varint), payload
  *
  * A cursor skips blocks by searching the directory. Most terms are rare, so their lists have only a
  * tail block.
