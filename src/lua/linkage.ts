@@ -42,8 +42,8 @@ export interface Linkage {
   readonly arg: (values: readonly LuaValue[]) => LuaTable;
   readonly count: (value: LuaValue, which: 0 | 1 | 2) => number;
   /**
-   * Called when a script that cannot pause has run enough loop iterations and calls for the next
-   * clock check to be due.
+   * Called when a script that cannot pause is due to check the clock. A check is due after a
+   * certain number of loop iterations and function calls.
    */
   readonly tick: () => void;
   /** Called when a script that cannot pause exceeds the stack limit. */

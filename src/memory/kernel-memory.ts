@@ -31,8 +31,8 @@ const reservedBytes = 10 * 2 ** 30;
 /** If the process's address space is limited, kernel memories take at most this share of it. */
 const addressShareMax = 1 / 4;
 /**
- * After a failed reservation, this many attempts are skipped, because each failure costs several
- * garbage collections.
+ * After a `WebAssembly.Memory` could not be created, this many calls of `newKernelMemory` return
+ * without trying, because each failure costs several garbage collections.
  */
 const skipsAfterFailure = 256;
 

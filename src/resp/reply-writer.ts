@@ -182,7 +182,8 @@ export class ReplyWriter extends ReplyChunks {
       this.#lineEnd(writeDouble(value, bytes, at + 1));
       return;
     }
-    // The body is written after a one-digit header, and shifted if the length has two digits.
+    // The number is written first, leaving room for a header with a one-digit length. If the length
+    // turns out to have two digits, the number is shifted by one byte.
     const bodyAt = at + 4;
     const end = writeDouble(value, bytes, bodyAt);
     const length = end - bodyAt;
@@ -197,7 +198,10 @@ export class ReplyWriter extends ReplyChunks {
     else this.#header(integerType, value ? 1 : 0);
   }
 
-  /** Writes decimal text as a big number, or as a double of any precision if `isDouble` is set. */
+  /**
+   * Writes decimal text as a big number. If `isDouble` is set, writes it as a double instead, which
+   * can have any precision.
+   */
   bigNumber(text: string, isDouble = false): void {
     if (this.resp === 3) this.#line(isDouble ? doubleType : bigNumberType, text);
     else this.bulkText(text);
@@ -278,8 +282,9 @@ export class ReplyWriter extends ReplyChunks {
   }
 
   /**
-   * Spreads the bytes over several pooled chunks instead of one buffer of their exact size, because
-   * the chunks' memory can be returned to the operating system.
+   * Spreads the bytes over several pooled chunks instead of allocating one buffer of the exact
+   * size. The advantage is that the memory of pooled chunks can be returned to the operating
+   * system.
    */
   #copyInParts(bytes: Uint8Array, start: number, end: number): void {
     for (let from = start; from < end && !this.isOverflown; ) {

@@ -38,8 +38,8 @@ export function newScriptLua(
 }
 
 /**
- * Returns the `err` field of an error table, because older scripts expect errors to be strings. Any
- * other value is returned unchanged.
+ * If `value` is an error table, returns its `err` field, because older scripts expect errors to be
+ * strings. Otherwise returns `value` unchanged.
  */
 export function textOfError(value: LuaValue): LuaValue {
   const text = value instanceof LuaTable ? value.get('err') : undefined;

@@ -27,8 +27,8 @@ interface NameChange {
 
 export class SimDisk {
   /**
-   * What a power failure may leave in a file after the point at which its unsynced changes are cut
-   * off. One of these options is chosen at random for each file.
+   * A power failure keeps a file's unsynced changes up to a random point. These are the options for
+   * what happens to the remaining changes. One option is chosen at random for each file.
    */
   remains: readonly CrashResidue[] = ['nothing'];
   /** Limit on the total size of all files. Writes beyond it fail. */

@@ -1,7 +1,7 @@
 /**
- * Field records of a large hash. A field record is the memory block that stores one field, and the
- * hash's hash table holds one record per field. A record has these 32-bit header words, followed by
- * the field name:
+ * Field records of a large hash. A field record is the memory block that stores one field. The hash
+ * is a hash table with one such record per field. A record has these 32-bit header words, followed
+ * by the field name:
  *
  *   WORD       CONTENT
  *   0          field length, flags, number of header words (structures/record.ts)
@@ -9,7 +9,7 @@
  *   2, 3       only if the field has or once had a TTL: expiry time, low and high half
  *   last       only for a field name of 255 bytes or more: its length
  *
- *   block      word 0 length, then the value
+ * A block that holds a value has the length in word 0, followed by the value.
  *
  * (1) A value of up to `embeddedBytesMax` bytes is stored after the field name. A longer value has
  *     its own block, which the record owns.

@@ -143,8 +143,9 @@ export function zrangestore(ctx: Context): void {
 }
 
 /**
- * Parses the arguments after the key, which is at index `key`, into `query`. `kind` and `isReverse`
- * are undefined for ZRANGE and ZRANGESTORE, where the options BYSCORE, BYLEX and REV decide them.
+ * Fills `query` from the arguments that follow the key. `key` is the key's argument index. `kind`
+ * and `isReverse` are undefined for ZRANGE and ZRANGESTORE, where the options BYSCORE, BYLEX and
+ * REV decide them.
  */
 function readQuery(
   ctx: Context,

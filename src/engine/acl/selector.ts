@@ -23,7 +23,10 @@ import { hasSpaces, type RuleError } from './rule-errors.ts';
 
 export const access = { read: 1, write: 2, all: 3 } as const;
 
-/** If selectors deny for different reasons, the one with the highest value is reported. */
+/**
+ * If a user's selectors deny a request for different reasons, the reason with the highest value is
+ * reported.
+ */
 export const denials = { none: 0, database: 1, command: 2, key: 3, channel: 4 } as const;
 export type Denial = (typeof denials)[keyof typeof denials];
 

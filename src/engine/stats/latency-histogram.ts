@@ -16,7 +16,10 @@ const halfBits = 7;
 const half = 1 << halfBits;
 const full = half << 1;
 const buckets = 24 * half;
-/** The first threshold of `distribution`, in nanoseconds. Each further threshold doubles it. */
+/**
+ * The first threshold of `distribution`, in nanoseconds. Each further threshold is twice the
+ * previous one.
+ */
 const levelMin = 1024;
 
 export class LatencyHistogram {

@@ -90,8 +90,9 @@ export class Poller<Item extends Watched> {
   }
 
   /**
-   * Fills `ready` with the items that have events, and returns their number. All items are looked
-   * up before any event is handled, because a handler can close a descriptor and reuse its number.
+   * Fills `ready` with the items that have events, and returns how many there are. All items are
+   * looked up before any event is handled, because a handler can close a descriptor and open a new
+   * one that gets the same number.
    */
   poll(ready: (Item | undefined)[]): number {
     const system = this.#system;

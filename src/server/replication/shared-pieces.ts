@@ -9,8 +9,8 @@
  * Piece 4 has been sent to both replicas, so it is released. Pieces 5 to 8 are still needed.
  *
  * (1) The producer reuses a piece's memory, so a piece is released only after it has been sent to
- *     every replica. Each replica has a reader, which counts a piece as sent when it is asked for
- *     the next piece.
+ *     every replica. Each replica has a reader. A piece counts as sent to a replica once the next
+ *     piece is requested from that replica's reader.
  */
 import type { Payload, PayloadPiece } from './replica.ts';
 

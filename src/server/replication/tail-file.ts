@@ -30,8 +30,9 @@ export class TailFile {
     const { aof, log, platform, replication } = this.#server;
     const { history, ledger } = replication;
     replication.flushStream();
-    // With the AOF on, a tail file would not be used. The next start does not restore the
-    // replication ID, and lost writes are looked up in the AOF.
+    // With the AOF on, a tail file would serve neither of its purposes. A partial resync is
+    // impossible because the next start does not restore the replication ID. Writes that a new
+    // primary lacks are looked up in the AOF.
     if (history.backlog === undefined || aof.log.state !== 'off') return;
     const { backlog, id } = history;
     const { formerNames: names, landmarks, ownSince } = ledger;

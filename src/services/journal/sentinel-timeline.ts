@@ -9,7 +9,8 @@
  *     `sentinelTimeline` leaves them out, and `observedEvent` passes them through unchanged.
  * (2) A server counts as down until it replies. After a failover, a Sentinel resets its state. It
  *     then repeats +sdown for servers that are still unreachable, and reports -odown for the old
- *     primary even though the old primary has not replied. Both events are dropped.
+ *     primary even though the old primary has not replied. `sentinelTimeline` drops both of these
+ *     events.
  */
 import type { ObservedEvent } from './timeline.ts';
 

@@ -1,7 +1,7 @@
 /**
  * Memory layout of an HNSW graph of vectors. The graph's owner is a vector set or a search index.
- * The owner embeds the root's words in one of its own blocks, and may store extra words in each
- * node. Words have 32 bits.
+ * The root is the graph's header. The owner embeds the root in one of its own memory blocks, and
+ * may store extra words in each node. Words have 32 bits.
  *
  *   root    see `graphWords`
  *   pages   a reference to each page; a page has references to 1024 nodes

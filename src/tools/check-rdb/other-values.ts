@@ -111,7 +111,8 @@ export class OtherValues {
     }
   }
 
-  // In these methods, `ended` is the error message that Redis prints if the file ends there.
+  // In the methods below, `ended` is the error message that Redis prints if the file ends before
+  // the item has been read in full.
 
   /** Reads a stream ID and returns it as a string with one character per byte. */
   #streamId(ended: string): string {

@@ -114,7 +114,10 @@ function ringOf(ctx: Context, size: Integer): number {
   return reordered;
 }
 
-/** Copies the newest `most` values, oldest first, into a new array and returns its root. */
+/**
+ * Copies the newest values into a new array, oldest first, and returns that array's root. `most`
+ * limits the number of values.
+ */
 function newestFirst(ctx: Context, root: number, length: Integer, most: Integer): number {
   const { arena, values } = ctx.keyspace;
   const arrays = arraysOf(values);

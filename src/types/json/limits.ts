@@ -17,8 +17,9 @@ export const replyBytesMax = 1024 * 1024 * 1024;
 /** The maximum nesting depth of filters and parentheses in a path. */
 export const pathNestingMax = 64;
 /**
- * The maximum number of path matches that a command keeps in memory, counting their ancestors too.
- * JSON.GET and JSON.MGET keep no matches when they reply with JSON text.
+ * The maximum number of path matches that a command keeps in memory. The arrays and objects that
+ * enclose the matches count towards this limit too. JSON.GET and JSON.MGET keep no matches when
+ * they reply with JSON text.
  */
 export const matchesMax = 2_000_000;
 /**

@@ -1,7 +1,7 @@
 /**
  * Builds a sorted set from several inputs. Members and their running scores are collected in a hash
- * table and sorted at the end. A record is a memory block that holds either a member and its score,
- * or a database key and its value.
+ * table and sorted at the end. Each member is stored with its score in a memory block called a
+ * record. The result is also a record, which holds a database key and the finished sorted set.
  *
  *   begin() ──▶ find, then add, setScore or remove, as often as needed ──▶ finish() ──▶ a record
  *

@@ -1,7 +1,7 @@
 /**
  * Encodes HNSW graphs as records that are saved in RDB aux fields (own-state.ts). The snapshot
- * thread encodes them from a copy-on-write view of the memory that holds the vectors. This file is
- * separate so that the thread needs no other part of search.
+ * thread encodes the graphs from a copy-on-write view of the memory that holds the vectors. This
+ * file is separate so that the thread needs no other part of search.
  */
 import { joinBytes, latin1Bytes } from '../../../base/bytes.ts';
 import { SnapshotView } from '../../../memory/snapshot-view.ts';
