@@ -196,8 +196,8 @@ const tens = [1, 10, 100, 1000, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
 /**
  * Writes digits of `upper` until the number that they form lies within the interval. The registers
- * hold fixed-point numbers here. `one` is the high word of the number 1 in that representation,
- * which is 2^(number of fraction bits - 32).
+ * hold fixed-point numbers here. `one` is the high word of the fixed-point number 1, so `one`
+ * equals 2^(number of fraction bits - 32).
  */
 function generate(digits: Uint8Array, one: number): number {
   let whole = Math.floor(registers[upper] / one);

@@ -62,8 +62,8 @@ export class Reception {
 
   /**
    * Drops the link and returns true if a different node answers at the expected node's address. The
-   * packet must not be attributed to the expected node. With the epoch from that packet, the
-   * expected node could wrongly take slots from their owners.
+   * packet must not be attributed to the expected node. Otherwise we would record the packet's
+   * epoch for that node, which could then wrongly take slots from their owners.
    */
   #dropIfMisdirected(link: Link, { sender }: Header): boolean {
     const cluster = this.#cluster;
@@ -160,9 +160,9 @@ export class Reception {
     if (sender === undefined) return;
     sender.set(nodeFlags.noFailover, (header.flags & nodeFlags.noFailover) !== 0);
     if (body.is === 'ping' && !sender.isInHandshake) this.#hasMoved(sender, link, header);
-    // Ignore the gossip in a stale packet too. The sender was a replica when it sent the packet, so
-    // its failure reports must not count. Since we now list the sender as a primary, processing the
-    // gossip would count them.
+    // For a stale packet, ignore not only the role and slots but also the gossip. The sender was a
+    // replica when it sent the packet, so its failure reports must not count. They would count if
+    // we processed the gossip, because we now list the sender as a primary.
     if (this.#isStalePacket(sender, header)) return;
     this.#learnRole(sender, header);
     this.#learnSlots(sender, header);
@@ -252,10 +252,11 @@ export class Reception {
    * see (3). Accepting such a packet would leave the sender's slots unassigned. If the sender then
    * died, they would stay unassigned permanently.
    *
-   * The sender might also really have become a replica again. We assume so if the packet's config
-   * epoch is not lower than the sender's, or if the packet arrives at least a node timeout after
-   * the promotion. However, a packet whose current epoch is lower than the sender's config epoch is
-   * stale no matter when it arrives.
+   * The sender might also really have become a replica again. To decide, we compare the packet's
+   * epochs with the config epoch that we have recorded for the sender. If the packet's current
+   * epoch is lower than the recorded epoch, the packet is stale no matter when it arrives.
+   * Otherwise we accept the packet if its config epoch is at least the recorded epoch, or if it
+   * arrives at least a node timeout after the promotion.
    */
   #isStalePacket(sender: ClusterNode, { configEpoch, currentEpoch, primary }: Header): boolean {
     const { nowMs, settings } = this.#cluster;

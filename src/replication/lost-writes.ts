@@ -72,12 +72,10 @@ export interface LostWrites {
   readonly positions: readonly StreamPosition[];
   /** The number of write commands. */
   readonly commands: number;
-  /**
-   * The offset at which the histories diverged. `firstOffset` is the first offset that could be
-   * examined for lost writes.
-   */
+  /** The offset at which the histories diverged. */
   readonly divergedAt: number;
   readonly divergedId: string;
+  /** The first offset that could be examined for lost writes. */
   readonly firstOffset: number;
   readonly endOffset: number;
 }

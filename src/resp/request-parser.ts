@@ -13,8 +13,9 @@
  *
  * (1) The resulting arguments or error do not depend on how the input is split into reads.
  * (2) The state of an incomplete request consists only of offsets, so the caller may move the
- *     request's bytes. Parsing resumes at the last checkpoint and rereads at most
- *     `rereadArgumentsMax` arguments, so the total time is linear.
+ *     request's bytes. Parsing resumes at a *checkpoint* after the last complete argument. A
+ *     request with fewer than `rereadArgumentsMax` complete arguments is parsed again from its
+ *     start instead. Rereading is thus bounded, and the total time is linear.
  * (3) Memory grows with the arguments received, never with the size that a header announces.
  * (4) An idle parser holds no array. `bounds` and `source` belong to the `RequestScratch` that a
  *     server's parsers share, and are valid until `next` is called on any of those parsers.

@@ -25,8 +25,9 @@ export const string6Bytes = 64;
 export const string12Bytes = 4096;
 
 /**
- * Returns the size of the back-length field for an encoded part. As in Redis, the limits for 2, 3
- * and 4 bytes are one less than the largest value that would fit at 7 bits per byte.
+ * Returns the size of the back-length field for an encoded part. The field holds 7 bits per byte.
+ * As in Redis, a field of 2, 3 or 4 bytes is not used for the largest length that it could hold.
+ * That length gets one more byte.
  */
 export function backLengthBytes(encodedLength: number): number {
   if (encodedLength <= 127) return 1;

@@ -5,14 +5,14 @@
  * The table is divided into segments. Each segment is an array of slots for one range of hash
  * prefixes. A directory of 2^depth entries maps the highest bits of a hash to a segment, and the
  * lowest bits (the field) select the slot at which probing starts. A slot refers to a record, a
- * block that starts with a key. The layout, in 32-bit words:
+ * block that starts with a key. The layout, with each 32-bit word preceded by its index:
  *
- *   root     0 records | 1 depth | 2 directory, or the only segment when depth is 0
+ *   root     0 record count | 1 depth | 2 directory, or the only segment when depth is 0
  *            3 number of segments that start at an odd directory entry
- *   segment  0 records | 1 first prefix | 2 slots | 3 number of prefixes
+ *   segment  0 record count | 1 first prefix | 2 slot count | 3 number of prefixes
  *            then for each slot: hash, record (0: empty)
  *
- *   hash     | prefix: 20 bits, of which the highest index the directory | field: 12 bits |
+ *   hash     | prefix: 20 bits (the top `depth` bits are the directory index) | field: 12 bits |
  */
 import type { View } from '../memory/view.ts';
 

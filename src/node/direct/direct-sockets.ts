@@ -4,8 +4,8 @@
  *     epoll_wait ──▶ read all ready sockets ──▶ process the input ──▶ send all replies
  *
  * Reads and sends are made in separate batches. A batch is one system call that runs up to
- * `operationsMax` operations. A long read or write makes its own system call, because batching it
- * would save less time than the extra copy takes.
+ * `operationsMax` operations. A long read or write makes its own system call, because copying its
+ * data through the batch's memory would cost more time than batching saves.
  *
  * (1) The batch's memory holds one small buffer (a slot) for each read, followed by a staging area
  *     for sends. The slots and the staging area are separate because a send can happen while the
@@ -67,7 +67,7 @@ export class DirectSockets {
   }
 
   /**
-   * Takes over the I/O of Node's handle for a socket. The handle must not be reading or writing.
+   * Takes over a socket's I/O from Node's handle. The handle must not be reading or writing.
    */
   adopt(handle: Handle): Handle {
     const { fd = -1 } = handle;

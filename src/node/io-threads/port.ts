@@ -22,7 +22,10 @@ export const order = {
   lost: 9,
   /** Return the handle to the main thread. */
   giveBack: 10,
-  /** Like `open`, with a TLS handshake. Payload: the minimum TLS settings version (4 bytes). */
+  /**
+   * Like `open`, with a TLS handshake. The server's TLS settings get a new version number whenever
+   * they change. Payload: the lowest version number that this connection may use (4 bytes).
+   */
   openTls: 11,
 } as const;
 

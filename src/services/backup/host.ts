@@ -33,8 +33,9 @@ export interface BackupHost extends ServiceHost {
   /** Must be called after a consumer of changes (a `FeedStream`) is added to `feed` or removed. */
   feedChanged(): void;
   /**
-   * `cuts` lists the `#CUT` lines that were found in the AOF at start-up. They mark the points at
-   * which all servers split their changes for the backup.
+   * `cuts` lists the `#CUT` lines that were found in the AOF at start-up. Each line marks where
+   * one file of the backup's change log ends and the next begins. These boundaries are the same
+   * on a primary and its replicas.
    */
   readonly loading: Pick<Loading, 'cuts'>;
 

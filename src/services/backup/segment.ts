@@ -1,6 +1,6 @@
 /**
  * The format of a change file: a checksum, the file's own name, then commands as in the append-only
- * file, with a timestamp before each new second.
+ * file. A timestamp precedes the first command of each second.
  *
  *   #BACKUP:9c1f…\r\n  #FILE:2026-…aof\r\n  #TS:1782050579\r\n  *2\r\n$6\r\nSELECT\r\n…
  *
