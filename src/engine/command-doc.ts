@@ -1,7 +1,8 @@
 /**
- * Types for the COMMAND DOCS data. Each command family (a group of related commands) keeps its docs
- * in a file next to its command table rows, which declare arity, flags and keys. The type of the
- * docs is derived from the rows, so a command without docs is a compile error.
+ * Types for the COMMAND DOCS data. Each command family (a group of related commands) has command
+ * table rows, which declare arity, flags and keys. Its docs are in a separate file next to the file
+ * of those rows. The type of the docs is derived from the rows, so a command without docs is a
+ * compile error.
  */
 import type { CommandRows } from './command.ts';
 

@@ -1,5 +1,5 @@
 /**
- * An index of a database's hashes that have expiring fields. It is a tree of the hashes' records
+ * A per-database index of the hashes that have expiring fields. It is a tree of the hashes' records
  * (the blocks that store their keys), ordered by the time of the next field expiry.
  *
  * (1) A hash is indexed if and only if one of its fields has an expiry. The hash's score in the

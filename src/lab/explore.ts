@@ -211,8 +211,8 @@ function watched(run: Run): void {
 
 /**
  * Returns the name of a run for `replay`. `17:0,2/12/5/3000` is seed 17 with faults 0 and 2, for a
- * test of 12 commands, 5 writes and 3000 ms. The name includes the test's size so that a replay
- * need not first run the test to measure it. In a debugger, that extra run would hit every
+ * test of 12 commands, 5 writes and 3000 ms. The name includes these three measurements so that a
+ * replay need not first run the test to obtain them. In a debugger, that extra run would hit every
  * breakpoint a second time.
  */
 function nameOf({ only, seed, workload }: Seed): string {

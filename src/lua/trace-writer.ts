@@ -1,7 +1,8 @@
 /**
- * Generates the code with which a function reports to the debugger (`trace.ts`). The code reports
- * the variables in scope, and *line events*: the points at which PUC Lua would call its line hook.
- * Nothing is generated for a chunk that is not traced.
+ * Generates the code with which a function reports to the debugger (`trace.ts`). The generated code
+ * reports line events and the variables in scope. A *line event* is a point at which PUC Lua, the
+ * reference implementation, would call its line hook. Nothing is generated for a chunk that is not
+ * traced.
  *
  * (1) Line events match PUC Lua, which skips two kinds of instruction and has no events for them.
  *     The first kind loads nil into a register that is already nil. The second kind is a jump that

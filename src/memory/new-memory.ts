@@ -25,7 +25,10 @@ export class NewMemory {
   /** Pages copied by `copySome`, including repeated copies. */
   copiedPages = 0;
   readonly #bytes: Uint8Array;
-  /** The dirty pages that `copySome` must copy again, as a list and as flags. */
+  /**
+   * The dirty pages, as a list and as flags. A page is dirty if it has changed in the old memory
+   * during the copy, so that `copySome` must copy it again.
+   */
   readonly #changed: number[] = [];
   readonly #isChanged = new Uint8Array(chunkPages);
   /** The next page to visit, and the end of the current range of allocated pages. */

@@ -65,8 +65,8 @@ export class SnapshotView implements View {
   readonly #slots = Array.from({ length: slotCount + 1 }, () => new Slot());
   /**
    * The blocks that `prepare` has copied in advance. The entries from index `#nextPrepared` on have
-   * not been requested yet. Reference 0 marks an empty entry. Each block is followed by the block
-   * it links to.
+   * not been requested yet. Reference 0 marks an empty entry. The entries come in pairs: a block
+   * passed to `prepare`, then the block that it links to.
    */
   readonly #prepared = Array.from({ length: preparedMax }, () => new Slot());
   readonly #preparedRefs = new Int32Array(preparedMax);

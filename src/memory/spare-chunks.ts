@@ -1,7 +1,7 @@
 /**
  * A pool of memory chunks from closed arenas, for reuse by new arenas in the same process. The
- * first write to a page causes a page fault, which takes 0.3 µs, or 10 µs on a virtual machine.
- * That is longer than copying the page. Reused pages avoid this cost.
+ * first write to a page causes a page fault, which takes 0.3 µs, or 10 µs on a virtual machine. The
+ * fault takes longer than copying the page does. Reused pages cause no such fault.
  *
  * (1) The pool is the only owner of the chunks given to it.
  * (2) The pool holds at most `bytesMax` bytes of touched (resident) pages.

@@ -18,7 +18,7 @@ export interface TrialLoadData {
   readonly [name: string]: ThreadData;
 }
 
-/** Bytes loaded between checks for messages. */
+/** Bytes loaded in one step. Between steps, the thread checks for messages from the job's owner. */
 const pieceBytes = 64 * 1024;
 const keysMax = 10_000;
 

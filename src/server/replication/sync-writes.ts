@@ -9,8 +9,9 @@
  * when the AOF is written; this class holds the reply longer. All writes of a turn wait for the
  * same replication offset, so their replies are released together.
  *
- * (1) A waiting session sends no replies and runs no requests. This keeps its replies in order, and
- *     later writes of a long pipeline cannot keep delaying the replies to its first commands.
+ * (1) A waiting session sends no replies and runs no requests. This keeps its replies in order. It
+ *     also prevents later writes of a long pipeline from extending the wait, which would delay the
+ *     replies to the pipeline's first commands.
  * (2) Waiting sessions are sorted by offset, which is also the order of their deadlines.
  * (3) An unconfirmed write is still applied locally. Its reply is either replaced by an error or
  *     sent unchanged; both cases are counted.
@@ -30,7 +31,7 @@ interface Wait {
   readonly marks: readonly number[];
 }
 
-/** `fallback`: the replicas timed out, and replies are not held until they catch up. */
+/** `fallback`: the replicas timed out. Until they catch up, replies are sent without waiting. */
 export type SyncState = 'off' | 'on' | 'fallback';
 
 const roleChanged =
@@ -248,7 +249,7 @@ export class SyncWrites implements WriteWatch {
     this.#end(session);
   }
 
-  /** Records in the cluster journal when writes stop or resume being confirmed. */
+  /** Records in the cluster journal that writes are no longer confirmed, or are confirmed again. */
   #doubt(isInDoubt: boolean): void {
     if (this.#isInDoubt === isInDoubt) return;
     this.#isInDoubt = isInDoubt;

@@ -1,6 +1,7 @@
 /**
  * Wraps another store and encrypts files to public keys before they are uploaded. Encrypted files
- * have the suffix `.age`. Unencrypted files can still be read.
+ * have the suffix `.age`. Files that were stored without encryption can also be read through this
+ * store.
  *
  * (1) If public keys are configured, nothing is stored unencrypted.
  * (2) The server needs no secret key, and so cannot read what it has stored.

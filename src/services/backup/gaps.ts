@@ -42,8 +42,9 @@ export function brokenChains(files: readonly BackupFile[]): BrokenChain[] {
   let at = -1;
   for (const file of files) {
     if (file.is !== 'changes') continue;
-    // Skip backfills (see `backfillStarts`) that start before the latest snapshot. Such a backfill
-    // may start at a mark that no other stream ever had, which would look like a break.
+    // Skip backfills that start before the latest snapshot. Such a backfill may start at a mark at
+    // which no other stream has a file boundary, and would then look like a break. See
+    // `backfillStarts` for backfills and marks.
     if ((backfills.get(file.stream) ?? Number.POSITIVE_INFINITY) <= latestMs) continue;
     while (at + 1 < periods.length && periods[at + 1].fromMs <= file.atMs) at++;
     const period = at < 0 ? undefined : periods[at];
@@ -88,8 +89,10 @@ export function chainsAfter(files: readonly BackupFile[], atMs: number): BrokenC
 
 /**
  * Returns the start time of each backfill, by stream ID. A backfill is a stream in which a server
- * uploads changes that another server failed to upload. It has a handover file and no snapshot. All
- * its change files end at marks, the points at which all servers split their changes.
+ * uploads changes that another server failed to upload. A backfill has no snapshot. It has a
+ * handover file, which tells other servers not to wait for more files from the stream. All its
+ * change files end at marks: the points in the replication stream at which all servers split their
+ * changes.
  */
 function backfillStarts(files: readonly BackupFile[]): ReadonlyMap<string, number> {
   const handedOver = new Set<string>();

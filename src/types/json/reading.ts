@@ -18,7 +18,7 @@ import { jsonTag } from './tag.ts';
 import { TextBuffer } from './text-buffer.ts';
 
 export interface JsonValue {
-  /** The kind `integer` is an integer, and the kind `number` is a floating-point number. */
+  /** Numbers have two kinds: `integer` for integers, and `number` for floating-point numbers. */
   readonly kind: JsonKind;
   /** The UTF-8 content of a string, without quotes and escapes. */
   string(): Uint8Array;

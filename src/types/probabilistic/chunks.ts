@@ -1,8 +1,9 @@
 /**
- * The chunks of SCANDUMP and LOADCHUNK for Bloom and cuckoo filters. The first chunk is the header,
- * and its iterator is 1. The filter's data is stored in one or more byte arrays, called parts
- * (layout.ts). The remaining chunks cover these parts as one sequence of bytes. The iterator of
- * such a chunk is its end offset in that sequence, plus 1. A chunk never spans two parts.
+ * The chunks of SCANDUMP and LOADCHUNK for Bloom and cuckoo filters. These commands identify each
+ * chunk by a number, called its iterator. The first chunk is the header, and its iterator is 1. The
+ * filter's data is stored in one or more byte arrays, called parts (layout.ts). The remaining
+ * chunks cover these parts as one sequence of bytes. The iterator of such a chunk is its end offset
+ * in that sequence, plus 1. A chunk never spans two parts.
  */
 import type { View } from '../../memory/view.ts';
 import type { RequestOutput } from '../../persistence/aof/request-output.ts';

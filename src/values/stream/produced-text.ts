@@ -7,8 +7,8 @@
  *   settings   key, seconds, message limit; optionally the counts of added and duplicate messages
  *   deleted    key, `max-deleted-entry-id` after a trim that was propagated as XDEL
  *
- * A part named `message` is the ID that the producer chose for a message. `seconds` is how long
- * such IDs are retained.
+ * In the lists of parts, `message` stands for the ID that the producer chose for a message.
+ * `seconds` is how long such IDs are retained.
  *
  * A leading character identifies the kind. Each part is written as its length, a colon, and its
  * content with one character per byte.

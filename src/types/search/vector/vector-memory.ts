@@ -1,6 +1,6 @@
 /**
  * The memory of all vector fields of one keyspace. Each vector is stored in a node, and the nodes
- * are allocated from an arena, an allocator that obtains memory in large chunks.
+ * are allocated from an arena (an allocator that obtains memory in large chunks).
  *
  * This arena is separate from the keyspace's arena, because the `fork()` of the server API copies
  * the keyspace's arena but rebuilds the indexes. All fields share one arena, because each chunk is
@@ -10,8 +10,9 @@
  *     arena is dropped.
  * (2) The memory of freed nodes is reused for new nodes. If much memory stays unused, nodes are
  *     moved incrementally out of sparse chunks, so that those chunks can be released.
- * (3) During a snapshot, no nodes are moved and the nodes of closed fields are not freed, because
- *     either would only cause pages to be copied on write.
+ * (3) During a snapshot, no nodes are moved and the nodes of closed fields are not freed. Moving or
+ *     freeing a node writes to its page, which would needlessly force a copy of that page for the
+ *     snapshot.
  */
 import { Arena } from '../../../memory/arena.ts';
 import { PageCopies, type SnapshotMemory } from '../../../memory/pages.ts';
