@@ -87,7 +87,7 @@ export class Faults {
   readonly #byWrite: (PlannedFault & { readonly index: number })[] = [];
   /** For each active fault, the function that ends it. */
   readonly #repairs = new Set<() => void>();
-  /** Faults that were injected after the application's last command. */
+  /** Faults that were injected since the application's most recent command. */
   #unobserved: FaultKind[] = [];
   readonly #replicas = new Set<Target>();
   #commands = 0;
@@ -121,7 +121,8 @@ export class Faults {
   }
 
   /**
-   * Adds nodes that have become ready as targets of faults. The first call schedules the faults.
+   * Registers nodes as targets of faults, once those nodes are ready. The first call schedules the
+   * faults.
    */
   begin(targets: readonly Target[], failoverMs: number | undefined): void {
     this.#targets.push(...targets);

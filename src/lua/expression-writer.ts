@@ -96,8 +96,9 @@ export abstract class ExpressionWriter {
   }
 
   /**
-   * Like `value`, but generates no line event for a constant or a local variable that is not an
-   * upvalue. PUC Lua's instructions refer to such operands directly, without loading them first.
+   * Like `value`, but generates no line event for a constant, or for a local variable that is not
+   * an upvalue. The instructions of PUC Lua, the reference implementation, refer to such operands
+   * directly, without loading them first.
    */
   #direct(expression: Expression): string {
     const isNamed = expression.is === 'constant' || isUncapturedLocal(expression);

@@ -9,10 +9,10 @@
  * In the generated code, `l5` is the chunk's fifth local variable, `k7` is constant 7, `h7` is the
  * hash of that constant, and `t2` is a temporary. `T` holds an intermediate value of an expression,
  * `S` is the number of the current site, and `V` holds the varargs. Other upper-case letters and
- * words refer to the run-time support in `Linkage`. In a script that is traced for the debugger,
- * `D` is the `ChunkTrace` and `G` is the `Frame` of the running function. `c3` is a function that
- * all runs of a script share, and `g0` is a global that the host sets before each run
- * (`bindings.ts`).
+ * words refer to the run-time support in `Linkage`. `c3` is a function that all runs of a script
+ * share, and `g0` is a global that the host sets before each run (`bindings.ts`). In a script that
+ * is traced for the debugger, `D` is the `ChunkTrace` and `G` is the `Frame` of the running
+ * function.
  *
  * A script's *budget* is the number of loop iterations and calls left until the next clock check. A
  * chunk is generated in one of two modes:

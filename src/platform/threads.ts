@@ -46,8 +46,9 @@ export interface JobKind<Data extends ThreadData> {
   /** The name under which the module exports this object. */
   readonly name: string;
   /**
-   * The platform can make a job sleep between steps to give a busy server more CPU time. Set this
-   * flag if the server is busy with the job's own messages, so that the job does not sleep.
+   * The platform can make a job sleep between steps to give a busy server more CPU time. This flag
+   * keeps the job from sleeping. Set it if the server's load comes from processing the job's own
+   * messages.
    */
   readonly isAwaited?: boolean;
   /**
@@ -61,7 +62,9 @@ export interface JobKind<Data extends ThreadData> {
 export interface JobHost {
   /** Sends a message to the owner. */
   report(message: ThreadData): void;
-  /** A relative path starts at the host's current directory at the time of the call. */
+  /**
+   * A relative path is resolved against the process's current directory at the time of the call.
+   */
   readonly disk: JobDisk;
   /** Sleeps for `us` microseconds, either immediately or after the current step. */
   pause(us: number): void;

@@ -6,7 +6,9 @@
  *
  *     PING "starling:lost aaaa…:700 aaaa…:jq,1f" ∙ SELECT 0 ∙ SET a 1 ∙ MULTI ∙ INCR b ∙ EXEC
  *
- * A *unit* is one atomic write: a command or a transaction.
+ * A *unit* is one atomic write: a command or a transaction. In the PING, `aaaa…:700` is the
+ * position at which the histories diverged. `aaaa…:jq,1f` gives the offsets at which the units end,
+ * in base 36: the first offset, and then the distance to each following offset.
  *
  * (1) If the PING is missing or lists the wrong number of units, the units have no positions.
  */
@@ -32,8 +34,8 @@ export interface LostUnit {
   /** The unit's end position in its original stream, or undefined if unknown. */
   readonly position: StreamPosition | undefined;
   /**
-   * Empty unless this unit was a replay of earlier lost writes and was then lost itself. Lists
-   * those earlier writes, in the format of `ReplayedWrites.lines`.
+   * A unit that replays earlier lost writes can be lost too. For such a unit, this lists the
+   * earlier writes, in the format of `ReplayedWrites.lines`. For other units it is empty.
    */
   readonly repeats: readonly string[];
 }

@@ -56,7 +56,10 @@ export class Scripts {
     return script;
   }
 
-  /** Returns the cached script for EVAL, compiling it if necessary. It can be evicted later. */
+  /**
+   * Returns the cached script for EVAL, compiling it if necessary. Unlike `load`, this does not
+   * protect the script from being evicted from the cache.
+   */
   take(text: string): Script {
     const bytes = latin1Bytes(text);
     const sha = sha1Hex(bytes, 0, bytes.length);

@@ -11,9 +11,10 @@
  * (2) No server is made a replica of itself. The other replicas are reconfigured only once. They
  *     are not reconfigured while the promoted replica is down, because another leader may be
  *     replacing that replica and we would undo that leader's work.
- * (3) A primary that is marked as down because it reports the replica role is queried again before
- *     it is replaced. Another leader may have promoted it again since that report. Without the
- *     query we would not notice the promotion, because the primary's address would stay the same.
+ * (3) A primary can be marked as down because it reports the replica role. We query such a primary
+ *     again before we replace it, because another leader may have promoted it since that report.
+ *     Without the query we would not notice the promotion, because the primary's address would stay
+ *     the same.
  */
 import { type Address, isSameAddress } from './address.ts';
 import { chooseReplica, isCandidate } from './choose-replica.ts';
@@ -93,9 +94,9 @@ function countCandidates(state: State, { replicas }: Primary): number {
 }
 
 /**
- * Returns true if we should not run for election yet. If we have unsaved state, we cannot vote. If
- * we know of no replica to promote, we would only delay other Sentinels, so we let them go first
- * for `deferToPeersMs`.
+ * Returns true if we should not run for election yet. If we have unsaved state, we cannot vote,
+ * because a vote must be saved first. If we know of no replica to promote, we would only delay
+ * other Sentinels, so we let them go first for `deferToPeersMs`.
  */
 function shouldSkipElection(state: State, primary: Primary): boolean {
   if (state.isChanged) return true;
@@ -133,8 +134,8 @@ export function startFailover(state: State, primary: Primary, isForced: boolean)
 
 /**
  * Requests votes in each election in which this Sentinel has just voted for itself. If that vote
- * could not be saved, the failover is aborted instead. This Sentinel could not win, and would only
- * delay the attempts of the Sentinels that voted for it.
+ * could not be saved, the failover is aborted instead. Without a saved vote this Sentinel cannot
+ * win, and its requests would only delay the attempts of the Sentinels that voted for it.
  */
 export function seekVotes(state: State): void {
   const candidacies = [...state.candidacies];
@@ -252,8 +253,7 @@ function selectReplica(state: State, primary: Primary): void {
   if (isSemiSync(primary)) keepFence(state, primary);
   if (waitsForReports(state, primary)) return;
   // If the old primary has swapped roles with a replica, prefer that replica. While the replicas
-  // are fenced, do so only if the old primary's INFO that shows the swap arrived during this
-  // attempt.
+  // are fenced, do so only if the old primary has reported the swap in INFO during this attempt.
   const isTrusted = primary.fence === undefined || primary.infoMs >= primary.attemptSinceMs;
   const replica =
     (isTrusted ? swappedPrimary(state, primary) : undefined) ??
@@ -296,8 +296,8 @@ function areAllReplicas(state: State, primary: Primary): boolean {
 }
 
 /**
- * Returns true while the selection must wait for INFO replies. These bring the replicas' current
- * offsets, and the current role of a primary that last reported the replica role.
+ * Returns true while the selection must wait for INFO replies. We need the replicas' current
+ * offsets. If the primary last reported the replica role, we also need its current role.
  */
 function waitsForReports(state: State, primary: Primary): boolean {
   const isLate = state.nowMs - primary.failoverStateMs > freshInfoMsMax;

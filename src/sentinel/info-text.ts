@@ -30,8 +30,8 @@ export interface Report {
   readonly isLinkUp: boolean | undefined;
   readonly priority: number | undefined;
   /**
-   * The server's configured priority, if it reports priority 0 only because it lacks its primary's
-   * data. Otherwise 0.
+   * A replica that lacks its primary's data can report priority 0 instead of its configured
+   * priority. In that case this field holds the configured priority. Otherwise the field is 0.
    */
   readonly withheldPriority: number;
   /** True if the replica has stopped at a replicated command that it could not apply. */

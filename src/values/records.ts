@@ -2,7 +2,8 @@
  * Creates, rewrites and frees key records. A key record is the memory block that stores a key,
  * together with its value or a reference to the value (value.ts). Small strings are stored in the
  * record itself, so the methods that write strings are here too. Such a method may move the record,
- * and the caller must then use the returned reference.
+ * and the caller must then use the returned reference. A long string is stored in a separate
+ * *string block*:
  *
  *   block (encoding `block`): word 0 length, then the bytes, then spare capacity
  *
@@ -96,8 +97,8 @@ export class Records {
   // Creation.
 
   /**
-   * Creates a record for a collection. If `extraWords` is `expiryWords`, the record has an expiry,
-   * which the caller must write.
+   * Creates a record for a collection. If `extraWords` is `expiryWords`, the record has room for an
+   * expiry time, and the caller must write that time.
    */
   createCollection(
     bytes: Uint8Array,

@@ -27,7 +27,7 @@ interface SortOptions {
   /** The count given with LIMIT. A negative count means no limit. */
   limit: number;
   by: SortPattern | undefined;
-  /** True if sorting is disabled, which is the case if any BY pattern has no `*`. */
+  /** True if sorting is disabled, because at least one BY pattern has no `*`. */
   keepsOrder: boolean;
   /** Index of the STORE key argument, or 0. */
   storeAt: number;

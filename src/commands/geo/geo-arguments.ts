@@ -7,7 +7,7 @@ import { fail } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
 import { type GeoPoint, latitudeMax, longitudeMax, readScore } from '../../values/geohash.ts';
 
-/** Parses the longitude at argument `index` and the latitude after it into `point`. */
+/** Parses arguments `index` (longitude) and `index + 1` (latitude) into `point`. */
 export function readPoint(args: Args, index: number, point: GeoPoint): void {
   const longitude = args.double(index);
   const latitude = args.double(index + 1);

@@ -7,7 +7,7 @@ const halfBytes = 8;
 
 /**
  * Returns a 16-byte ID for the field-value pairs that start at argument `first`. The order of the
- * pairs does not affect the ID. It must equal the ID that Redis computes, so that a retry is
+ * pairs does not affect the ID. The ID must equal the one that Redis computes, so that a retry is
  * recognized after a migration or a failover between Redis and Starling.
  */
 export function contentId(args: Args, first: number): Name {

@@ -10,10 +10,10 @@ export interface Target {
 }
 
 /**
- * Applies the edit, or throws if the value has changed since it was read. If the user lacks
- * permission to run scripts, the check and the write are separate requests. In that case the edit
- * can overwrite a change that another client makes between the two requests. If the edit consists
- * of one command, returns that command's reply.
+ * Applies the edit, or throws if the value has changed since it was read. If the edit consists of
+ * one command, returns that command's reply. If the user lacks permission to run scripts, the check
+ * and the write are separate requests. In that case the edit can overwrite a change that another
+ * client makes between the two requests.
  */
 export async function makeChange(target: Target, change: Change, may: May): Promise<Reply> {
   const { name, target: commandTarget } = target;

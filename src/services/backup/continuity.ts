@@ -2,8 +2,8 @@
  * Keeps the backup's change log free of gaps when the server that uploads it fails or is replaced.
  *
  * A primary writes marks into the replication stream. A mark is a random ID that names a point in
- * the stream, and every server splits its changes there, both in memory and in its AOF. Each server
- * buffers the recent changes and uploads those that the backup store lacks.
+ * the stream. Every server divides its changes into parts at these points, both in memory and in
+ * its AOF. Each server buffers the recent changes and uploads those that the backup store lacks.
  *
  * (1) Missing changes are uploaded once they are overdue. They are uploaded immediately if the data
  *     set is about to be replaced, or if the server has just restarted from its AOF.
@@ -115,9 +115,9 @@ export class Continuity {
   }
 
   /**
-   * At shutdown, a primary uploads the changes that its replicas have not uploaded yet, because the
-   * replicas may be stopping too. Returns false if there is nothing to do. Otherwise returns true
-   * and calls `done` later.
+   * At shutdown, a primary uploads the changes that the store still lacks. It does not leave the
+   * upload to a replica, because the replicas may be stopping too. Returns false if there is
+   * nothing to do. Otherwise returns true and calls `done` later.
    */
   finish(target: Target, done: () => void): boolean {
     if (this.#server.replication.isReplica) return false;

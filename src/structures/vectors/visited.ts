@@ -1,7 +1,7 @@
 /**
  * The set of nodes that a search of a vector graph has visited. The set is a bitmap indexed by node
- * address, so a membership test reads neither the node nor a table with an entry for each node. The
- * bitmap mostly stays in the CPU's cache.
+ * address, and the bitmap mostly stays in the CPU's cache. A membership test reads only the bitmap:
+ * it does not have to read the node itself or a larger table with an entry for each node.
  */
 import type { Arena } from '../../memory/arena.ts';
 

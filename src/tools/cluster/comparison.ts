@@ -1,7 +1,7 @@
 /**
  * Compares the values of keys on two nodes. Uses DEBUG DIGEST-VALUE if both nodes allow that
- * command, and DUMP otherwise. Equal dumps prove that the values are equal. However, a value that
- * is encoded differently on the two nodes has different dumps and is reported as a difference.
+ * command, and DUMP otherwise. Equal dumps prove that the values are equal. However, if the two
+ * nodes encode the same value differently, the dumps differ and the key is reported as different.
  */
 import type { Reply } from '../../resp/reply.ts';
 import { replyText } from '../cli/format.ts';

@@ -6,8 +6,8 @@ import type { Locator, Relocator, Walk } from '../../memory/relocator.ts';
 import { isTree, linkBytes, linkedBlock, linkTo, nextLink, textAt, treeWords } from './layout.ts';
 
 /**
- * Where to resume in a tree (a large array or object, divided into leaf blocks). It holds the
- * position of a leaf, an offset in that leaf, and the progress in the nested tree that is being
+ * Where to resume in a tree (a large array or object, divided into leaf blocks). A `Progress` holds
+ * the position of a leaf, an offset in that leaf, and the progress in the nested tree that is being
  * visited.
  */
 interface Progress {
