@@ -1,8 +1,8 @@
 /**
  * A guest is a server that runs inside an application's process. This file provides its platform,
- * the interface through which a server uses the clock, disk, network and threads. It wraps the real
- * platform and removes all process-wide effects. A guest does not change the working directory or
- * the process title, and does not handle signals. `exit` stops only the guest.
+ * the interface through which a server uses the clock, disk, network and threads. The guest's
+ * platform wraps the real one and removes all process-wide effects. A guest does not change the
+ * working directory or the process title, and does not handle signals. `exit` stops only the guest.
  *
  * (1) After the guest has stopped, none of its timers, jobs or callbacks run and no connection is
  *     accepted. The server must close its existing connections before the guest stops.
@@ -70,8 +70,9 @@ function mayRelease(): boolean {
 }
 
 /**
- * Counts the guests. They share a PID and can share a directory, so `fileMark` includes this number
- * to make the names of their temporary files unique.
+ * The number of guests created so far. Guests share a PID and can share a directory. To keep the
+ * names of their temporary files unique, each guest adds its sequence number to `fileMark`, the ID
+ * in those names.
  */
 let guests = 0;
 

@@ -50,7 +50,10 @@ export function usualClassFor(bytes: number): number {
   return byUsualUnits[(bytes + 15) >>> 4];
 }
 
-/** Returns true for the sizes that growing structures use: all up to 512, then 8 per doubling. */
+/**
+ * Returns true for the sizes that growing structures use: every size class up to 512 bytes, and
+ * above that, 8 sizes per doubling.
+ */
 function isStep(bytes: number): boolean {
   return bytes <= 512 || bytes % (0x8000_0000 >>> (Math.clz32(bytes - 1) + 3)) === 0;
 }
@@ -61,9 +64,10 @@ export function isFineClass(sizeClass: number): boolean {
 }
 
 /**
- * Returns the number of pages in a slab for blocks of this size. Slabs for the sizes that growing
- * structures use are created and freed often. They have only two possible lengths, which avoids
- * gaps between them. Slabs for other sizes get the length that wastes the least space.
+ * Returns the number of pages in a slab for blocks of this size. A slab is a run of adjacent pages
+ * that holds blocks of one size class. For the sizes that growing structures use, slabs are created
+ * and freed often. These slabs have only two possible lengths, which avoids gaps between slabs.
+ * Slabs for other sizes get the length that wastes the least space.
  */
 export function slabPagesFor(bytes: number): number {
   const isSmall = bytes <= slabPagesSmallBlockMax;

@@ -9,8 +9,8 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * Sizes are in bytes of bytecode. The frequency is how often a call site runs, per call of the
- * function that contains it.
+ * Sizes are in bytes of bytecode. The frequency in `--min-inlining-frequency` is how often a call
+ * site runs for each call of the function that contains it.
  */
 const flags = [
   '--max-inlined-bytecode-size=600',
@@ -20,7 +20,10 @@ const flags = [
   '--min-inlining-frequency=0.05',
 ];
 
-/** Must be called at start-up, before the server runs. V8 warns about and ignores unknown flags. */
+/**
+ * Must be called at start-up, before the server runs. If V8 does not know a flag, it prints a
+ * warning and ignores the flag.
+ */
 export function inlineMore(): void {
   for (const flag of flags) setFlagsFromString(flag);
 }

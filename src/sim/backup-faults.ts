@@ -1,7 +1,7 @@
 /**
  * Fault scenarios for a primary and two replicas that share one backup destination. A simulated
  * operator stands in for Sentinel: it promotes a replica when the primary has been down for a
- * while, and makes the old primary a replica when it returns.
+ * while. When the old primary comes back, the operator makes it a replica.
  */
 
 import { assert } from '../base/assert.ts';

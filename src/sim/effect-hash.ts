@@ -1,8 +1,8 @@
 /**
  * A running hash of all effects in a simulation. An effect is anything that was sent, written,
  * logged or randomly drawn, together with the machine and the time. Two runs of one seed must end
- * with the same hash. Any difference in an effect or its timing changes the hash, which is not
- * cryptographic.
+ * with the same hash. Any difference in an effect or its timing changes the hash. The hash function
+ * is not cryptographic.
  */
 
 export class EffectHash {

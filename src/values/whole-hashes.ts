@@ -1,7 +1,6 @@
 /**
- * Operations on a hash as one value, in any of its encodings: copying, measuring and freeing it.
- * Operations on its fields are in hash.ts. `ref` is always the key's record, the memory block that
- * stores the key.
+ * Copies, measures and frees whole hashes, in any encoding. Operations on individual fields are in
+ * hash.ts. `ref` is always the key's record, the memory block that stores the key.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Hasher } from '../structures/hasher.ts';

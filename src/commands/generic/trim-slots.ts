@@ -1,6 +1,7 @@
 /**
  * TRIMSLOTS, the command that Redis uses to delete the keys of slots that it has migrated away.
- * Starling propagates it as one deletion per key, which every replica understands.
+ * Starling propagates TRIMSLOTS as one deletion per key, because every replica understands
+ * deletions.
  */
 import { keySlot } from '../../base/crc16.ts';
 import type { Args } from '../../engine/args.ts';

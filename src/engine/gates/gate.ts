@@ -40,7 +40,10 @@ export function flagsWithin(engine: Engine, session: Session, command: Command):
   return script?.flagsOf(command, engine.context.args) ?? flagsOf(session, command);
 }
 
-/** Returns true if the command, or for EXEC any queued command, lacks the flag. */
+/**
+ * Returns true if the command lacks the flag. For EXEC, also returns true if any queued command
+ * lacks it.
+ */
 export function lacksFlag(session: Session, command: Command, flag: number): boolean {
   if ((command.flags & flag) === 0) return true;
   return isExec(command) && ((session.transaction?.lacking ?? 0) & flag) !== 0;

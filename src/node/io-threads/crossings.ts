@@ -1,9 +1,9 @@
 /**
  * Limits the number of sockets in transit to an I/O thread.
  *
- * After a socket arrives in the I/O thread, it has two descriptors until the main thread closes its
- * copy. Without a limit, a burst of clients could need twice as many descriptors as the process may
- * open.
+ * A socket that has arrived in the I/O thread uses two file descriptors until the main thread
+ * closes its own descriptor. Without a limit, a burst of clients could need twice as many
+ * descriptors as the process may open.
  */
 import type { Handle } from '../network/socket-internals.ts';
 import type { HandlePipe } from './handle-pipe.ts';

@@ -58,8 +58,8 @@ export class IoThreadPool implements Exchange {
   }
 
   /**
-   * Like `start`, but waits until the main thread is busy. Connections then move between the main
-   * thread and the I/O threads as the load changes.
+   * Like `start`, but the threads start only once the main thread becomes busy. Connections then
+   * move between the main thread and the I/O threads as the load changes.
    */
   startWhenBusy(count: number, done: Done<undefined>): void {
     this.#isByLoad = true;
@@ -142,7 +142,7 @@ export class IoThreadPool implements Exchange {
     if (ioThread === undefined || !connection.moveTo(ioThread)) connection.start();
   }
 
-  /** Like `open` for a TLS client, which stays on its thread permanently. */
+  /** The TLS version of `open`. A TLS connection stays on its I/O thread permanently. */
   openTls(
     handle: Handle,
     announce: (connection: Connection) => void,

@@ -4,8 +4,9 @@
  *
  *   accept    Accepting or connecting without creating a `net.Socket` takes a third of the time.
  *   receive   All handles read into one static buffer instead of allocating 64 KiB per read.
- *   send      One write request is reused while the kernel accepts every write in full. This avoids
- *             the stream machinery and a tick per write. Related writes are batched (outbox.ts).
+ *   send      One write request is reused as long as the kernel accepts every write in full. This
+ *             avoids the stream machinery and a tick per write. Related writes are batched
+ *             (outbox.ts).
  *
  * Every part of the API is checked before use. If a part is missing, the server falls back to
  * `net.Socket`, which behaves the same but is slower.
@@ -44,8 +45,8 @@ export interface Handle {
   unref(): void;
   /**
    * Exists only on direct handles, which bypass libuv and make their own system calls. A direct
-   * handle cannot be passed to another thread, so this method exchanges it for Node's handle for
-   * the same socket. Returns undefined if that is not possible.
+   * handle cannot be passed to another thread, so this method gives it up and returns an ordinary
+   * Node handle for the same socket. Returns undefined if that is not possible.
    */
   release?(): Handle | undefined;
   /** The remaining methods exist only on TCP handles. */

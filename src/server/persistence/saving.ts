@@ -3,7 +3,7 @@
  *
  *   save              blocks until the file is written (SAVE, FLUSHALL)
  *   saveInBackground  a job on another thread writes a snapshot (BGSAVE, save points)
- *   saveLast          blocks or uses a job, while no data can change (SHUTDOWN)
+ *   saveLast          either blocks or uses a job; the caller keeps the data unchanged (SHUTDOWN)
  *
  *   idle ──▶ writing ──▶ rename, directory fsync ──▶ idle
  *               └──▶ cancelled ──▶ idle, once the job has stopped
@@ -40,7 +40,7 @@ const smallBytesMax = 4 * 1024 * 1024;
 const cancelledLine = 'Background saving terminated by signal 10';
 
 /**
- * The result of `saveInBackground`. Apart from `started`, it gives the reason for not starting:
+ * The result of `saveInBackground`. Every value except `started` says why the save did not start:
  *
  * - `saving`: a save is already running.
  * - `rewriting`: a snapshot is running for another purpose, such as an AOF rewrite.

@@ -31,7 +31,10 @@ export interface Reception {
   readonly target: 'to disk' | 'to parser';
   /** Why the payload could not be used, or empty if no reason is known. */
   readonly reason: string;
-  /** The database in which the stream after the payload starts, or -1 if unspecified. */
+  /**
+   * The database that is selected at the start of the replication stream, which follows the
+   * payload. It is -1 if the payload does not specify one.
+   */
   readonly database: number;
   /** The RDB aux fields in the payload that are specific to Starling. */
   readonly memos: readonly Memo[];

@@ -17,9 +17,9 @@ export interface Task {
 export const accountId = 'S-1-5-20';
 
 /**
- * Returns the XML for a task that starts at boot, before any user signs in. It overrides the
- * default settings, under which the task would run at below-normal priority and be stopped after
- * three days or on battery power.
+ * Returns the XML for a task that starts at boot, before any user signs in. The XML overrides the
+ * default settings. With the defaults, the task would run at below-normal priority, and Windows
+ * would stop it after three days or when the machine switches to battery power.
  */
 export function taskText({ description, directory, words }: Task): string {
   const [program, ...args] = words;

@@ -52,11 +52,12 @@ export class Kernels {
    */
   count = 0;
   readonly places = new Int32Array(batchMax);
-  /** The number of the query that is currently loaded. The caller maintains it. */
+  /** The ID of the query that is currently loaded. The caller keeps this field up to date. */
   query = 0;
   /**
-   * Both arrays are indexed by vector format. A loader prepares the query for the kernels and takes
-   * the query's byte offset. A kernel takes the number of nodes in `refs`.
+   * Both arrays are indexed by vector format. A loader prepares the query for the kernels, and its
+   * first argument is the query's byte offset. A kernel's first argument is the number of nodes in
+   * `refs`.
    */
   readonly loaders: readonly Export[];
   readonly kernels: readonly Export[];

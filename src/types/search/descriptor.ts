@@ -1,6 +1,7 @@
 /**
  * The type descriptor for search (the FT.* commands of Redis 8). Indexes are auxiliary state, which
- * means that they are stored outside of keys. The only keys of this type are suggestion lists.
+ * means that they are stored outside of keys. Suggestion lists are the only values that search
+ * stores in keys.
  */
 import { moduleTypeNumber, type TypeDescriptor } from '../descriptor.ts';
 import * as deferredDocs from './docs.ts';

@@ -3,9 +3,10 @@
  * with a few numbers, and one byte array with the mean and weight of each centroid.
  * probabilistic/layout.ts calls such an array a part.
  *
- * (1) No unmerged observations are stored. Redis buffers observations and merges them on reads and
- *     saves, so its results depend on when those happen. Here the results depend only on the write
- *     commands, which keeps replicas and restored backups identical to the primary.
+ * (1) No unmerged observations are stored. Redis buffers observations and merges them when the
+ *     digest is read or saved, so its results depend on when that happens. Here the results depend
+ *     only on the write commands, which keeps replicas and restored backups identical to the
+ *     primary.
  */
 import { firstPart, partLength } from '../probabilistic/layout.ts';
 import { PartStore } from '../probabilistic/store.ts';

@@ -3,9 +3,9 @@
  * item. When a different item hashes to the bucket, the bucket's count c is decremented with
  * probability decay^c.
  *
- * An increment of n amounts to n such trials, where a success is a decrement. Instead of running
- * each trial, the code draws the number of trials until the next success from a geometric
- * distribution.
+ * Each such attempt to decrement is a trial, and it is a success if the count is decremented.
+ * Adding an item with an increment of n amounts to n trials. Instead of running each trial, the
+ * code draws the number of trials until the next success from a geometric distribution.
  */
 
 /**
