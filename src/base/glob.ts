@@ -16,9 +16,9 @@
  * (5) When case is ignored, only A-Z are folded. The ends of a range are ordered before folding.
  * (6) Matching fails after 1000 stars. Consecutive stars count as one.
  *
- * Every token except '*' consumes exactly one byte. After a mismatch, only the latest star
- * therefore needs to be retried, one byte further on. There is no recursion, and matching takes at
- * most (pattern × text) steps for any input.
+ * Every token except '*' consumes exactly one byte. After a mismatch it is therefore enough to go
+ * back to the latest star and let that star match one more byte. There is no recursion, and
+ * matching takes at most (pattern × text) steps for any input.
  */
 
 const star = 0x2a;

@@ -1,5 +1,6 @@
 /**
- * A poisoned arena that detects memory misuse in tests.
+ * An arena (memory allocator) for tests. It detects memory misuse by poisoning blocks, that is, by
+ * filling them with known bytes.
  *
  *   block   [ requested bytes ........ slack | red zone ]
  *

@@ -306,7 +306,7 @@ function writing(name: string, make: MakeTrial): void {
  */
 class PatternWriter {
   readonly #side: Side;
-  /** True once a write has returned false, or `cut` has reported that one was only partly sent. */
+  /** True once a write has returned false, or `cut` has reported a partly sent write. */
   isRefused = false;
   #position = 0;
   #taken: Uint8Array[] = [];

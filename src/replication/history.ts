@@ -59,8 +59,8 @@ export class History {
   }
 
   /**
-   * Drops the backlog and switches to a new ID. The offset stops advancing (2), so the old ID and
-   * offset would not describe the data after further writes.
+   * Drops the backlog and switches to a new ID. Without a backlog, writes change the data but not
+   * the offset (2), so the old ID and offset would no longer identify the data.
    */
   end(id: string): void {
     this.closeBacklog();

@@ -11,7 +11,10 @@ export function swappedPrimary(state: State, primary: Primary): Replica | undefi
   return isThere && leader.role === 'master' ? leader : undefined;
 }
 
-/** Returns the replica that the primary reports as its own primary, if any. */
+/**
+ * If the INFO of `primary` shows that it has been demoted, returns the known replica that it
+ * replicates from. Returns undefined if there is none, or while a FAILOVER is in progress.
+ */
 export function reportedPrimary(
   state: State,
   { info = '', replicas }: Primary,

@@ -29,7 +29,7 @@ export type DirectiveFlag =
   | 'volatile'
   | 'multi';
 
-/** Gives a validation function (`Check`) the other directives, formatted as by CONFIG GET. */
+/** Lets a validation function (`Check`) read other directives, formatted as by CONFIG GET. */
 export interface CheckContext {
   textOf(directive: string): string;
   readonly isSentinel: boolean;
@@ -100,7 +100,7 @@ export interface EnumRow extends RowBase {
 /** Any subset of `choices`. The keyword `default` stands for the empty set. */
 export interface FlagsRow extends RowBase {
   readonly kind: 'flags';
-  /** The keyword for the empty set, if it is not `default`. */
+  /** The keyword for the empty set. If omitted, the keyword is `default`. */
   readonly none?: string;
   readonly choices: readonly string[];
   readonly check?: Check<readonly string[]>;

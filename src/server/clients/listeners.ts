@@ -54,9 +54,7 @@ export interface Opened {
 
 const unknownNameCodes = new Set(['ENOTFOUND', 'EAI_AGAIN']);
 
-/**
- * These error codes mean that the host does not support the address family, which is never fatal.
- */
+/** These errors mean that the host does not support the address family. They are never fatal. */
 const unknownProtocolCodes = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT']);
 
 export class Listeners {

@@ -209,7 +209,7 @@ function merge(entries: readonly ObservedEvent[]): MergedEvent[] {
   for (const entry of entries) {
     const { atMs, witness } = entry;
     const role = roles.get(entry.node);
-    // A node that is known to be a replica needs no demotion event.
+    // Skip the report of a demotion if the timeline already shows that the node is a replica.
     if (entry.event === 'demoted' && role?.event === 'follows') continue;
     const what = whatOf(entry);
     const moment = latest.get(what);

@@ -338,7 +338,7 @@ export class ClusterStage {
     const { cluster } = to;
     if (cluster?.myself.isPrimary !== true) return;
     const keys = this.#callers.flatMap(({ written }) => [...written.keys()]);
-    // Leave slots that are being migrated alone.
+    // Skip slots that are being migrated.
     const isOpen = (slot: number): boolean =>
       this.#mover.isMoving(slot) ||
       this.members.some((member) => {
@@ -451,8 +451,8 @@ export class ClusterStage {
   /**
    * True if the scenario must not lose any acknowledged write. That is the case if no node fails,
    * if nodes fail only briefly and keep their data, or if replicas must acknowledge each write.
-   * The `rushes` profile is included, although `#isInLedger` excuses some of its lost writes if a
-   * primary is paused.
+   * It is also true for the `rushes` profile, in which several replicas get CLUSTER FAILOVER at
+   * once. If that profile pauses a primary, however, `#isInLedger` allows some writes to be lost.
    */
   get #losesNothing(): boolean {
     const { appendsAlways, nodeTimeoutMs, profile, steps } = this.#scenario;

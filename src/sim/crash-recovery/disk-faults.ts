@@ -9,7 +9,7 @@ import { type DiskCall, type Fault, FaultyDisk } from '../faulty-disk.ts';
 
 const callsMax = 150;
 const fullUsMax = 8_000_000;
-/** The size limit of a partial write. It is shorter than any command. */
+/** A partial write stores fewer bytes than this, so it never stores a whole command. */
 const doneBytesMax = 9;
 /** Calls that need free space. */
 const growing: ReadonlySet<DiskCall> = new Set(['write', 'mkdir', 'replace']);

@@ -71,7 +71,7 @@ export class StagingServer {
     keyspace.auxiliary.clear();
   }
 
-  /** `directory` holds the append-only directory to load. */
+  /** `directory` is the parent of the append-only directory to load. */
   static async start(
     { startServer }: Context,
     directory: string,

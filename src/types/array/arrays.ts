@@ -9,9 +9,9 @@
  *
  * (1) The caller that removes the last element must delete the key.
  * (2) The root never moves.
- * (3) A dense slice is at least 40% full when it is created. It becomes sparse if it would be less
- *     than 40% full when it is repacked after growth or deletions. A sparse slice becomes dense
- *     when the dense layout needs no more memory than the sparse layout.
+ * (3) A dense slice is at least 40% full when it is created. A slice may be repacked after growth
+ *     or deletions, and then becomes sparse if a dense layout would be less than 40% full. A sparse
+ *     slice becomes dense when the dense layout needs no more memory than the sparse layout.
  */
 import { addIntegers, type Integer, uint64Max } from '../../base/integer.ts';
 import { hiOfBigint, loOfBigint } from '../../base/number.ts';

@@ -37,8 +37,8 @@ export class ZsetCursor {
   }
 
   /**
-   * Seeks to `rank` in the sorted set whose key has the record `ref`. Returns false if `rank` is
-   * out of range.
+   * Seeks to `rank` in a sorted set. `ref` is the record of the sorted set's database key. Returns
+   * false if `rank` is out of range.
    */
   seek(ref: number, rank: number): boolean {
     const view = this.#view;

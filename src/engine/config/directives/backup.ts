@@ -41,7 +41,7 @@ export const backupDirectives = {
   'backup-keep-monthly': { kind: 'integer', default: 12 },
   'backup-changes-every': { kind: 'integer', default: 0, max: 3600 },
   'backup-changes-keep-days': { kind: 'integer', default: 7, max: 36_500 },
-  /** Space-separated age public keys. */
+  /** Space-separated public keys in the format of the `age` encryption tool. */
   'backup-recipients': unset,
   /** If unset, the S3 client uses the environment and then the standard credentials file. */
   'backup-s3-access-key': secret,
@@ -72,7 +72,7 @@ export const backupDirectives = {
     emptyIsUnset: true,
     flags: ['hidden', 'immutable'],
   },
-  /** A file that contains age secret keys. */
+  /** A file that contains secret keys in the format of the `age` encryption tool. */
   'restore-identity': {
     kind: 'text',
     default: '',

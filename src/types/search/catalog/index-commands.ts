@@ -197,9 +197,9 @@ function purge(ctx: Context, entry: IndexEntry): boolean {
   const { engine, reply, session } = ctx;
   const indexer = indexerOf(engine);
   const mayDelete = writeTest(ctx);
-  // In a cluster, the version of the definitions advances only if they change while a command is
-  // running. The background task therefore only deletes the documents, and the command then runs
-  // again to drop the index.
+  // In a cluster, the index definitions have a version number. Dropping an index advances that
+  // number only if the drop happens inside a command. The background task therefore deletes the
+  // documents but keeps the index. The command then runs again to drop the index.
   if (engine.cluster !== undefined) {
     if (mayDelete !== undefined) checkMayWrite(ctx, keysOf(entry.content!));
     if (!indexer.empty(entry)) return false;
