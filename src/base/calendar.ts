@@ -61,8 +61,8 @@ export function isoText(ms: number): string {
 const isoPattern = /^(\d{4})-(\d\d)-(\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,3}))?)?$/;
 
 /**
- * Parses a UTC time such as `2026-12-21 14:02:59` into milliseconds. Returns undefined if it is
- * invalid.
+ * Parses a UTC time such as `2026-12-21 14:02:59` into milliseconds. Returns undefined if the text
+ * is invalid.
  */
 export function momentOf(text: string): number | undefined {
   const found = isoPattern.exec(text);

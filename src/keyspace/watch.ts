@@ -125,8 +125,8 @@ export class WatchedKeys {
   }
 
   /**
-   * Must be called before a database is flushed, and before its keys are replaced by those of
-   * `replacedBy`.
+   * Must be called before a database is flushed or its keys are replaced. `replacedBy` is the
+   * database that holds the new keys, or undefined for a flush.
    */
   databaseChanges(db: Database, replacedBy: Database | undefined): void {
     if (this.#count === 0) return;

@@ -36,7 +36,10 @@ export interface HandshakePlan {
   readonly known: { readonly id: string; readonly offset: number } | undefined;
   /** This server was the primary and asks the peer to take over (FAILOVER). */
   readonly handsOver: boolean;
-  /** Send INFO to learn where the histories diverged. Set if we have data that could be lost. */
+  /**
+   * True if we have data that could be lost. We then send INFO to learn where the histories
+   * diverged.
+   */
   readonly asksLineage: boolean;
   readonly makesBackups: boolean;
   /** In cluster mode: our node ID and that of our primary. */
@@ -112,7 +115,8 @@ export class Handshake {
   }
 
   /**
-   * True if the primary supports replaying lost writes, which are writes that a full sync discards.
+   * True if the primary supports REPLICATION REPLAY. That command reapplies lost writes: writes
+   * that a replica had and that a full sync discarded.
    */
   get canReplay(): boolean {
     return this.#lineage.canReplay;

@@ -34,15 +34,15 @@ const viewsKept = 512;
 const viewedBytesMax = 1536;
 
 /**
- * A fitted buffer is sized for one long reply element. Its size is rounded up to a multiple of
- * this, so that values of similar lengths can reuse the same buffer.
+ * A fitted buffer is sized for one long reply element. The buffer's size is rounded up to a
+ * multiple of this constant, so that values of similar lengths can reuse the same buffer.
  */
 const fittedStepBytes = 16 * 1024;
 /**
  * A fitted buffer starts this many bytes into its allocation. On AMD processors a copy takes 20
  * times as long if the target's offset within its page is a few bytes greater than the source's.
- * That would otherwise be likely, because long values and fresh allocations both start just after a
- * page boundary.
+ * Without `fittedOffset`, such slow copies would be likely, because long values and fresh
+ * allocations both start just after a page boundary.
  */
 const fittedOffset = 2048;
 

@@ -44,8 +44,8 @@ export function takeInfo(state: State, about: Primary | Replica, text: string): 
 }
 
 /**
- * Returns true if `replica` is in the situation of (2), and in that case requests INFO from the
- * known primary.
+ * Returns true if the demotion of `replica` must wait, because it lists the known primary as its
+ * own replica; see (2). In that case, also requests INFO from the known primary.
  */
 function isRival(state: State, replica: Replica, { replicas }: Report): boolean {
   const { primary } = replica;
@@ -55,7 +55,10 @@ function isRival(state: State, replica: Replica, { replicas }: Report): boolean 
   return replica.isRival;
 }
 
-/** Handles the servers whose demotion (2) postponed, once the known primary has replied to INFO. */
+/**
+ * Called when the known primary has replied to INFO. Handles the servers whose demotion was
+ * postponed until that reply; see (2).
+ */
 function settleRivals(state: State, { replicas }: Primary): void {
   for (const replica of replicas.values()) {
     if (replica.isRival && replica.role === 'master') actAsPrimary(state, replica);

@@ -1,7 +1,7 @@
 /**
- * Process supervision. Upstart expects the process to suspend itself when it is ready, and then
- * resumes the process. systemd expects notifications on a Unix datagram socket, which Node cannot
- * send, so the systemd unit must have the type `simple` or `exec`.
+ * Process supervision. Under Upstart, the process signals that it is ready by suspending itself,
+ * and Upstart then resumes it. systemd expects notifications on a Unix datagram socket. Node cannot
+ * send to such a socket, so the systemd unit must have the type `simple` or `exec`.
  */
 import type { Config } from '../engine/config/config.ts';
 import type { Host } from '../platform/host.ts';

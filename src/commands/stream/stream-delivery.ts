@@ -47,8 +47,8 @@ const pendingId = new Id();
 const claimFacts = 2;
 
 /**
- * The minimum interval at which a client blocked with CLAIM checks for idle entries. It has to
- * poll, because nothing signals that an entry has become pending.
+ * The minimum time between checks for idle entries while a client is blocked with CLAIM. Polling is
+ * necessary, because nothing signals that an entry has become pending.
  */
 const checkIntervalMs = 100;
 

@@ -7,8 +7,9 @@
  *   --name, "--name value"          starts a new line if the previous directive has a value
  *   anything else                   a quoted value on the current line
  *
- * Thus `--logfile --my-file` sets `logfile` to `--my-file`. `save` is an exception, because it may
- * be empty: `--save --port 1` sets it to an empty value.
+ * If the previous directive has no value yet, even an argument that starts with `--` is taken as
+ * its value: `--logfile --my-file` sets `logfile` to `--my-file`. `save` is an exception, because
+ * its value can be empty: `--save --port 1` sets it to an empty value.
  */
 import { asciiLower } from '../../base/ascii.ts';
 import { quote, splitArgs } from './split-args.ts';

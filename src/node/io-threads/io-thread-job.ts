@@ -1,9 +1,10 @@
 /**
  * The code of an I/O thread. It reads and writes sockets and leaves everything else to the main
- * thread. The two threads communicate through two ring buffers (see `port.ts`). The order ring
- * carries the main thread's instructions, and the report ring carries received data and events
- * back. In each event loop iteration, the I/O thread reports its input and carries out the orders.
- * It then sleeps until a socket or the main thread wakes it.
+ * thread. The two threads communicate through two ring buffers (see `port.ts`). The main thread
+ * sends its instructions, called orders, through the order ring. The I/O thread sends received data
+ * and events back through the report ring. In each event loop iteration, the I/O thread reports
+ * what it has read from its sockets and carries out the orders. It then sleeps until a socket or
+ * the main thread wakes it.
  *
  * (1) While the report ring is full, each socket is paused after its next read.
  */
@@ -58,7 +59,10 @@ export class IoThread implements Exchange, HandshakeOwner {
   readonly #taken: Int32Array;
   /** Indexed by connection ID. */
   readonly #served: (Served | undefined)[] = [];
-  /** The minimum TLS settings version for each connection, or 0 without TLS. */
+  /**
+   * The version of the TLS settings that each connection was accepted under, or 0 without TLS. The
+   * connection's handshake waits until this thread has that version or a later one.
+   */
   readonly #settings: number[] = [];
   readonly #handshakes = new Handshakes(this);
   /** Handles that arrived before their `open` order. */

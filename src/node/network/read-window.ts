@@ -1,9 +1,9 @@
 /**
  * Adapts the read window: the maximum number of bytes that are read from a connection at once. The
  * requests of one read run together while other clients wait, so the window is sized to hold about
- * 1 ms of work. It covers the whole buffer once V8 has optimized the code, if requests are cheap.
- * It is small when requests are expensive, and also at start-up, when requests take 30 times as
- * long.
+ * 1 ms of work. With cheap requests, the window grows to the whole receive buffer once V8 has
+ * optimized the code. The window is small when requests are expensive, and also at start-up, when
+ * requests take 30 times as long.
  *
  * (1) Only reads that fill the window are timed, so shorter reads have no overhead.
  */

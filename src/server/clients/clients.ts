@@ -147,7 +147,10 @@ export class Clients {
     return this.#nextId++;
   }
 
-  /** Schedules a recount of every client's memory at the end of the event. */
+  /**
+   * Schedules a recount of every client's memory at the end of the current event, such as the
+   * handling of a socket read or a timer.
+   */
   countAll(): void {
     for (const connection of this.#connections.values()) {
       this.#server.clientMemory.changed(connection);

@@ -4,10 +4,10 @@
  *
  * Without pipelining, each read carries one request. A request that ran alone would suffer the
  * cache misses that a batch avoids by prefetching (engine/request-batch.ts). It would also pay the
- * full overhead of a server event: reading the clocks, updating statistics and checking for expiry.
- * The system call between two reads also causes TLB misses. A short read is therefore only copied
- * when it arrives, and its requests run later. Replies are sent at the end of the turn anyway, so
- * deferring adds no latency.
+ * full overhead of a server event (one callback for a socket or a timer): reading the clocks,
+ * updating statistics and checking for expiry. The system call between two reads also causes TLB
+ * misses. A short read is therefore only copied when it arrives, and its requests run later.
+ * Replies are sent at the end of the turn anyway, so deferring adds no latency.
  *
  *   reads ──▶ deferred ──▶ end of the turn, or any other event ──▶ prefetched ──▶ run in order
  *

@@ -16,8 +16,8 @@ export interface BackupStore {
   /** Lists the directories of the servers that have backups here. */
   directories(done: Done<readonly string[]>): void;
   /**
-   * Lists a directory's files. A missing directory counts as empty. Names that do not sort after
-   * `after` can be left out of the result.
+   * Lists a directory's files. A missing directory counts as empty. If `after` is given, the store
+   * is allowed to omit names that are less than or equal to it.
    */
   list(directory: string, done: Done<readonly StoredFile[]>, after?: string): void;
   /** Removes the remains of interrupted uploads. Must not run during an upload to the directory. */

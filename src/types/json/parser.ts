@@ -69,8 +69,10 @@ export class JsonParser {
   }
 
   /**
-   * Like `parse`, but for text from a file. If `text.marks` is not 0, the parser accepts the bytes
-   * that mark float arrays (floats.ts), without validating those arrays.
+   * Like `parse`, but for text from a file. In such text, a float array can have a mark: a byte
+   * after the opening bracket that gives the float format (floats.ts). `text.marks` counts the
+   * marks. If it is not 0, the parser accepts marks, but does not check that the marked arrays are
+   * valid float arrays.
    */
   parseLoaded(text: JsonText): JsonText {
     this.#depthMax = loadedDepthMax;
@@ -210,7 +212,8 @@ export class JsonParser {
     const bytes = this.#bytes;
     const view = this.#view;
     for (let at = start + 1; ; ) {
-      // Sets the high bit of the first byte that is a quote, a backslash, below 32 or above 127.
+      // Tests 4 bytes at once. The lowest set bit of `special` lies in the first byte that is a
+      // quote or a backslash, or whose value is below 32 or above 127.
       const word = view.getInt32(at, true);
       const quotes = ((word ^ 0x22222222) - 0x01010101) | 0;
       const backslashes = ((word ^ 0x5c5c5c5c) - 0x01010101) | 0;

@@ -22,7 +22,7 @@ const pageMask = 0xffff;
 export const pageBytes = 65_536;
 /** The index of the first part, in doubles from the root. Doubles 1 to 8 are the type's fields. */
 export const firstPart = 9;
-/** The offset, in doubles, of the type's own fields within a part's entry. */
+/** The offset, in doubles, from the start of a part's entry to the type's fields for that part. */
 export const partHeadDoubles = 2;
 
 /**

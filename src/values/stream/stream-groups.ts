@@ -58,7 +58,7 @@ export function pendingCount(view: View, block: number): number {
   return idCount(view, view.i32(block, groupWords.pending));
 }
 
-/** Returns true if the consumer is the keeper (2), which is hidden from clients. */
+/** Returns true if the consumer is the keeper, which is hidden from clients; see (2). */
 export function isKeeper(view: View, consumer: number): boolean {
   return isNameless(view, consumer) && int64At(view, consumer, consumerWords.seen) === 0n;
 }
@@ -422,8 +422,8 @@ export class StreamGroups {
 }
 
 /**
- * Drops the last block from the list that word `word` of block `ref` points to. Frees the list if
- * it becomes empty.
+ * Drops the last block from a list, and frees the list if it becomes empty. The reference to the
+ * list is stored in block `ref`, at offset `word`.
  */
 function dropLast(arena: Arena, ref: number, word: number): void {
   const list = arena.i32(ref, word);
