@@ -33,8 +33,9 @@ export interface Snapshot {
   readonly memory: SnapshotMemory;
   readonly databases: readonly DatabaseRoots[];
   /**
-   * Adds the large items of auxiliary state (state that is not stored in keys) to the snapshot.
-   * These items are written only to RDB files.
+   * Auxiliary state is data that is not stored in keys. This function adds the large items of that
+   * state, such as the graphs of vector indexes, to the snapshot. These items are written only to
+   * RDB files.
    */
   readonly freezeAuxiliary: () => readonly FrozenAuxiliary[];
   /** One int32 in which the job publishes the number of keys processed. */

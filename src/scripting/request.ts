@@ -7,8 +7,8 @@ import type { LuaValue } from '../lua/value.ts';
 
 const bytesMin = 4096;
 /**
- * The size limit of a request, which is the default of client-query-buffer-limit. A limit is needed
- * because a script can pass the same string many times.
+ * The size limit of a request. It equals the default value of client-query-buffer-limit. A limit is
+ * needed because a script can pass the same string many times.
  */
 const bytesMax = 1024 * 1024 * 1024;
 /** A buffer that has grown beyond this size is not reused for the next request. */

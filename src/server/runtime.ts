@@ -10,9 +10,9 @@
  *
  * (1) Replies are sent only at the end of the turn that produced them. This makes socket writes
  *     cheaper, because a client process that is woken by the first write is still awake for the
- *     later writes. Also, data that must reach the disk before a reply is written once for all
- *     replies. Long replies end the turn early, so that their buffers are reused while still in the
- *     CPU cache.
+ *     later writes. Also, if changes must reach the disk before their replies are sent, one disk
+ *     write serves all of the replies. Long replies end the turn early, so that their buffers are
+ *     reused while still in the CPU cache.
  * (2) A turn's changes to the data are flushed to the AOF and the replicas (`settleChanges`) before
  *     the turn's replies are sent.
  */
@@ -212,7 +212,8 @@ export abstract class Runtime {
   }
 
   /**
-   * Runs the requests of short socket reads, which `requests` has deferred, as a separate event.
+   * Runs the deferred requests as a separate event. A request is deferred, and held in `requests`,
+   * if it arrives in a short socket read.
    */
   runRequests(): void {
     this.#readTime();

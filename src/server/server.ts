@@ -37,9 +37,10 @@ import { Shutdown } from './shutdown.ts';
 import { TypeWork } from './type-work.ts';
 
 /**
- * While many expired keys await deletion, slow expiry cycles also run between ticks, at this
- * interval. Short, frequent cycles delay clients by a few milliseconds, whereas one cycle per tick
- * would delay them by a quarter of the tick period.
+ * The "slow" kind of expiry cycle normally runs once per tick (the periodic work, `hz` times a
+ * second). While many expired keys await deletion, it also runs between ticks, at this interval.
+ * Short, frequent cycles delay clients by a few milliseconds, whereas one cycle per tick would
+ * delay them by a quarter of the tick period.
  */
 const slowExpiryPeriodMs = 1000 / expiryHzMin;
 /**

@@ -18,7 +18,7 @@ const reportPeriodUs = 5_000_000;
 const decayPeriodUs = 2_500_000;
 /** The time per tick for the arena's incremental release of unused memory. */
 const decayBudgetUs = 1000;
-/** The server counts as busy if it ran more commands than this in one decay period. */
+/** The server counts as busy if it ran more commands than this in one `decayPeriodUs`. */
 const busyCommandsMin = 2500;
 
 export function startTicking(server: Server): void {

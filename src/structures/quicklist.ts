@@ -112,8 +112,8 @@ export function nodeData(view: View, nodeRef: number): number {
 export function nodeDataBytes(view: View, nodeRef: number): number {
   const data = view.i32(nodeRef, dataWord);
   const told = view.i32(data, 0);
-  // The first word of the block is the length for plain data and for an ordinary listpack. It is 0
-  // for a floating listpack, which starts at an offset within the block.
+  // In a plain node's data and in an ordinary listpack, the first word of the block is the length.
+  // That word is 0 for a floating listpack, which starts at an offset within the block.
   if (told !== 0 || isPlain(view, nodeRef)) return told;
   return byteLength(view, data, startOf(view, data));
 }

@@ -30,7 +30,8 @@ import {
   slotsIn,
 } from './table-layout.ts';
 
-// Repeated from table-layout.ts, because V8 treats an exported constant as a variable.
+// Repeated from table-layout.ts, because V8 treats an exported constant as a variable and loads it
+// on every use.
 const fieldBits = 12;
 const fieldMask = (1 << fieldBits) - 1;
 const prefixes = 1 << 20;

@@ -1,7 +1,8 @@
 /**
  * A reusable cursor over the fields of a hash in any encoding, in live memory or in a snapshot (any
  * `View`). It iterates in listpack or hash table order. It skips hidden fields, which are those
- * that expire before the host's `hidesBefore` time (timed-fields.ts).
+ * that expire before `host.hidesBefore` (timed-fields.ts). `host` is an optional argument of the
+ * constructor.
  *
  *   cursor.begin(ref);
  *   while (cursor.next()) … cursor.field, cursor.value …

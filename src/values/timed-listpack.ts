@@ -174,7 +174,10 @@ export class TimedListpacks {
     return count;
   }
 
-  /** Appends the names of up to `most` fields that expire before `beforeMs`, oldest first. */
+  /**
+   * Finds the fields that expire before `beforeMs`, and appends their names to `names`, earliest
+   * expiry first. `most` limits the number of names.
+   */
   collect(ref: number, beforeMs: number, most: number, names: Uint8Array[]): void {
     const arena = this.#arena;
     const listpack = fieldsOf(arena, ref);

@@ -162,7 +162,8 @@ function replyHello({ engine, reply, session }: Context): void {
 /** RESET */
 function reset({ engine, session }: Context): void {
   engine.sessionReset(session);
-  // Get the writer again, because replies may have been turned off before the reset.
+  // Look up the reply writer again. If replies were turned off before the reset, the writer that
+  // this command was given discards its output.
   engine.replyOf(session).simple('RESET');
 }
 

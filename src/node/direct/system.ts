@@ -107,7 +107,9 @@ function withFfi<T>(use: (ffi: Ffi) => T): T | undefined {
   }
 }
 
-/** An array with its address, which is cached because looking it up on each call costs 100 ns. */
+/**
+ * An array with its address. The address is cached because looking it up on each call costs 100 ns.
+ */
 export interface Pinned {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
@@ -160,7 +162,8 @@ export class System {
   }
 
   /**
-   * Reads into into.bytes[start, end). Returns the number of bytes, or 0 at the end of the input.
+   * Reads from `fd`, storing the data in `into.bytes[start, end)`. Returns the number of bytes, or
+   * 0 at the end of the input.
    */
   read(fd: number, into: Pinned, start: number, end: number): number {
     assert(start >= 0 && start < end && end <= into.bytes.length, 'system: a read fits its array');

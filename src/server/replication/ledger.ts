@@ -41,7 +41,10 @@ import { SlotFiles } from './slot-files.ts';
 
 const filesMax = 32;
 const namesMax = 16;
-/** The name of the temporary file that `prepare` writes. An earlier file is overwritten. */
+/**
+ * The name of the temporary file that `prepare` writes. An existing file of this name is
+ * overwritten.
+ */
 const preparedName = 'temp-lost-writes.aof';
 const namePattern = /^lost-writes-(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.aof$/;
 

@@ -71,7 +71,8 @@ export class DirectoryStore implements BackupStore {
         return;
       }
       for (const name of names) {
-        // `starling-backup run` may be writing a slots file while the first snapshot starts.
+        // Keep a partial slots file (the record of a shard's slots), because `starling-backup run`
+        // may be writing it while the first snapshot starts.
         if (name.endsWith(`.slots${partial}`)) continue;
         if (name.endsWith(partial)) this.#disk.unlinkNow(this.#path(directory, name));
       }

@@ -1,6 +1,7 @@
 /**
- * A replication scenario: the topology, the clients and the schedule of faults. It is generated
- * from a seed before the run, as data, so that a failing scenario can be printed and shrunk.
+ * A replication scenario: the topology, the clients and the schedule of faults. The scenario is
+ * plain data that is generated from a seed before the run, so that a failing scenario can be
+ * printed and shrunk.
  *
  * (1) Each seed first chooses which kinds of fault are enabled, then how many occur. The servers'
  *     limits, such as timeouts and the backlog size, are often set low so that runs reach them.

@@ -1,6 +1,7 @@
 /**
  * Checks every snapshot of a simulated server. A snapshot can become an RDB file, an AOF base or a
- * full sync payload. In each case it must contain the data as of the moment when it began (I25).
+ * full sync payload. In each case it must contain the data as of the moment when it began
+ * (invariant I25 in `sim/crash-recovery/testing.ts`).
  *
  *   threads.run ──▶ digest of the live data ──▶ the unchanged job ──▶ digest of its output
  */

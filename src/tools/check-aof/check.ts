@@ -266,8 +266,9 @@ export class Checker {
 }
 
 /**
- * Returns an explanation if the whole file appears to have been converted, for example to LF line
- * endings. Truncation cannot repair such a file.
+ * Returns an explanation if the whole file appears to have been altered by a text editor or a
+ * similar tool, for example by a conversion to LF line endings. Truncation cannot repair such a
+ * file.
  */
 function causeAt(input: Input, position: number): string | undefined {
   input.position = position;

@@ -38,8 +38,8 @@ interface LinkedRule {
 
 /**
  * Returns a `Links` object, which finds the source and destinations of a series, for use in a write
- * command. If one of those keys has expired, the lookup deletes it, so that replicas find the same
- * series as the primary.
+ * command. If one of those keys has expired, the lookup deletes it. The deletion is propagated, so
+ * replicas find the same series as the primary.
  */
 export function linksToWrite({ db, keyspace }: Context): Links {
   return new Links(keyspace.arena, (key, start, end) => keyspace.write(db, key, start, end));

@@ -75,8 +75,8 @@ export class TimeSeriesStore implements TypeStore {
   }
 
   /**
-   * Copies a series without its compaction rules, its source or its name. `attached` sets the name
-   * when the copy is added to a database.
+   * Copies a series without its compaction rules, its link to a source series, or its own name.
+   * `attached` sets the name when the copy is added to a database.
    */
   copy(ref: number): number {
     const arena = this.#arena;
