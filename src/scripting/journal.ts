@@ -52,7 +52,10 @@ export class Journal {
     return this.#next < this.#count && !this.#isWriting;
   }
 
-  /** True if the journal has reached its memory limit and the script must restart. */
+  /**
+   * True if the journal has reached its memory limit. The script must then restart in pausable
+   * mode, in which nothing more is recorded.
+   */
   get isFull(): boolean {
     return this.#count > entriesMax || this.#bytes > bytesMax;
   }

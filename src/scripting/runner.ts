@@ -46,10 +46,9 @@ export class ScriptRunner {
   #kill: (() => void) | undefined;
   readonly #host: ScriptHost;
   #run: ScriptRun | undefined;
-  /**
-   * `#lua` is the pausable Lua state in use. `#sendResult` sends the reply of a finished script.
-   */
+  /** The pausable Lua state in use. */
   #lua: Lua | undefined;
+  /** Sends the reply of a finished script. */
   #sendResult: (() => void) | undefined;
   #thresholdUs = 0;
   /** When the current slice ends. */

@@ -33,7 +33,10 @@ export class ServerDebug implements DebugMachine {
     this.#server().log.write('warning', line);
   }
 
-  /** Logs the lines that tools search for, then crashes like a failed assertion. */
+  /**
+   * Logs the lines by which tools recognise this kind of crash in a Redis log. Then crashes in the
+   * same way as for a failed assertion.
+   */
   crash(how: Crash): never {
     for (const line of crashLines(how)) this.log(line);
     throw new Bug(reasons[how]);

@@ -69,7 +69,9 @@ export class Shutdown {
   }
 
   tick(): void {
-    // Checking the replicas first lets one tick pass between the end of a failover and the exit.
+    // When a failover ends, `#checkFailover` starts the wait for replicas. Because `#checkReplicas`
+    // runs first, that wait ends in the next tick at the earliest. One tick thus passes between the
+    // end of the failover and the exit.
     this.#checkReplicas();
     this.#checkFailover();
     if (this.#asked === undefined || this.#isInProgress) return;

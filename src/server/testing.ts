@@ -8,8 +8,8 @@
  *   assert.equal(client.heard(), '+PONG\r\n');
  *
  * (1) A link follows the contract of platform/network.ts: its `closed` and `drained` callbacks are
- *     never called from within a call by the server. They are called later, from `settle` and
- *     `read`.
+ *     never called synchronously while the server is calling the link. They are called later, from
+ *     `settle` and `read`.
  * (2) Received bytes are overwritten once the server has seen them.
  */
 import { assert } from '../base/assert.ts';

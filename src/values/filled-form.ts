@@ -7,8 +7,9 @@
  * listpack. The methods that modify an existing hash take `ref`.
  *
  * (1) A hash keeps its form when a value is replaced or the last field is deleted. It also keeps
- *     the form when a new field is the first name that the hash does not use yet, or can be
- *     appended to the form. Any other change converts the hash to a plain listpack first.
+ *     the form when a field is added, in two cases: the field's name comes next in the form, or the
+ *     name can be appended to the form. Any other change converts the hash to a plain listpack
+ *     first.
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Element } from '../structures/element.ts';
@@ -26,8 +27,8 @@ export class FilledForms {
   readonly #forms: Forms;
   readonly #values = new EntryBuffer();
   /**
-   * True if the last `find` failed, but the field is the form's first name that the hash does not
-   * use yet.
+   * True if the last `find` failed, but the field's name comes next in the form, directly after the
+   * names that the hash uses.
    */
   #isNext = false;
 

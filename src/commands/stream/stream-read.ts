@@ -3,7 +3,7 @@
  * until there are some.
  *
  * (1) `$` is resolved to the last ID at the first attempt, and a blocked command keeps that ID.
- *     `+`, the last entry, is resolved again at each attempt.
+ *     `+` stands for the last entry and is resolved again at each attempt.
  * (2) A group read is propagated as an XCLAIM for each entry that became pending, followed by the
  *     group's last ID and `entries-read` counter.
  */

@@ -7,7 +7,7 @@ export class AddressPool {
   #issued = 0;
 
   /**
-   * Gives each machine a different address. The machines must not be running. With `reuses`, a
+   * Changes the address of each machine. The machines must not be running. With `reuses`, a
    * machine takes an address that another machine has released, if there is one.
    */
   reassign(machines: readonly Machine[], reuses: boolean): void {

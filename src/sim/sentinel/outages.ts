@@ -1,5 +1,6 @@
 /**
- * Measures how long a shard has no primary while a failover is possible, and checks this invariant:
+ * Measures how long a shard (a primary with its replicas) lacks a working primary while a failover
+ * is possible. Checks the following invariant, whose violations are reported under the label I54:
  *
  *   I54  if a majority of the Sentinels and an eligible replica are up and can reach each other,
  *        those Sentinels agree on one writable primary within the documented time
@@ -22,11 +23,9 @@ const pingMs = 1000;
 const askMs = 1000;
 /** Time for the votes, the replicas' INFO replies, the promotion and its announcement. */
 const electionMs = 2000;
-/**
- * The INFO period, which is the longest delay before a Sentinel sees a role change. `helloMs` is
- * the period of hello messages.
- */
+/** The INFO period, which is the longest delay before a Sentinel sees a role change. */
 const infoMs = 10_000;
+/** The period of hello messages. */
 const helloMs = 2000;
 
 export class Outages {

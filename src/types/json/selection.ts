@@ -80,7 +80,10 @@ class Evaluation {
     for (const steps of path.rootQueries) this.#rootMatches.push(this.#collect(root, steps));
   }
 
-  /** Applies the path's steps from index `at` on. Returns true if `visit` ended the evaluation. */
+  /**
+   * Applies the path segments in `steps`, starting at index `at`. Returns true if `visit` ended the
+   * evaluation.
+   */
   walk(node: JsonNode, steps: readonly Step[], at: number, visit: Visitor): boolean {
     this.#spend(1);
     if (at === steps.length) return visit(node);

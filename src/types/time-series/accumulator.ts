@@ -97,9 +97,9 @@ export class Accumulator {
   }
 
   /**
-   * Returns the bucket's result. The arguments are used only by `twa`. If `next`, the sample after
-   * the bucket, is given, the area is extended to `exit`. `exit` is the end of the bucket, or its
-   * start if samples are added in reverse order.
+   * Returns the bucket's result. The arguments are used only by `twa`. `next` is the sample after
+   * the bucket. `exit` is the end of the bucket, or its start if samples are added in reverse
+   * order. If `next` is given, the area is extended to `exit`.
    */
   result(next?: Sample, exit: Time = 0): number {
     const { aggregator, count, primary, secondary } = this;

@@ -1,5 +1,6 @@
 /**
- * Stores backups in a bucket of S3 or a compatible service: `s3://BUCKET/PREFIX/SERVER/FILE`.
+ * Stores backups in a bucket of S3 or a compatible service: `s3://BUCKET/PREFIX/SERVER/FILE`. Each
+ * server that is backed up has its own SERVER directory.
  *
  * (1) Large files are uploaded in parts, one at a time, so only one part is in memory. `tidy`
  *     aborts the multipart uploads that a crash has left unfinished.

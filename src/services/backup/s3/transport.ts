@@ -1,6 +1,6 @@
 /**
- * Sends HTTP requests to S3 and the credential services. The message of a failed request includes
- * the address that it was sent to.
+ * Sends HTTP requests to S3 and the credential services. If a request fails, the error message
+ * includes the address to which the request was sent.
  */
 
 import { type Done, Failure } from '../../../platform/failure.ts';

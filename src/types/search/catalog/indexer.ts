@@ -28,12 +28,13 @@ import { Scan } from './scan.ts';
  */
 const sliceUs = 1000;
 /**
- * The maximum number of steps in a slice. It ends a slice even if a simulated clock stands still.
+ * The maximum number of steps in a slice. With this limit, a slice ends even if a simulated clock
+ * stands still.
  */
 const sliceStepsMax = 2000;
 const queuedKeysMax = 64;
 /**
- * An index with at most this many documents has them deleted synchronously instead of by a purge.
+ * If an index has at most this many documents, they are deleted synchronously, without a purge.
  */
 const immediateDeletionsMax = 500;
 const interrupted = 'ERR The index was dropped or reloaded before all its documents were deleted';
@@ -162,7 +163,7 @@ class Indexer implements KeyObserver {
     this.#engine.hasWork?.();
   }
 
-  /** True if the index has too many documents to delete at once and key deletion is allowed. */
+  /** True if keys may be deleted, and the index has too many documents to delete synchronously. */
   mayPurge({ content }: IndexEntry): boolean {
     const isLarge = content!.documents.count > immediateDeletionsMax;
     return isLarge && this.#engine.keyspace.expiryMode === 'delete';

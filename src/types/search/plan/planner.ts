@@ -51,8 +51,8 @@ export interface PlanContext {
   readonly deadline: Deadline;
   readonly scoring: Scoring;
   /**
-   * Returns true if the user may read the document in `slot`. The function is undefined if the user
-   * may read all documents.
+   * Returns true if the user may read a document. `slot` is the document's position in the index's
+   * document table. The function is undefined if the user may read all documents.
    */
   readonly isReadable: ((slot: number) => boolean) | undefined;
 }
