@@ -1,8 +1,8 @@
 /**
  * The interface that command handlers use. An engine reuses one context for all commands, so a
- * handler must not keep references to the context's contents. To keep the context small, the
- * handlers that control the server get their other dependencies from a closure, which is created
- * when they are registered.
+ * handler must not keep references to the context's contents. The handlers that control the server
+ * need more than the context offers. To keep the context small, they get those dependencies from a
+ * closure, which is created when they are registered.
  */
 import type { Database } from '../keyspace/database.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';

@@ -1,4 +1,7 @@
-/** Formats numbers as Lua does (%.14g), and parses whole strings like C's strtod. */
+/**
+ * Formats numbers as Lua does (%.14g), and parses them as C's strtod does. Parsing fails unless the
+ * whole string is a number.
+ */
 import { latin1, writeLatin1 } from '../base/bytes.ts';
 import { formatGeneral, placePoint } from '../base/decimal.ts';
 import { integerLength, writeInteger } from '../base/number.ts';
@@ -82,8 +85,8 @@ export function shortDecimal(text: string, start: number, end: number): number {
 function longText(value: number): string {
   const shortest = value.toExponential();
   const at = shortest.indexOf('e');
-  // A final 5 may be a tie between two 14-digit results, which needs exact rounding. A value with
-  // more than 15 digits cannot be such a tie.
+  // A value whose last digit is 5 may lie exactly halfway between two 14-digit results. Such a tie
+  // needs exact rounding. A value with more than 15 digits cannot be such a tie.
   if (at <= precision + 2 && shortest[at - 1] === '5')
     return formatGeneral(value, precision, false);
   const text = value.toExponential(precision - 1);

@@ -5,8 +5,8 @@
  *
  * By default the pages are copied in one step of up to 6 ms, so a chunk that is too full is
  * skipped. With `isIncremental` they are copied in slices, which are short steps between commands.
- * A write barrier then marks the pages that must be copied again, which slows every write slightly
- * during the renewal.
+ * A write barrier then marks the pages that must be copied again. The barrier slows every write
+ * slightly during the renewal.
  */
 import type { Arena, WriteBarrier } from './arena.ts';
 import { NewMemory } from './new-memory.ts';
@@ -16,14 +16,16 @@ const chunkShift = 22;
 /** A chunk is renewed if at least this many of its pages (4 MiB) are idle: free but resident. */
 const idlePagesMin = 1024;
 /**
- * A lower threshold (1 MiB), used if a chunk has at least as many idle pages as allocated pages.
+ * This lower threshold (1 MiB) replaces `idlePagesMin` if a chunk has at least as many idle pages
+ * as allocated pages.
  */
 const idlePagesFew = 256;
 /** Maximum pages to copy in one step: 48 MiB, which takes a few milliseconds. */
 const copiedPagesMax = 12_288;
 /**
- * Maximum pages to copy in one step if the new memory is not pre-faulted. Copying these 16 MiB
- * takes about as long as copying 48 MiB to pre-faulted memory.
+ * Maximum pages to copy in one step if the new memory is not pre-faulted (written to in advance, so
+ * that the copy causes no page faults). Copying these 16 MiB takes about as long as copying 48 MiB
+ * to pre-faulted memory.
  */
 const copiedAtOnceMax = 4096;
 /** Maximum pages pre-faulted per slice; this takes 0.2 to 10 ms. */
@@ -46,7 +48,10 @@ export class Renewals {
   readonly #removeChunk: (chunk: number) => void;
   #current: Renewal | undefined;
 
-  /** `runs` is the allocator's own array of each chunk's page allocation state, by chunk number. */
+  /**
+   * `runs` records which pages of each chunk are allocated, by chunk number. It is the allocator's
+   * own array, not a copy.
+   */
   constructor(
     arena: Arena,
     runs: readonly (PageRuns | undefined)[],
@@ -66,7 +71,7 @@ export class Renewals {
     return this.#current?.by.touchedPages ?? 0;
   }
 
-  /** Immediately releases the free memory of every chunk that needs little copying. */
+  /** Immediately releases the free memory of every chunk that has few allocated pages to copy. */
   renewAll(): void {
     this.drop();
     this.#runs.forEach((runs, chunk) => {

@@ -15,7 +15,10 @@ import type { ValueBuilder } from './rdb/value-builder.ts';
  * before the value and the end tag after it.
  */
 export interface TypeReader {
-  /** `version` is the version in the module ID. It is 0 if the type has its own RDB type number. */
+  /**
+   * `version` is the version in the module ID. It is 0 if the type is identified by its own RDB
+   * type number instead of a module ID.
+   */
   begin(version: number): void;
   /**
    * Reads the next part of the value. Returns `more` if parts remain, `whole` if the value is
@@ -28,7 +31,10 @@ export interface TypeReader {
 
 /** Writes a value. It reads from a `View`, which is either the live data or a snapshot. */
 export interface TypeWriter {
-  /** Returns the encoding version for the module ID. Needed only if that depends on the value. */
+  /**
+   * Returns the encoding version for the module ID. Needed only if the version depends on the
+   * value.
+   */
   versionOf?(root: number): number;
   begin(root: number): void;
   /** Writes about `elements` more elements; true once the value is complete. */

@@ -1,7 +1,7 @@
 /**
  * The package's main script. It exports the API and the entry points of the programs that need
- * nearly all of the package's code. They share one bundle and its V8 code cache; see
- * `code-cache.ts`.
+ * nearly all of the package's code. The API and these programs share one bundle and its V8 code
+ * cache; see `code-cache.ts`.
  */
 
 import {

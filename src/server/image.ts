@@ -10,9 +10,9 @@
  *
  * (1) Clients, their subscriptions and their transactions are not included.
  * (2) A restore notifies clients that watch, block on or cache keys.
- * (3) If changes are not being propagated, for example to replicas or the AOF, the keyspace is
- *     copied directly. Otherwise each key is restored by a command, so that the key is propagated
- *     too.
+ * (3) The keyspace is copied directly if the server has no replica, AOF or other consumer to which
+ *     it propagates changes. Otherwise each key is restored by a command, so that the key is
+ *     propagated too.
  */
 
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -54,7 +54,7 @@ export function imageOf({ config, engine, scripting }: Server): ServerImage {
 }
 
 /**
- * Restores an image. Like the functions below, it must be called within a server event
+ * Restores an image. This function and those below must be called within a server event
  * (`server.event`).
  */
 export function takeImage(server: Server, image: ServerImage): void {

@@ -66,7 +66,7 @@ export function createConsumer(ctx: Context, group: number, index: number, key: 
   const end = args.end(index);
   // The keeper is the hidden consumer that owns entries released by XNACK. Its name is empty, so a
   // client that asks for a consumer with an empty name gets the keeper. Setting the keeper's `seen`
-  // time makes it visible to clients.
+  // time makes the keeper visible to clients.
   const isKept = start === end;
   const consumer = isKept
     ? groups.keeper(group)

@@ -67,8 +67,8 @@ function xadd(ctx: Context): void {
   const message = producerAt === 0 ? undefined : messageOf(args, producerAt, messageAt, first);
   if (message !== undefined && options.chooses === 'id') {
     // A Redis primary replaces `*` with the generated ID when it propagates an idempotent XADD,
-    // unless the message was a duplicate. So skip a replicated XADD that still has `*`, even if
-    // this server no longer remembers the original message.
+    // unless the message was a duplicate. A replicated XADD that still has `*` is therefore a
+    // duplicate. Skip it, even if this server no longer remembers the original message.
     if ((ref !== 0 && isKnown(ctx, ref, message, newId)) || ctx.session.repeats) {
       replyId(reply, newId);
       return;

@@ -22,7 +22,10 @@ interface Shared {
   bufferedBytes: number;
 }
 
-/** Origin form (`/path?query`), or absolute form (`http://host/path?query`) as proxies send it. */
+/**
+ * Matches a request target in origin form (`/path?query`), or in the absolute form that proxies
+ * send (`http://host/path?query`).
+ */
 const targetPattern = /^(?:https?:\/\/([^/?]*))?([^?]*)\??(.*)$/is;
 
 export class HttpExchange implements HttpReply {

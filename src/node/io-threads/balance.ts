@@ -5,7 +5,8 @@
  * after the main thread has been idle for a while.
  *
  * (1) The load check runs at the end of an event loop iteration, so it does not wake an idle
- *     server. A timer is used only until the I/O threads are started.
+ *     server. The exception is `whenBusy`, which checks the load with a timer until the I/O threads
+ *     are started.
  */
 import { performance } from 'node:perf_hooks';
 import { clearInterval, setInterval } from '../timers.ts';

@@ -199,9 +199,9 @@ export class RdbReader {
   }
 
   /**
-   * Reads up to `unitsAtOnce` units. Because of that limit the function is called often, so V8
-   * optimizes it with complete type feedback. A single long loop would be recompiled repeatedly,
-   * because V8 would have no feedback for the code after the loop.
+   * Reads up to `unitsAtOnce` units. The limit makes this function return often, so V8 has type
+   * feedback for all of its code when it optimizes the function. A single long loop would be
+   * recompiled repeatedly, because V8 would have no feedback for the code after the loop.
    */
   #units(): number {
     const input = this.#input;

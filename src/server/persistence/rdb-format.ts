@@ -21,8 +21,8 @@ export function rdbFormat(
 ): RdbWriterOptions {
   const { config, engine, memory, platform } = server;
   const { nowMs } = engine.keyspace;
-  // An AOF base has no fields for the replication ID and offset. Add them to the data set's
-  // ancestors instead, which list the replication histories that the data set came from.
+  // An AOF base has no fields for the replication ID and offset. Record both in the list of
+  // ancestors instead. The ancestors are the replication histories that the data set came from.
   if (use === 'base') server.replication.descend();
   const isValkey = versionMax === rdbVersions.valkey90;
   const isOldest = config.enumeration('rdb-version') === '10' || versionMax === rdbVersions.redis70;

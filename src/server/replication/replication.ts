@@ -77,8 +77,8 @@ export class Replication {
   /** Set on a replica that only makes backups, so that it does not acknowledge any write. */
   withholdsAcks = false;
   /**
-   * True once the server has synced with a primary since start-up. Until then an empty data set may
-   * be stale, because it may come from the file of an earlier run.
+   * True once the server has synced with a primary since start-up. Until then, an empty data set
+   * might not match the primary's, because it might have been loaded from an earlier run's file.
    */
   #hasSynced = false;
 
@@ -191,8 +191,9 @@ export class Replication {
   }
 
   /**
-   * True if a GETACK may be added to the stream. During a pause, offsets are compared and must not
-   * change, so a GETACK is allowed only if FAILOVER is waiting for an ACK.
+   * True if a GETACK may be added to the stream. While clients are paused, the offset must not
+   * change, because the replicas' offsets are compared with it. A GETACK advances the offset, so it
+   * is allowed during a pause only if FAILOVER is waiting for an ACK.
    */
   get #mayAsk(): boolean {
     const { keyspace, pause } = this.#server.engine;
@@ -273,7 +274,7 @@ export class Replication {
     if (this.offset === 0) this.#append(ping);
   }
 
-  /** Sends the replicas a request without running it here. */
+  /** Sends a request to the replicas without running it on this server. */
   inject(request: Uint8Array): void {
     if (this.isReplica) return;
     this.flushStream();
@@ -315,8 +316,9 @@ export class Replication {
   /** Makes this server a replica of `host:port`. */
   replicateFrom(host: string, port: number): void {
     const { link } = this;
-    // A primary may try a partial resync from its former replica. A replica that stopped at a
-    // failing command needs a full sync, or it would get that command again.
+    // A primary that is being demoted is allowed to try a partial resync, because its new primary
+    // might be its former replica. A replica that stopped at a failing command needs a full sync,
+    // or it would get that command again.
     const knows = link === undefined || (link.known && !link.syncFailures.isFinal);
     this.#followFrom(host, port, { knows, startsWithFile: false });
   }
@@ -561,8 +563,9 @@ export class Replication {
   }
 
   /**
-   * Invalidates the replication history before the data set is dropped. Returns an error message if
-   * writes that the new primary lacks cannot be saved to a file. The data must then be kept.
+   * Invalidates the replication history before the data set is dropped. If this server has writes
+   * that the new primary lacks, the file that saves them is finalized first. If that fails, returns
+   * an error message, and the caller must keep the data.
    */
   forget(): string | undefined {
     const { link } = this;

@@ -10,9 +10,9 @@
  *
  * (1) The time counts from the latest start or end of a fault, since either may restart the
  *     failover.
- * (2) The election may have to be repeated if the vote is split, or if a node has recently voted on
- *     replacing the same primary. One repeat is allowed, which adds four node timeouts (at least
- *     four seconds).
+ * (2) The election may have to be repeated if the vote is split, or if a node has recently voted in
+ *     another election to replace the failed primary. One repeat is allowed, which adds four node
+ *     timeouts (at least four seconds).
  * (3) One slot per shard is checked. If any shard has lost its data permanently, no slot is
  *     expected to be served, because of `cluster-require-full-coverage`.
  */

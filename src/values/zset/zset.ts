@@ -12,8 +12,8 @@
  *
  * (1) Members are unique, and no score is NaN.
  * (2) A small set becomes large when it exceeds `maxListpackEntries` or `maxListpackValueBytes`. As
- *     in Redis, a large set becomes small only when it is the result that a command such as
- *     ZUNIONSTORE stores.
+ *     in Redis, a large set becomes small only when a command such as ZUNIONSTORE stores it as its
+ *     result.
  * (3) A sorted set is empty only within the command that empties and deletes it.
  */
 import { assert } from '../../base/assert.ts';

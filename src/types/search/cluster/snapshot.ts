@@ -143,7 +143,8 @@ function complete(ctx: Context, index: IndexSnapshot, skipsScan: boolean): void 
   }
   for (const alias of without(index.aliases, local.aliases)) {
     // Add the alias directly instead of with FT.ALIASADD. That command refuses an alias that is
-    // also an index name, and such an index may have been created after the alias.
+    // also an index name. The snapshot can contain such an alias, because an index with the same
+    // name may have been created after the alias.
     entry.aliases.add(alias);
     ctx.engine.propagateAs(database, ['FT._ALIASADDIFNX', alias, name]);
   }
