@@ -1,6 +1,7 @@
 /**
- * Runs nested commands: those run by EXEC, a script or a replay. Each nested command overwrites the
- * shared command context. A *frame* saves the outer command's context and restores it afterwards.
+ * Runs nested commands: those run by EXEC, by a script, or by a replay of writes that were lost in
+ * a failover. Each nested command overwrites the shared command context. A *frame* saves the outer
+ * command's context and restores it afterwards.
  *
  * (1) Arguments, reply, session, database and command are restored even after an exception.
  * (2) Nested commands never block. A command that would block replies as if it had timed out.

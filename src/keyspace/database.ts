@@ -6,7 +6,7 @@
  *
  * (1) A record is in `keys` exactly once. It is in `expiring` if and only if it has the flag
  *     `hasExpiry`.
- * (2) `values/records.ts` can move a record when it changes it. The caller must store the new
+ * (2) When `values/records.ts` changes a record, the record can move. The caller must store the new
  *     reference in the database before anything else runs.
  * (3) Nothing here reads the clock. keyspace.ts decides whether a key has expired.
  * (4) A new key gets the initial access clock (LRU or LFU data). Its `new` event is published

@@ -1,7 +1,7 @@
 /**
- * Finds the writes that a restarted server has and its new primary lacks. The server's backlog was
- * lost in the restart, but its AOF has the same commands. Annotations in the AOF record their
- * positions in the replication stream.
+ * Finds the writes that are on a restarted server but not on its new primary. The server's backlog
+ * was lost in the restart, but its AOF has the same commands. Annotations in the AOF record the
+ * positions of these commands in the replication stream.
  *
  *     *3 … SET a 1 ∙ #REPL:1000:0:aaaa… ∙ *3 … SET b 2 ∙ *1 … MULTI … EXEC ∙ *3 … SET c 3
  *                                                  ^ 1031            ^ 1112        ^ 1143
@@ -49,8 +49,8 @@ export interface LogTail {
 }
 
 /**
- * Returns the AOF's writes after the last position shared with `theirs`, the new primary's history.
- * Returns undefined if the histories have nothing in common.
+ * Returns the AOF's writes after the last position that this server's replication history shares
+ * with `theirs`, the new primary's history. Returns undefined if the two have nothing in common.
  */
 export function lostInLog(
   registry: Registry,

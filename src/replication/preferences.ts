@@ -7,7 +7,10 @@ import { fail } from '../engine/reply-error.ts';
 import { type RdbVersion, rdbVersions } from '../persistence/rdb/types.ts';
 import { storedTypes } from '../values/type-registry.ts';
 
-/** Whether a replica has a capability. `maybe` means that it has not announced a complete list. */
+/**
+ * Says whether a replica has a capability. `maybe` means that the replica has not announced the
+ * capability, but its list of capabilities may be incomplete.
+ */
 export type Support = 'yes' | 'no' | 'maybe';
 
 export class Preferences {
@@ -58,7 +61,10 @@ export class Preferences {
   }
 }
 
-/** Describes the RDB payload that a replica needs. Replicas share a payload only if these match. */
+/**
+ * Describes the RDB payload that a replica needs. Replicas share a payload only if their
+ * descriptions are equal.
+ */
 export interface PayloadKind {
   readonly loads: string;
   readonly rdbVersion: RdbVersion;
@@ -124,7 +130,8 @@ export function readPreferences(args: Args, index: number, preferences: Preferen
       if (!/^\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(args.text(at))) {
         fail(`ERR Unrecognized version format: ${untilNul(args.text(at))}`);
       }
-      // Starling also sends a version, after its capabilities.
+      // Starling also sends a version, but only after its capabilities. The check below therefore
+      // finds `fieldExpiryCapability` already set, and does not select Valkey's format.
       isKnown(preferences);
       preferences.knowsMigrations = Number.parseInt(args.text(at), 10) >= valkeyFormatSince;
       if (preferences.knowsMigrations && !preferences.capabilities.has(fieldExpiryCapability)) {

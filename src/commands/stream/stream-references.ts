@@ -109,7 +109,7 @@ function remove(ctx: Context, ref: number, each: Id, policy: ReferencePolicy): n
   return streams.delete(ref, each) ? answers.deleted : answers.unknown;
 }
 
-/** Whether every group has read the entry and acknowledged it. */
+/** Returns true if every group has read the entry and acknowledged it. */
 function isSettled({ keyspace }: Context, ref: number, each: Id): boolean {
   const { arena, values } = keyspace;
   const list = arena.i32(rootOf(arena, ref), streamWords.groups);

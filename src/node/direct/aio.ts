@@ -1,7 +1,7 @@
 /**
- * Implements `Batch` (many socket operations in one system call) with Linux's older asynchronous
- * I/O interface. It serves systems that forbid io_uring, such as Docker. `io_submit` runs
- * operations on sockets synchronously, and `io_getevents` fetches their results.
+ * Implements `Batch` (many socket operations in one system call) with Linux AIO, the asynchronous
+ * I/O interface that predates io_uring. AIO is used where io_uring is forbidden, as in Docker.
+ * `io_submit` runs operations on sockets synchronously, and `io_getevents` fetches their results.
  */
 import { assert } from '../../base/assert.ts';
 import { Batch, operationsMax } from './batch.ts';

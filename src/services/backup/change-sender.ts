@@ -190,9 +190,9 @@ export class ChangeSender {
   }
 
   /**
-   * Stops closing segments, because this server's data may now lag behind the primary's. Earlier
-   * changes are still uploaded. A new segment would wrongly claim that the backup is complete up to
-   * the time in its name.
+   * Closes the open segment, but no later ones, because this server's data may now lag behind the
+   * primary's. A later segment would wrongly claim that the backup is complete up to the time in
+   * its name. The segments that are already closed are still uploaded.
    */
   hold(): void {
     if (!this.isHeld) this.#closeSegment();

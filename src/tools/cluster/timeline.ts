@@ -39,8 +39,8 @@ export function timeline(
 function fromIsolatedNodes(moments: readonly MergedEvent[]): MergedEvent[] {
   const merged: MergedEvent[] = [];
   /**
-   * For each event type and reporting node: the index in `merged` of the latest such event, and the
-   * nodes that the event is about.
+   * Maps an event type and a reporting node to the latest such event. `at` is the event's index in
+   * `merged`, and `nodes` are the nodes that the event is about.
    */
   const latest = new Map<string, { readonly at: number; readonly nodes: string[] }>();
   for (const moment of moments) {

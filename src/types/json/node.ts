@@ -5,7 +5,8 @@
  * leaves.
  *
  * A node points into the arena, so it is valid only until its document changes or the command ends.
- * As an exception, the node of a tree stays usable while the editor changes that tree's contents.
+ * As an exception, a node whose value is a tree stays usable while editor.ts changes the contents
+ * of that tree.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { floatText, numberAt, roundFloat } from './floats.ts';
@@ -70,7 +71,7 @@ export class JsonNode {
   slotEnd = 0;
   /** The index in the parent, if that is an array. */
   index = 0;
-  /** Whether `hold` has counted the node as an ancestor. */
+  /** True if `hold` has counted the node as an ancestor. */
   isHeld = false;
 
   private constructor(host: JsonHost) {
@@ -125,7 +126,10 @@ export class JsonNode {
     return this.isTree ? textBytesOf(this.host.arena, this.ref) : this.end - this.start;
   }
 
-  /** The floating-point format (`floatFormats`) of an array stored with FPHA, or else 0. */
+  /**
+   * The floating-point format (`floatFormats`) of an array that was stored with the FPHA option of
+   * JSON.SET. It is 0 for any other value.
+   */
   get floatFormat(): number {
     return this.isTree ? this.host.arena.i32(this.ref, treeWords.format) : 0;
   }
@@ -167,7 +171,7 @@ export class JsonNode {
     return decodeString(this.run!.bytes, this.entryAt, this.slotAt - 1);
   }
 
-  /** Whether the value is a member of an object. */
+  /** True if the value is a member of an object. */
   get isMember(): boolean {
     return this.slotAt > this.entryAt;
   }

@@ -41,7 +41,7 @@ const entriesPerStep = 256;
 const noBytes = new Uint8Array(0);
 /**
  * The item of an unused heap entry is stored as a single NUL, and so is an item that is the empty
- * string. An entry holds the empty string only if it has this fingerprint.
+ * string. A single NUL means the empty string only if the entry has this fingerprint.
  */
 const emptyItemFingerprint = murmur32(noBytes, 0, 0, fingerprintSeed) | 0;
 

@@ -97,8 +97,8 @@ export class SlotEnds implements MigrationEnds {
   }
 
   /**
-   * Resumes paused clients. If a command ended the migration, this is deferred until that command
-   * has finished.
+   * Resumes paused clients. If a command ended the migration, the clients are resumed only after
+   * that command has finished.
    */
   #release(): void {
     const { engine, platform } = this.#server;

@@ -1,8 +1,8 @@
 /**
  * The definitions, aliases and synonyms of all search indexes. These belong to the data set, so
  * they are saved and replicated. An index's content (its searchable data structures) is derived
- * from the keys by indexer.ts. Tools and forks that only load and save the data never build the
- * content.
+ * from the keys by indexer.ts. A tool that only loads and saves the data never builds the content.
+ * The same is true of a clone of an embedded server (`server.fork()`) that only loads and saves.
  *
  * Indexes belong to a database. FLUSHDB drops them, and SWAPDB moves them with their keys.
  */
@@ -45,8 +45,8 @@ export interface IndexEntry extends StoredIndex {
   readonly saved: Map<number, Uint8Array[]>;
   uses: number;
   /**
-   * The time of the last use. A TEMPORARY index counts its idle time from here. After an index is
-   * loaded, the time is undefined until the indexer or a command sets it.
+   * The time of the last use, from which a TEMPORARY index counts its idle time. After an index is
+   * loaded, this field is undefined until the indexer or a command sets it.
    */
   usedMs: number | undefined;
   indexingUs: number;

@@ -5,9 +5,9 @@
  * A document is indexed in two phases, so that an invalid field leaves no partial entries. First
  * all its fields are parsed, and only then are they added.
  *
- * (1) A field index keeps its data outside the arena, the memory that holds the keyspace. `fork()`
- *     copies the whole arena but recreates the indexes, so a copy of the index data would be
- *     wasted.
+ * (1) A field index keeps its data outside the arena, the memory that holds the keyspace. The
+ *     `fork()` method, which clones an embedded server, copies the whole arena but recreates the
+ *     indexes. A copy of the index data would therefore be wasted.
  */
 import type { FrozenGraph } from '../vector/stored-graph.ts';
 
