@@ -1,6 +1,6 @@
 /**
- * Searches many byte strings for one substring, each in linear time (Knuth-Morris-Pratt). It can
- * ignore ASCII case.
+ * Searches many byte strings for the same substring. Each search takes linear time
+ * (Knuth-Morris-Pratt) and can ignore ASCII case.
  */
 export class TextFinder {
   readonly #text: Uint8Array;

@@ -110,7 +110,7 @@ class FunctionWriter extends ExpressionWriter {
     return `new F(${this.#inner(body)},${this.chunk.constant(globals)},false)`;
   }
 
-  /** Generates the code that copies the globals that the host has set into JavaScript variables. */
+  /** Generates code that copies the host-provided globals into JavaScript variables. */
   #inputs(): string {
     const inputs = [...(this.#runOnceBindings?.usedInputs ?? [])];
     return inputs
@@ -217,8 +217,8 @@ class FunctionWriter extends ExpressionWriter {
   }
 
   /**
-   * Generates `code` that evaluates all values. `names` has a JavaScript expression for each
-   * result, and is padded with nil up to `wanted` results.
+   * Returns `code`, which evaluates all values, and `names`, which has a JavaScript expression for
+   * each result. `names` is padded with nil up to `wanted` results.
    */
   #adjustValues(
     values: readonly Expression[],
@@ -265,7 +265,10 @@ class FunctionWriter extends ExpressionWriter {
     return `${before}${code}${mark}${stores.join('')}`;
   }
 
-  /** Stores the value in a temporary, which keeps the expression's name for error messages. */
+  /**
+   * Stores the expression's value in a temporary. Error messages about the temporary still use the
+   * name of the original expression.
+   */
   #spill(expression: Expression, steps: string[]): Expression {
     if (expression.is === 'constant') return expression;
     return {

@@ -1,6 +1,7 @@
 /**
- * Parses a chunk into a syntax tree (`syntax.ts`). It accepts the same language as PUC Lua 5.1 and
- * reports the same errors at the same positions. `expression-parser.ts` parses expressions.
+ * Parses a chunk into a syntax tree (`syntax.ts`). The parser accepts the same language as PUC Lua
+ * 5.1, the reference implementation, and reports the same errors at the same positions.
+ * `expression-parser.ts` parses expressions.
  */
 import { ExpressionParser } from './expression-parser.ts';
 import type { Heap } from './heap.ts';
@@ -16,7 +17,7 @@ import type {
   Variable,
 } from './syntax.ts';
 
-/** The number of targets in an assignment plus the current nesting depth is limited to this. */
+/** The limit on the sum of an assignment's target count and the current nesting depth. */
 const targetsMax = 200;
 
 /** The peak memory, per source token, needed to generate and compile a chunk's JavaScript. */

@@ -1,5 +1,6 @@
 /**
- * Allocates blocks from the arena's large buffers (chunks), which are divided into 4 KiB pages.
+ * Allocates blocks in the arena, the memory that holds the data set. The arena consists of large
+ * buffers (chunks), which are divided into 4 KiB pages.
  *
  *   up to 32 KiB     a block in a slab (adjacent pages that hold blocks of one size class)
  *   up to 32 MiB     a dedicated run (a range of adjacent pages)
@@ -67,9 +68,9 @@ const regular = 0;
 const fine = 1;
 const kernel = 2;
 /**
- * Initial capacity of the slab arrays. It is small so that the arrays are replaced early: V8 treats
- * a field that was never reassigned as constant, and the first reassignment deoptimises all code
- * that allocates blocks.
+ * Initial capacity of the slab arrays. V8 treats a field that was never reassigned as constant, so
+ * the first replacement of these arrays deoptimises all code that allocates blocks. A small
+ * capacity makes that happen early.
  */
 const slabsFirst = 8;
 /**

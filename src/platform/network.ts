@@ -12,13 +12,13 @@
  *     methods, and it is the last callback. After `closed`, `end` or `destroy`, `write` returns
  *     true and sends nothing.
  * (5) `end` sends pending data and closes both directions; nothing is received after it. `destroy`
- *     discards pending data. When the peer closes, `finished` and `closed` follow, so no connection
- *     stays half-open.
+ *     discards pending data. When the peer closes, the handler's `finished` and `closed` are
+ *     called, so no connection stays half-open.
  * (6) An error closes the connection and is passed to `closed`. It is never thrown.
  * (7) Within `batchWrites`, a write can return true before the system call is made. The written
  *     range must stay unchanged until `batchWrites` returns. If the system then accepts only part
- *     of the range, the handler's `cut` is called, which means the same as if `write` had returned
- *     false.
+ *     of the range, the handler's `cut` is called. The handler must then act as if `write` had
+ *     returned false.
  * (8) TLS is transparent. `accepted` and `done` are called after the handshake. A client whose
  *     handshake fails is reported only to `refused`. `secure` must be called before TLS is used.
  *     Later calls of `secure` apply to new connections.
@@ -66,9 +66,9 @@ export interface Network {
   readonly backend?: NetworkBackend;
 
   /**
-   * Starts I/O threads. They serve the connections that listeners with `forClients` accept from now
-   * on. `ended` is called when a thread exits; the exit closes that thread's connections. Absent if
-   * the platform has no I/O threads.
+   * Starts I/O threads. They serve the connections that are accepted from now on, but only those of
+   * listeners that have `forClients` set. `ended` is called when a thread exits; the exit closes
+   * that thread's connections. Absent if the platform has no I/O threads.
    */
   startThreads?(count: number, ended: (why: Failure) => void, done: Done<undefined>): void;
 
@@ -184,7 +184,10 @@ export interface Connection {
   readonly local: Address;
   /** Absent means false. */
   readonly isTls?: boolean;
-  /** Returns the names in a TLS client's certificate, if it presented one (`namesClients`). */
+  /**
+   * Returns the names in a TLS client's certificate, if the client presented one. See
+   * `TlsSettings.namesClients`.
+   */
   certificate?(): CertificateNames | undefined;
   /** The file descriptor, for display only, or -1 if there is none. It may change. */
   readonly descriptor: number;

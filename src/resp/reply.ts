@@ -1,6 +1,6 @@
 /**
- * Replies as values, as a client receives them. Only tools, tests and connections to other servers
- * use this form; the server encodes its own replies directly.
+ * Types that represent a parsed reply, as a client receives it. Only tools, tests and connections
+ * to other servers use this form; the server encodes its own replies directly.
  */
 
 /** A tree of values. Strings have one character per byte. */

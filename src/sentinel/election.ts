@@ -19,7 +19,10 @@ import { isDisconnected } from './watched.ts';
 
 /** Maximum random delay, which keeps simultaneous candidates from retrying together. */
 export const desyncMsMax = 1000;
-/** Another Sentinel's opinion of a primary expires after this many ask periods. */
+/**
+ * While a primary is down, we ask the other Sentinels about it once per `ask-period`. An answer
+ * expires after this many periods.
+ */
 const answerPeriods = 5;
 
 /**

@@ -100,7 +100,10 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     server.endEvent();
   }
 
-  /** Runs the requests of a read, bytes[start, end), within an event. */
+  /**
+   * Runs the requests of a read, bytes[start, end). Call it between the server's `beginEvent` and
+   * `endEvent`.
+   */
   runRead(bytes: Uint8Array, start: number, end: number): void {
     const { session } = this;
     const server = this.#server;
@@ -328,7 +331,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     this.#share.resize(this.#server.engine.switches, this.outputBytes, nowMs);
   }
 
-  /** Reports a dropped buffer if it is large enough to be worth a garbage collection. */
+  /** Counts a released buffer as garbage, if it is large enough to be worth a collection. */
   #dropped(bytes: number): void {
     if (bytes >= droppedBytesMin) this.#server.engine.keyspace.arena.droppedBytes += bytes;
   }
@@ -405,7 +408,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
   /**
    * Prepares to store a long string value without copying it. The arena (the allocator for the data
    * set) can adopt the query buffer as the memory block of such a value. If the incomplete request
-   * at bytes[at] carries one, this records the offset in the request at which the block will begin.
+   * at bytes[at] has such a value, this method records where in the request the block will begin.
    * Only string commands store an argument verbatim, so other commands are skipped.
    */
   #findBlock(bytes: Uint8Array, at: number): void {

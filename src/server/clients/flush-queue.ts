@@ -1,6 +1,6 @@
 /**
  * The connections to flush at the end of the current event loop iteration, in the order in which
- * they got output.
+ * they began to have pending output.
  *
  * The queue is filled and emptied in every iteration, so its arrays are reused. Growing a new array
  * each time would cost about 50 ns per connection.
@@ -32,8 +32,8 @@ export class FlushQueue {
     const leaving = this.#waiting;
     const count = this.#count;
     this.#waiting = this.#spare;
-    // `take` might call `drain` again. That nested call must not use the array that is being filled
-    // as its spare array.
+    // `take` might call `drain` again. That nested call needs a spare array other than `#waiting`,
+    // which is being filled.
     this.#spare = [];
     this.#count = 0;
     for (let i = 0; i < count; i++) {

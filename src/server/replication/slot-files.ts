@@ -1,6 +1,6 @@
 /**
- * Saves the keys of slots to a file of commands when another node takes the slots over. That node
- * does not necessarily have the same data: its data may be older, or it may have none.
+ * When this node loses slots to another node, the keys in those slots are saved to a file, as
+ * commands. They are saved because the other node may have older data, or none.
  *
  *   few keys    written synchronously; slots that are lost one after another share a file
  *   many keys   written from a snapshot in the background, so the keys can be deleted meanwhile

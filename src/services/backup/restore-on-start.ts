@@ -1,6 +1,6 @@
 /**
- * Starts a server from a backup (`--restore-from`, `--restore-to`). The backup is written as the
- * server's own data files and then loaded from them.
+ * Starts a server from a backup (`--restore-from`, `--restore-to`). The server creates its own data
+ * files from the backup, and then loads those files.
  *
  * (1) The server refuses to start if it already has data files.
  */

@@ -1,11 +1,11 @@
 /**
  * The clock that timestamps changes for backups. A change gets the same timestamp on all servers,
- * however much a replica lags. For this, the primary sends its time (a time mark) in the
+ * no matter how far a replica lags. For this, the primary sends its time (a time mark) in the
  * replication stream before the first change of each second:
  *
  *   PING "starling:at 1782050405000" ∙ SET a 1 ∙ SET b 2 ∙ PING "starling:at 1782050406000" ∙ …
  *
- * (1) Every change that was made before the time in the latest time mark has already arrived.
+ * (1) When a time mark arrives, every change that was made before that time has already arrived.
  * (2) If the primary sends no time marks, as in earlier versions, the replica uses its own clock.
  */
 import type { StreamClock } from '../../engine/feed.ts';

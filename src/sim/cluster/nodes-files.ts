@@ -1,6 +1,6 @@
 /**
  * Creates a cluster that is already formed when it starts: each node gets a nodes.conf that lists
- * all the others. This takes a fifth of the work of forming the cluster with commands.
+ * all the others. Forming the cluster with commands would be five times as much work.
  *
  * (1) The first `shards` nodes are primaries that share the slots equally. They are followed by
  *     their replicas, which are assigned round-robin. Any remaining nodes are primaries without

@@ -1,7 +1,7 @@
 /**
- * Writes an array from the live arena or a snapshot in the RDB format of Redis 8.8
- * (docs/formats/rdb.md). All elements are written as strings. Redis has other encodings too, but
- * accepts the string encoding for any element.
+ * Writes an array in the RDB format of Redis 8.8 (docs/formats/rdb.md). The array is read either
+ * from the live data set or from a snapshot. All elements are written as strings. Redis has other
+ * encodings too, but accepts the string encoding for any element.
  */
 import { type Integer, uint64Max } from '../../base/integer.ts';
 import { hiOf, hiOfBigint, loOf, loOfBigint } from '../../base/number.ts';

@@ -2,7 +2,7 @@
  * The RDB encoding of a t-digest. It has these items, in order:
  *
  *   3 doubles     the compression, the minimum and the maximum
- *   4 integers    the capacity, and the counts of merged centroids, unmerged ones and merge passes
+ *   4 integers    the capacity, merged centroid count, unmerged centroid count and merge pass count
  *   2 doubles     the total merged weight and the total unmerged weight
  *   doubles       the means of all merged centroids, and then their weights
  */

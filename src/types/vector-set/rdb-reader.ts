@@ -26,8 +26,9 @@ const roomMax = 4 * degreeMax;
 const dimensionMax = 2 ** 27;
 /**
  * In the file, each node's vector is followed by a list of numbers. The shortest valid list has
- * five: the node's ID, its format version packed with its highest layer, the link count of layer 0,
- * the link capacity of layer 0, and the vector's norm packed with its range.
+ * five numbers. The first is the node's ID, and the second holds both the format version and the
+ * node's highest layer. The next two are the link count and the link capacity of layer 0. The last
+ * holds both the vector's norm and its range (the largest magnitude of a normalized component).
  */
 const numbersMin = 5;
 const nodesAtOnce = 64;
@@ -65,8 +66,8 @@ export class VectorSetReader {
   }
 
   /**
-   * Performs one step (1). Returns `more`, `whole`, `empty`, `missing` or `broken`, as described
-   * for `TypeReader.step`.
+   * Performs one step; see (1). Returns `more`, `whole`, `empty`, `missing` or `broken`, as
+   * described for `TypeReader.step`.
    */
   step(): number {
     switch (this.#part) {

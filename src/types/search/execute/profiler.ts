@@ -48,8 +48,8 @@ export class Profiler {
     this.#siblings = siblings;
     if (matcher instanceof NoMatcher) return matcher;
     profile.estimate = matcher.estimate;
-    // If a union or intersection has only one child left, the planner returns that child instead.
-    // The child is already being measured, so it must not be wrapped again.
+    // If a union or intersection ends up with a single child, the planner returns that child. The
+    // child is already being measured, so it must not be wrapped again.
     const isReplaced = matcher instanceof MeasuredMatcher;
     siblings.push(isReplaced ? profile.children[0] : profile);
     return isReplaced ? matcher : new MeasuredMatcher(matcher, profile, this.#monotonicUs);

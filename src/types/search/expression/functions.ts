@@ -72,8 +72,8 @@ const definitions: Readonly<Record<string, ExpressionFunction>> = {
   geodistance: { arity: [2, 4], run: geoDistance },
 
   // The compiler (expression.ts) treats these three functions specially. It evaluates only the
-  // chosen branch of `case`, and allows the operand of `exists` to be a missing property. It passes
-  // the query terms that the document matched to `matched_terms` as an additional first operand.
+  // chosen branch of `case`, and allows the operand of `exists` to be a missing property. It gives
+  // `matched_terms` an additional first operand: the query terms that the document matched.
   case: { arity: [3], run: ([test, ifTrue, ifFalse]) => (isTruthy(test) ? ifTrue : ifFalse) },
   exists: { arity: [1], run: ([value]) => Number(value !== null) },
   matched_terms: { arity: [0, 1], run: matchedTerms },
