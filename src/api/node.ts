@@ -67,7 +67,10 @@ async function shown(
   return server;
 }
 
-/** The files that survive a restart with an empty disk. They define the node's group membership. */
+/**
+ * A restart with `disk: false` deletes all files except these, which define the node's membership
+ * in its group.
+ */
 const configurationFiles = ['nodes.conf', 'redis.conf'];
 
 export class EmbeddedServer extends EmbeddedNode<Server> implements RunningServer, Holder {

@@ -7,8 +7,9 @@
  *   string    string with one character per byte (codes 0 to 255)
  *   others    implementations of `LuaObject`, compared by identity
  *
- * A call returns a single result as a value, and any other number of results as an array. No Lua
- * value is a JavaScript array, so this is unambiguous. Result arrays are never modified.
+ * A call with exactly one result returns the value itself. A call with no results or several
+ * returns an array. No Lua value is a JavaScript array, so this is unambiguous. Result arrays are
+ * never modified.
  */
 import type { LuaTable } from './table.ts';
 
@@ -20,7 +21,8 @@ export type Results = LuaValue | readonly LuaValue[];
 export type Steps = Generator<unknown, Results, Results>;
 
 /**
- * Any value with an identity. This is not a base class, because derived constructors are slower.
+ * Any value with an identity. `LuaObject` is an interface rather than a base class, because the
+ * constructors of subclasses are slower.
  */
 export interface LuaObject {
   /** A pseudo-address for `tostring` and for hashing. It is 0 until it is first needed. */

@@ -1,6 +1,6 @@
 /**
  * The entry point of a worker thread. It imports the job's module and runs the job step by step.
- * Between steps it checks for messages from the job's owner, which started the job.
+ * Between steps it checks for messages from the job's owner (the code that started the job).
  *
  * An I/O thread also starts here, but is not a job. Its module exports a function, which starts to
  * serve sockets on the thread's event loop.

@@ -77,7 +77,8 @@ function writeOf(registry: Registry, request: KeptRequest): Command | undefined 
 }
 
 /**
- * Checks the commands against the user's ACL rules. Used if the client sent the file's contents.
+ * Checks the commands against the user's ACL rules. This function is called only if the client sent
+ * a file's contents instead of the name of a file on this server.
  */
 export function checkRights({ engine, session }: Context, chosen: readonly PlannedUnit[]): void {
   const { user } = session;
@@ -181,7 +182,10 @@ export function preview(ctx: Context, plan: ReplayPlan): void {
   }
 }
 
-/** Counts the commands by verdict (whether they are safe to replay) or as already `present`. */
+/**
+ * Counts the commands by verdict, which says whether they are safe to replay. Commands that are
+ * already in the data set are counted under `present` instead.
+ */
 function sumsOf(plan: ReplayPlan): Map<string, number> {
   const sums = new Map<string, number>([...verdicts, 'present'].map((name) => [name, 0]));
   for (const unit of plan.units) {
@@ -225,7 +229,10 @@ function valueNow({ keyspace }: Context, { database, name }: LostKey): string {
   }
 }
 
-/** Returns the values after a trial replay (2), or undefined if a trial is impossible. */
+/**
+ * Returns the values after a trial replay, or undefined if a trial is impossible. The trial runs on
+ * copies of the keys; see (2).
+ */
 function valuesAfter(
   ctx: Context,
   plan: ReplayPlan,

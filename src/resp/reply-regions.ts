@@ -56,8 +56,8 @@ export class ReplyRegions {
   withRoom(): ReplyRegion {
     let region = this.#regions.find(({ hasRoom }) => hasRoom);
     if (region !== undefined) return region;
-    // All regions are full. Drop any that has no block in use, since all of its blocks are
-    // abandoned.
+    // No region has a free block. If a region has no block in use either, all of its blocks are
+    // abandoned, so drop that region.
     this.#dropUnless(({ lentCount }) => lentCount > 0);
     region = new ReplyRegion();
     this.#regions.push(region);

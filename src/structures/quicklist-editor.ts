@@ -78,7 +78,7 @@ export class Quicklists {
     this.#cursor = new QuicklistCursor(arena);
   }
 
-  /** Sets the minimum element size for plain nodes (0: default). False if `bytes` is too large. */
+  /** Sets the minimum element size for plain nodes (0: default). Returns false if it is too big. */
   setPackedThreshold(bytes: number): boolean {
     if (bytes > packedThresholdMax) return false;
     this.#packedThreshold = bytes === 0 ? packedThresholdDefault : bytes;
@@ -99,7 +99,7 @@ export class Quicklists {
     return ref;
   }
 
-  /** Creates a list whose only node takes over the listpack. An empty listpack is freed instead. */
+  /** Creates a list whose only node takes over the listpack. If the listpack is empty, frees it. */
   fromListpack(fill: number, listpackRef: number): number {
     const ref = this.create(fill);
     this.appendListpack(ref, listpackRef);
@@ -449,8 +449,8 @@ export class Quicklists {
 
   /**
    * Splits a packed node beside the element at `index`, which stays in the node. Returns a new,
-   * unlinked node with the elements after `index` (`isAfter`) or before it. That side must not be
-   * empty.
+   * unlinked node. It holds the elements after `index` if `isAfter` is set, and otherwise the
+   * elements before `index`. There must be at least one such element.
    */
   #split(node: number, index: number, isAfter: boolean): number {
     const arena = this.#arena;

@@ -42,7 +42,10 @@ export class TableWalk {
   #next = 0;
   #count = 0;
 
-  /** `leadsTo` returns a block that a record refers to, to be prefetched with the record. */
+  /**
+   * `leadsTo` returns a block that a record refers to. The iterator prefetches that block together
+   * with the record.
+   */
   constructor(view: View, leadsTo: Lead | undefined) {
     this.#view = view;
     this.#leadsTo = leadsTo;

@@ -1,7 +1,7 @@
 /**
- * The conditions that the `waitFor` functions check on the members (nodes) of a test's group of
- * servers. In-process groups and simulated groups share this code, so a test gets the same answer
- * in both.
+ * The conditions that the `waitFor` functions wait for. They examine the members (nodes) of a group
+ * of servers in a test. In-process groups and simulated groups share this code, so a test gets the
+ * same answer in both.
  */
 import { keySlot, slotCount } from '../base/crc16.ts';
 import type { Runtime } from '../server/runtime.ts';
@@ -35,7 +35,10 @@ export interface Member<Node extends Runtime = Runtime> {
 type DataMember = Member<Server>;
 type SentinelMember = Member<SentinelNode>;
 
-/** Returns the nodes that are awake and partitioned from fewer than half of all nodes. */
+/**
+ * Returns the nodes in the majority partition. A node qualifies if it is awake and is not
+ * partitioned from half or more of the nodes.
+ */
 export function connectedMajority<Node extends Member>(nodes: readonly Node[]): readonly Node[] {
   return nodes.filter((node) => {
     const missing = nodes.filter((other) => node.isCutFrom(other)).length;

@@ -11,7 +11,8 @@
  * (2) A hash has at least one value, except within the command that empties and deletes it.
  * (3) A hash is serialized as an ordinary listpack of names and values (`pairsOf`).
  *
- * This file has the readers, which work on any View. The writers are in filled-form.ts.
+ * This file has the readers, which work on any `View` (live memory or a snapshot). The writers are
+ * in filled-form.ts.
  */
 import type { View } from '../memory/view.ts';
 import { byteLength, count, headerBytes } from '../structures/listpack.ts';
@@ -20,8 +21,8 @@ import { entryBytes, readInt32, terminator } from '../structures/listpack-entry.
 export const formWords = { users: 0, names: 1, signature: 2 } as const;
 
 /**
- * Offset of the first value in a hash's listpack. The value follows the 5-byte form reference and
- * that entry's length byte.
+ * Offset of the first value in a hash's listpack. The entry before that value refers to the form.
+ * It takes 6 bytes: 5 for the reference and 1 for the entry's length.
  */
 export const firstValueAt = headerBytes + 6;
 

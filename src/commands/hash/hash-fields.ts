@@ -1,6 +1,7 @@
 /**
  * Helpers shared by the hash commands, for parsing fields and creating hashes. A hash is passed and
- * returned as a reference to its record (its keyspace entry). 0 means that there is no hash.
+ * returned as a reference to its record (its keyspace entry). The reference is 0 if there is no
+ * hash.
  */
 import type { Args } from '../../engine/args.ts';
 import { untilNul } from '../../engine/config/c-text.ts';

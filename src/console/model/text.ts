@@ -3,7 +3,7 @@
  * characters or bidirectional overrides.
  *
  * (1) Displayed text has no invisible characters. Invalid bytes, control characters and direction
- *     marks are escaped as in redis-cli, and are returned as `Piece`s separate from the plain text.
+ *     marks are escaped as in redis-cli. Escapes and plain text are returned in separate `Piece`s.
  * (2) Editing preserves every byte. Text that a browser's input field would alter is edited in
  *     escaped form.
  * (3) A copied command represents the same bytes wherever it is pasted, and is always a single

@@ -4,7 +4,7 @@
  *
  * (1) The main thread can accept a client under new TLS settings that have not reached this thread
  *     yet. That client's handshake waits until the settings arrive.
- * (2) For each client, exactly one of the owner's methods `secured` and `lost` is called, once.
+ * (2) For each client, there is exactly one call to either `owner.secured` or `owner.lost`.
  */
 import type { Socket } from 'node:net';
 import type { Server, TLSSocket } from 'node:tls';

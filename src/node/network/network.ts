@@ -161,8 +161,8 @@ class NodeNetwork implements Network {
         const refused = (why: Failure) => at.refused?.(why);
         acceptHandles(server, (result) => {
           if (typeof result === 'number') refused(failureOfNumber(result));
-          // If the names in client certificates are needed, the main thread does the handshake,
-          // because I/O threads do not report them.
+          // I/O threads do not report the names in client certificates. If those names are needed,
+          // the main thread does the handshake.
           else if (
             this.#tls?.namesClients === true ||
             this.#ioThreads?.openTls(result, accepted, refused) !== true
@@ -202,8 +202,8 @@ class NodeNetwork implements Network {
         this.#start(result, internals, 'path' in at ? at.path : '', accepted);
       } else this.#ioThreads.open(result, accepted);
     };
-    // Only TCP connections are accepted by direct system calls. That requires closing Node's
-    // listener, which for a Unix socket would remove the socket file.
+    // Accepting connections by direct system calls requires closing Node's listener. For a Unix
+    // socket, closing it would remove the socket file, so only TCP uses direct calls here.
     const direct = 'host' in at ? internals.direct : undefined;
     const listener = direct && listenDirectly(direct, descriptorOf(server), take);
     if (listener === undefined) {

@@ -1,7 +1,7 @@
 /**
- * Reads and writes the auxiliary data of modules in RDB files, which is state that is not stored in
- * keys. The data of an unknown module is skipped instead of rejected, because Redis Stack writes
- * such data for every module that it has loaded, even for an unused one.
+ * Reads and writes the auxiliary data of modules in RDB files. Auxiliary data is state that is not
+ * stored in keys. The data of an unknown module is skipped instead of rejected, because Redis Stack
+ * writes such data for every module that it has loaded, even for an unused one.
  */
 
 import { latin1, latin1Bytes } from '../../base/bytes.ts';

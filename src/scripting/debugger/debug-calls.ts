@@ -56,7 +56,7 @@ export class DebugCalls extends ScriptCalls {
 
   /**
    * Gives the script private copies of the keys that it is about to change. Returns an error
-   * message if the command must be refused because it could not be rolled back.
+   * message if the command must be refused because its effects would be impossible to roll back.
    */
   #prepare(): string | undefined {
     const overlay = this.#overlay;

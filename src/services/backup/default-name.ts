@@ -1,7 +1,8 @@
 /**
- * The name under which a server stores its backups if `backup-name` is not set: `HOST-PORT` as it
- * was at the first backup. It is saved in the data directory, because the host name of a container
- * changes each time the container is replaced.
+ * The name under which a server stores its backups if `backup-name` is not set. The name is
+ * `HOST-PORT`, with the host name and port that the server had at its first backup. The server
+ * saves this name in the data directory, because the host name of a container changes each time the
+ * container is replaced.
  */
 
 import { trimEnds } from '../../base/ascii.ts';

@@ -33,8 +33,8 @@ export class PartStore implements TypeStore {
   }
 
   /**
-   * Allocates a root that has no parts yet. The root is an array of doubles, in which `fields`
-   * start at index 1.
+   * Allocates a root that has no parts yet. The root is an array of doubles. The values in `fields`
+   * are stored in that array, starting at index 1.
    */
   createRoot(fields: readonly number[], fieldsPerPart = 0): number {
     const { arena } = this;

@@ -31,7 +31,10 @@ export class Centroids {
     this.compression = compression;
   }
 
-  /** Adds finite observations, in batches of the size that Redis buffers. Reorders `values`. */
+  /**
+   * Adds finite observations in batches. A batch has as many observations as Redis would buffer.
+   * Reorders `values`.
+   */
   addValues(values: Float64Array): void {
     for (let from = 0; from < values.length; ) {
       const room = Math.max(capacityOf(this.compression) - 1 - this.means.length, this.compression);

@@ -1,6 +1,6 @@
 /**
- * Loads values from a document of this server's index into a row of an aggregation. A column
- * describes one such value and its position in the row.
+ * Fills a row of an aggregation with values from a document in the local index. A column describes
+ * one such value and its position in the row.
  */
 import { numberOf, type Row, type Value, valueBytes } from '../expression/value.ts';
 import type { IndexReader, StoredDocument } from '../index/reader.ts';

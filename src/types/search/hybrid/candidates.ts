@@ -1,6 +1,7 @@
 /**
- * Runs the text query and the vector query of FT.HYBRID on one shard. For the best matches of each
- * query, it loads a row, which is the array of field values that the later steps work on.
+ * Runs the text query and the vector query of FT.HYBRID on one shard. It keeps the best matches of
+ * each query and loads one row per match. A row is the array of field values that the later steps
+ * work on.
  */
 
 import { fail } from '../../../engine/reply-error.ts';

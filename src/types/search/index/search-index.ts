@@ -93,7 +93,7 @@ export class SearchIndex implements IndexReader {
     this.#paths = paths.filter((path) => path !== undefined);
   }
 
-  /** True if the key or a hash field of a document has expired. */
+  /** True if the index has a document whose key or hash field has expired. */
   get hasExpired(): boolean {
     return this.#deadlines.due(this.#keyspace.hidesBefore) >= 0;
   }
