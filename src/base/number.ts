@@ -14,8 +14,9 @@
  * Doubles are parsed like C's strtod and formatted like Redis; `grisu.ts` explains why that differs
  * from JavaScript.
  *
- * A stored int64 consists of two int32 halves, `lo` and `hi`. Its two's complement value is hi *
- * 2^32 + (lo as unsigned). Functions that take halves accept `lo` signed or unsigned.
+ * A stored int64 consists of two int32 halves, `lo` and `hi`. In two's complement, the value that
+ * the halves represent is hi * 2^32 + (lo as unsigned). Functions that take halves accept `lo`
+ * signed or unsigned.
  */
 import { asciiLower } from './ascii.ts';
 import {
@@ -207,7 +208,8 @@ function writeMagnitude(value: number, target: Uint8Array, at: number): number {
 }
 
 /**
- * Writes a safe integer in decimal (-0 as "0"); returns the position after it. At most 17 bytes.
+ * Writes a safe integer in decimal (-0 as "0"), using at most 17 bytes. Returns the position after
+ * it.
  * @hot
  */
 export function writeInteger(value: number, target: Uint8Array, at: number): number {
@@ -429,8 +431,8 @@ function writePositive(value: number, target: Uint8Array, at: number): number {
 const plainIntegerMax = 2 ** 62;
 
 /**
- * Writes a double as Redis prints scores; returns the position after it. At most `doubleBytesMax`
- * bytes. @hot
+ * Writes a double as Redis prints scores, using at most `doubleBytesMax` bytes. Returns the
+ * position after it. @hot
  */
 export function writeDouble(value: number, target: Uint8Array, at: number): number {
   if (value === Math.trunc(value) && Math.abs(value) <= plainIntegerMax && value !== 0) {
@@ -476,9 +478,10 @@ const memoryUnits: Readonly<Record<string, bigint>> = {
 const memoryDigitsMax = 127;
 
 /**
- * Parses a memory size from the configuration into bytes: digits, then optionally b, k, kb, m, mb,
- * g or gb in any case. Returns undefined if it is invalid. As in Redis, missing digits mean 0, the
- * number saturates at 2^64 - 1, and the product wraps at 2^64. Results above 2^53 are rounded.
+ * Parses a memory size from the configuration into bytes: digits, then optionally a
+ * case-insensitive unit (b, k, kb, m, mb, g or gb). Returns undefined if the text is invalid. As in
+ * Redis, missing digits mean 0, the number saturates at 2^64 - 1, and the product of number and
+ * unit wraps at 2^64. Results above 2^53 are rounded.
  */
 export function parseMemory(text: string): number | undefined {
   let digits = 0;

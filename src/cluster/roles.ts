@@ -11,7 +11,8 @@
  *     giving up the slot and deleting the keys.
  * (4) A replica receives MIGRATING and IMPORTING states from its primary. The replica clears a
  *     slot's state when the slot changes owner.
- * (5) A primary that loses its last slot becomes a replica of the new owner, as do its replicas.
+ * (5) A primary that loses its last slot becomes a replica of the new owner. The former primary's
+ *     replicas also switch to the new owner.
  */
 import { slotCount } from '../base/crc16.ts';
 import type { Cluster } from './cluster.ts';
@@ -178,7 +179,7 @@ export class Roles {
       if (myself.isReplica && (owner === ours || claimer === ours)) slots.close(slot);
       cluster.changed();
     }
-    // We might hold keys of a slot whose owner we have only just learned; see `reopen`.
+    // If we hold keys in a slot whose owner we just learned, `reopen` sets the slot to IMPORTING.
     if (wasFree && myself.isPrimary && dataState.keyCount > 0) cluster.operator.reopen();
     if (isContested && cluster.bumpEpoch()) cluster.gossip.announce();
     if (lostCount > 0) this.noteLoss(claimer, lostCount, epoch);
@@ -204,7 +205,7 @@ export class Roles {
     if (slots.length > 0) this.#cluster.effect({ do: 'saveWrites', slots });
   }
 
-  /** Records in the journal that this node or its primary has lost slots. */
+  /** Records an event for CLUSTER JOURNAL: this node or its primary has lost slots. */
   noteLoss(to: ClusterNode, count: number, epoch: number): void {
     const cluster = this.#cluster;
     cluster.note('slots-lost', cluster.myself.head, `to=${to.id} count=${count} epoch=${epoch}`);

@@ -9,10 +9,10 @@
  * Hash fields need no sampling, because each database indexes its hashes by their next expiry.
  * Field expiry takes at most half of a cycle's time, so it cannot starve the expiry of keys.
  *
- * A *slow* cycle runs `hz` times a second and may use a quarter of its period. If it runs out of
- * time, *fast* cycles of 1 ms continue the work, with a pause between them. A fast cycle runs after
- * the server has handled an event, such as client input. `active-expire-effort` adjusts these
- * limits.
+ * A *slow* cycle runs `hz` times a second and may use a quarter of its period of 1/`hz` seconds. If
+ * the cycle runs out of time, *fast* cycles of 1 ms continue the work, with a pause between them. A
+ * fast cycle runs after the server has handled an event, such as client input.
+ * `active-expire-effort` adjusts these limits.
  *
  * (1) Nothing is deleted unless `expiryMode` is 'delete'.
  * (2) The clock is checked only every 4 rounds, so a cycle can exceed its limit by the time it
@@ -35,8 +35,8 @@ const slowCyclePercent = 25;
 const acceptableStalePercent = 10;
 const databasesPerCycle = 16;
 /**
- * Limits the calls of `nextExpiring` per key to be sampled. In a sparse table, many calls find no
- * key.
+ * A round scans the table in steps (calls of `nextExpiring`), and takes at most this many steps for
+ * each key that it wants to sample. In a sparse table, many steps find no key.
  */
 const stepsPerKey = 20;
 const roundsPerClockCheck = 4;

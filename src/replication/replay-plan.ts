@@ -1,6 +1,6 @@
 /**
  * Decides which units of a ledger can be replayed safely, and why the others cannot. A ledger is a
- * file of the writes that a server lost when its history diverged from its new primary's
+ * file of the writes that a server lost when its history diverged from that of its new primary
  * (ledger-file.ts). A unit is one command or transaction in that file.
  *
  *   SET a 1 ∙ SET b 2 ∙ MULTI b c EXEC ∙ SET d 3        three groups: a ∙ b and c ∙ d

@@ -19,8 +19,8 @@ import type { Landmarks, StreamPosition } from './lost-writes.ts';
 export interface StreamTail {
   readonly end: StreamPosition;
   /**
-   * The offset from which this server wrote the stream itself, or undefined if it received the
-   * stream from a primary.
+   * The offset at which this server began to write the stream itself, or undefined if it received
+   * the stream from a primary.
    */
   readonly ownSince: number | undefined;
   /** The database selected at the start of `bytes`. Negative if the first command is a SELECT. */

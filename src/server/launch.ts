@@ -84,8 +84,8 @@ export abstract class Launch<Node extends Runtime> {
   // Implemented by each kind of node.
 
   /**
-   * Returns the commands, in groups called families. The node does not exist yet, so a command must
-   * not call `node` until the command runs.
+   * Returns the commands, in groups called families. The node does not exist yet when this method
+   * is called, so the getter `node` must be called only from within a command's handler.
    */
   protected abstract families(node: () => Node): readonly (readonly CommandDefinition[])[];
 

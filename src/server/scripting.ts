@@ -11,8 +11,8 @@ import { Scripts } from '../scripting/scripts.ts';
 import type { Server } from './server.ts';
 
 /**
- * Heap usage is checked again after scripts have allocated this many bytes, unless a single string
- * or table needs more.
+ * Heap usage is checked again after scripts have allocated this many bytes. If a single string or
+ * table needs more, the whole amount is granted at once, provided that the heap has room.
  */
 const stepBytesMax = 64 * 1024 * 1024;
 /** Scripts may fill at most this share of the heap; the server needs the rest. */
@@ -47,7 +47,7 @@ export class Scripting {
 
 /**
  * Returns the number of bytes that scripts may allocate before the next check. If the heap is full,
- * it collects garbage before letting the script fail.
+ * this function collects garbage before letting the script fail.
  */
 function allowanceFrom(host: Host, wanted: number): number {
   const allowance = allowanceOf(host.memory(), wanted);

@@ -36,7 +36,8 @@ export function readConfiguration(
 ): StartConfiguration {
   const { disk, host, log } = platform;
   // The container image sets this variable. It changes only the default, so any configuration can
-  // override it. A configuration file could not override a command-line argument.
+  // override it. If the image passed a command-line argument instead, a configuration file could
+  // not override that argument.
   if (host.environment('STARLING_PROTECTED_MODE_DEFAULT') === 'no') {
     config.changeDefault('protected-mode', false);
   }

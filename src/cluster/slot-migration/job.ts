@@ -30,8 +30,8 @@ export interface JobPlan {
   readonly operation: 'import' | 'export';
   readonly ranges: SlotRanges;
   /**
-   * The source's node ID. It is empty if this node knows only that the slots' keys are incomplete,
-   * and not where they come from.
+   * The source's node ID. It is empty if this node knows that it has only some of the slots' keys,
+   * but does not know which node they come from.
    */
   readonly sourceId: string;
   readonly targetId: string;
@@ -53,17 +53,17 @@ export class SlotJob {
   /** Deadline of the current state on the monotonic clock, or 0 if there is none. */
   deadlineMs = 0;
   /**
-   * On the target, when it requested the handover of the slots. On the source, when it granted the
-   * handover.
+   * On the target, this is the time at which it requested the handover of the slots. On the source,
+   * this is the time at which it granted the handover.
    */
   decidedMs = 0;
   /** The source's config epoch at the time when it granted the handover. */
   grantEpoch = 0;
-  /** When the target was pinged to check whether it took the slots, or 0. */
+  /** The time at which the target was pinged to check whether it took the slots, or 0. */
   probedMs = 0;
   /** How long writes were paused on the source. */
   pausedMs = 0;
-  /** When writes were paused, or 0. */
+  /** The time at which the pause of writes began, or 0. */
   heldMs = 0;
   /** The final state to enter once the cleanup is done. */
   endsAs: EndState = 'failed';

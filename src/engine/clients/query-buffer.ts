@@ -9,7 +9,8 @@
  * A client that sends large values needs a large buffer repeatedly, so the buffer is not released
  * when it becomes empty. Instead, the periodic tick (Redis's `serverCron`) shrinks it to its recent
  * peak usage. The buffer counts toward the session's memory (`size`). While the client is sending
- * requests, at least `readShareBytes` is counted, as its share of the receive buffer.
+ * requests, at least `readShareBytes` is counted. That minimum represents the client's share of the
+ * receive buffer.
  *
  * A request with a string value over 32 MiB is buffered in shared memory. The arena, which is the
  * allocator for all stored data, can then adopt the buffer as the string's block (`blockAt`). This
@@ -39,9 +40,10 @@ const idleSecondsMax = 2;
  */
 const trustedBytes = 1024 * 1024 + 4 * 1024;
 /**
- * The buffer for a value of declared length grows to at most this multiple of the bytes received. A
- * 512 MiB value is therefore moved only once, after its first MiB, instead of each time that the
- * buffer would double. Pages that have not been written use no physical memory.
+ * When a request declares a long value, the buffer grows toward the declared length, but to at most
+ * this multiple of the bytes received so far. A 512 MiB value is therefore moved only once, after
+ * its first MiB, instead of each time that the buffer would double. Pages that have not been
+ * written use no physical memory.
  */
 const growthFactorMax = 1024;
 /** Free space up to this size is not worth reclaiming. */
@@ -51,8 +53,9 @@ const bytesMin = 1024;
 const pageBytes = 4096;
 const unitBytes = 16;
 /**
- * The largest `blockAt` for which shared memory is used. The bytes before the string are wasted
- * when the arena adopts the buffer. The arena itself accepts up to twice this many wasted bytes.
+ * Shared memory is used only if the large string's block would start at most this many bytes into
+ * the request (`blockAt`). The bytes before the string are wasted when the arena adopts the buffer.
+ * The arena itself accepts up to twice this many wasted bytes.
  */
 const blockAtMax = 32 * 1024;
 /** Extra space for the following requests, which may arrive in the same read. */

@@ -140,7 +140,8 @@ export class Config implements CheckContext {
   }
 
   /**
-   * Returns true if the directive was set explicitly. Some directives behave differently if not.
+   * Returns true if the directive was set explicitly. Some directives behave differently when they
+   * are left unset.
    */
   isGiven(name: IntegerName): boolean {
     return this.#integers.get(name)?.isGiven === true;
@@ -317,8 +318,8 @@ export class Config implements CheckContext {
   }
 
   /**
-   * Sets a directive that the server itself changes, without running hooks. Examples are lowering
-   * `maxclients` to fit the file descriptor limit, and updating `replicaof` after REPLICAOF.
+   * Sets a directive on the server's own initiative. Examples are lowering `maxclients` to fit the
+   * file descriptor limit, and updating `replicaof` after REPLICAOF. No hooks run.
    */
   decide(name: DirectiveName, ...args: readonly string[]): void {
     const slot = this.find(name)?.slot;

@@ -1,6 +1,6 @@
 /**
- * Implements the HTTP server interface of `platform/http.ts` with `node:http`. That module is
- * loaded on first use, because most servers never open an HTTP port.
+ * Implements the HTTP server interface of `platform/http.ts` with `node:http`. The `node:http`
+ * module is loaded on first use, because most servers never open an HTTP port.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -91,7 +91,7 @@ function serve(server: Server, { at, options, site }: Served, done: Done<Listeni
   server.on('request', take(false));
   server.on('checkContinue', take(true));
   let isListening = false;
-  // Once the server is listening, an error means that an `accept` failed, and can be ignored.
+  // Once the server is listening, an error means that an `accept` failed. Such errors are ignored.
   server.on('error', (error) => {
     if (!isListening) done(failureOf(error));
   });

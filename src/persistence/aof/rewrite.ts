@@ -109,7 +109,10 @@ export class LogRewrite {
     this.begin();
   }
 
-  /** Starts a rewrite. Logs the reason and returns false if it cannot. */
+  /**
+   * Starts a rewrite. Returns false if the rewrite cannot start. If the cause is an error, the
+   * error is logged.
+   */
   begin(): boolean {
     const log = this.#log;
     const { bases } = this.#host;

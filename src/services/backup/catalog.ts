@@ -14,8 +14,8 @@ import { type BackupFile, type ChangesFile, parseName, type SnapshotFile } from 
 import type { StoredFile } from './store.ts';
 
 /**
- * A stream ID counts as reused if one of its files has a lower number than the previous file and is
- * more than this much newer.
+ * A stream ID counts as reused if one of its files has a lower number than the previous file, yet
+ * has a timestamp more than this many milliseconds later.
  */
 const streamIdReuseMs = 60_000;
 
@@ -81,8 +81,8 @@ export function spansOf(files: readonly BackupFile[]): Span[] {
 
 /**
  * Maps each file to the file that is replayed after it. This is normally the next file of the same
- * stream. If another stream continues from the same mark and reaches a later time, its file is
- * chosen instead (2).
+ * stream. If another stream continues from the same mark and reaches a later time, that stream's
+ * file is chosen instead; see (2).
  */
 function followersOf(
   changes: readonly ChangesFile[],

@@ -44,7 +44,7 @@ export function addMetrics(
   extra: readonly InfoField[],
 ): void {
   const all = new Map<string, string>();
-  // redis_exporter also reports 0 while the server replies BUSY to the exporter's commands.
+  // Report 0 while the server replies BUSY to commands, as redis_exporter does.
   out.add('redis_up', 'gauge', engine.gates.busy === undefined ? 1 : 0);
   for (const { fields, names } of sections) {
     const read = readers[names[0]] ?? readField;
@@ -68,8 +68,8 @@ export function addMetrics(
 type Read = (out: Exposition, name: string, text: string, all: ReadonlyMap<string, string>) => void;
 
 /**
- * Readers for the INFO sections that need special handling. A section can have several names; the
- * key is the first of them.
+ * Readers for the INFO sections that need special handling. A section can have several names, and
+ * this table is keyed by the section's first name.
  */
 const readers: Readonly<Record<string, Read>> = {
   commandstats: readCommand,

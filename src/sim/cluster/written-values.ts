@@ -18,7 +18,7 @@ export interface Kind {
   readonly values: (reply: Reply | undefined, sent: readonly string[]) => readonly string[];
 }
 
-/** An expiry time long after the end of any run. */
+/** An expiry time long after the end of any simulation run. */
 const expiryMs = 4_000_000_000_000;
 const passingMs = 100;
 

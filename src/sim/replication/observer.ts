@@ -1,8 +1,8 @@
 /**
- * Inspects every server after every event, and reports violated invariants. The invariants are
- * numbered as in docs/internals/simulation.md. For each replication ID, the observer records the
- * expected replication stream (`streams.ts`). A stream's owner is the primary that writes to it,
- * and a position is a stream and an offset.
+ * Inspects every server after every event, and reports violated invariants. Labels such as I2 refer
+ * to the list of invariants in docs/internals/simulation.md. For each replication ID, the observer
+ * records the expected replication stream (`streams.ts`). A stream's owner is the primary that
+ * writes to it, and a position is a stream and an offset.
  *
  * (1) The observer only reads a server's replication ID, offset, backlog and data set. It changes
  *     nothing and draws no random numbers.

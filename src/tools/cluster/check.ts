@@ -1,6 +1,7 @@
 /**
- * `info`, `check` and `fix`: report the cluster's state, whether the nodes agree, and whether every
- * slot is covered. `fix` also repairs the problems, as planned by `repair.ts`.
+ * The subcommands `info`, `check` and `fix`, which report the cluster's state. `check` and `fix`
+ * verify that the nodes agree and that every slot is covered. `fix` also repairs the problems, as
+ * planned by `repair.ts`.
  */
 import { slotCount } from '../../base/crc16.ts';
 import { address, describeNode } from './description.ts';

@@ -103,8 +103,8 @@ export function defaultSettings(config: Config): Settings {
 }
 
 /**
- * Creates a series under the key in argument 1, which must not exist. Returns the series' root: the
- * block of memory that holds its settings and refers to its samples.
+ * Creates a series under the key in argument 1. The key must not exist. Returns the series' root:
+ * the block of memory that holds its settings and refers to its samples.
  */
 export function createSeries(ctx: Context, settings: Settings): number {
   const name = ctx.args.text(1);
@@ -131,8 +131,8 @@ function addSeries(ctx: Context, name: string, settings: Settings): number {
 }
 
 /**
- * Adds the rules of `ts-compaction-policy`, and creates their destinations, for a series that
- * TS.ADD, TS.INCRBY or TS.DECRBY has just created.
+ * Adds the compaction rules of `ts-compaction-policy` to a series that TS.ADD, TS.INCRBY or
+ * TS.DECRBY has just created. Also creates each rule's destination series.
  */
 export function applyCompactionPolicy(ctx: Context, root: number, labels: readonly Label[]): void {
   const { args, db, engine, keyspace } = ctx;

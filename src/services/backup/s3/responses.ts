@@ -52,8 +52,9 @@ export function refusal(service: 'S3' | 'STS', status: number, xml: string): Fai
 }
 
 /**
- * What to do about a response: accept it (`good`), retry (`again`) or fail (`bad`). With `clock`,
- * `keys` and `region`, the clock skew, credentials or region are corrected before a retry.
+ * What to do about a response: accept it (`good`), retry (`again`) or fail (`bad`). The other
+ * verdicts retry after a correction: `clock` corrects the clock skew, `keys` reloads the
+ * credentials, and `region` switches to the right region.
  */
 export type Verdict = 'good' | 'again' | 'clock' | 'keys' | 'region' | 'bad';
 
@@ -89,7 +90,7 @@ export function backoffBeforeRetry(tried: number, chance: number): number | unde
  * S3's minimum part size. Parts are kept small because clients are blocked while a part is hashed.
  */
 const partBytesMin = 5 * 1024 * 1024;
-/** S3 allows at most 10,000 parts in an upload. */
+/** Keeps an upload below S3's limit of 10,000 parts. */
 const partsMax = 9000;
 
 /** Returns the part size for a multipart upload of this size. */

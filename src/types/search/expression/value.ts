@@ -14,7 +14,7 @@ export type Row = (Value | undefined)[];
 const significantDigits = 12;
 const numeralBytesMax = 1024;
 
-/** Formats integers that fit in 64 bits in full, and other numbers like C's `%.12g`. */
+/** Writes all digits of an integer that fits in 64 bits. Formats other numbers like C's `%.12g`. */
 export function numberText(value: number): string {
   if (Number.isSafeInteger(value)) return String(value);
   if (Number.isNaN(value)) return 'nan';
@@ -55,8 +55,9 @@ export function isList(value: Value | undefined): value is readonly Value[] {
 }
 
 /**
- * Orders two values. Null is the smallest. A string is compared with a number numerically if it is
- * a numeral, and as text otherwise. NaN is neither smaller nor larger than any number.
+ * Orders two values. Null is the smallest. A string and a number are compared numerically if the
+ * string can be parsed as a number. Otherwise they are compared as text. NaN is neither smaller nor
+ * larger than any number.
  */
 export function compareValues(a: Value, b: Value): number {
   if (typeof a === typeof b && typeof a !== 'object') return order(a, b as typeof a);
