@@ -16,8 +16,8 @@ import type { SlotMap } from './slot-map.ts';
 import { hasSlot } from './slot-set.ts';
 
 /**
- * The maximum number of open slots to announce, which limits the size of pings. More slots than
- * this are open only if an operator opens them manually.
+ * The maximum number of open slots to announce, which limits the size of pings. The number of open
+ * slots exceeds this limit only if an operator opens slots manually.
  */
 const announcedSlotsMax = 256;
 

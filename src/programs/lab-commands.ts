@@ -157,7 +157,10 @@ function nodeNamed(lab: Lab, name: string): LabNode {
   );
 }
 
-/** Parses one side of a network partition: a comma-separated list of node names or `clients`. */
+/**
+ * Parses one side of a network partition. A side is a comma-separated list, in which each item is a
+ * node name or the word `clients`.
+ */
 function sideNamed(lab: Lab, names: string): Side {
   return names
     .split(',')

@@ -104,8 +104,8 @@ export class IncompatibleReplicas {
 
   /**
    * Returns true if `addBefore88` has recorded the replica, and removes the record. The older
-   * format is thus used for one full sync only. The following one tries the 8.8 format again, in
-   * case the replica has been upgraded.
+   * format is thus used for one full sync only. The full sync after that tries the 8.8 format
+   * again, in case the replica has been upgraded.
    */
   takeBefore88(name: string): boolean {
     return this.#before88.delete(name);

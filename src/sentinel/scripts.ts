@@ -1,5 +1,6 @@
 /**
- * The queue of user scripts. Up to `runningMax` run concurrently.
+ * The queue of the user's notification and client reconfiguration scripts, which Sentinel runs as
+ * child processes. Up to `runningMax` scripts run concurrently.
  *
  *   scheduled ──▶ running ──▶ done
  *       ▲            │
@@ -19,7 +20,7 @@ export interface ScriptJob {
   readonly id: number;
   readonly args: readonly string[];
   tries: number;
-  /** The start time if it is running, otherwise the earliest time at which it may start. */
+  /** The start time if the script is running, otherwise the earliest time at which it may start. */
   atMs: number;
   isRunning: boolean;
   pid: number;

@@ -15,8 +15,8 @@
  *
  * The entries of the first leaf need not start at index 0, so the lowest entry can be removed
  * without moving the others. The low half of a node's word 0 is its end index and the high half is
- * its start index. All other nodes start at index 0, so a reader can use them without waiting for
- * the start index to load.
+ * its start index. Every node except the first leaf starts at index 0, so a reader can access its
+ * entries without waiting for the start index to be loaded from memory.
  *
  * (1) The score and record of child i > 0 of an inner node are exactly those of the first entry
  *     under that child. The score and record of child 0 are undefined.

@@ -12,8 +12,8 @@ const fillMax = 32_767;
 const safeBytesMax = 8192;
 
 /**
- * An element of at least this size gets a plain node, which holds only that element instead of a
- * listpack. `setPackedThreshold` overrides this default.
+ * An element of at least this size gets a plain node, which stores that single element directly
+ * rather than in a listpack. `setPackedThreshold` overrides this default.
  */
 export const packedThresholdDefault = 1 << 30;
 /** Longer elements always get a plain node, because a listpack is limited to 512 MiB. */

@@ -23,8 +23,8 @@ interface Entry {
 /** The heap is not rebuilt until it contains at least this many cancelled timers. */
 const cancelledMax = 256;
 /**
- * If no node is active for longer than this, the process is considered to have been blocked. In
- * normal operation, nodes are active at shorter intervals.
+ * If all nodes are inactive for longer than this, the process is considered to have been blocked.
+ * In normal operation, nodes are active at shorter intervals.
  */
 const pauseUsMin = 250_000;
 

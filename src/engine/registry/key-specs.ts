@@ -3,7 +3,8 @@
  * them.
  *
  * A spec says where the keys begin: at an index, after a keyword, or at an unknown position. It
- * also says which arguments from there on are keys: a range, or as many as a count argument gives.
+ * also says which arguments from there on are keys: either a range of arguments, or a list whose
+ * length is given by a count argument.
  *
  * Some commands also have a key finder, a function that parses the request (key-finders.ts). The
  * finder is used if a spec is `incomplete` or `unknown`, or has option-dependent flags

@@ -7,8 +7,8 @@
  *   no         one write per turn; the operating system decides when to sync
  *
  * A write would block while an `everysec` fsync is running, so the write is postponed for up to 2
- * seconds. A write is also postponed while the previous incremental file is being synced, so that a
- * crash cannot keep later data and lose earlier data.
+ * seconds. A write is also postponed while the previous incremental file is being synced. Otherwise
+ * a crash could leave the new data on disk while older data in the previous file is lost.
  *
  * (1) The file contains only complete commands and transactions, except after a short write that
  *     could not be undone.
@@ -38,7 +38,7 @@ export interface WriterHost {
   readonly monotonicUs: () => number;
   /** Sleeps before a write if DEBUG AOF-FLUSH-SLEEP has set a delay. */
   stallBeforeWrite(): void;
-  /** Whether a snapshot is being written. */
+  /** Returns true if a snapshot is being written. */
   isSaving(): boolean;
   exit(code: number): void;
   /** Called when `problem` changes. */

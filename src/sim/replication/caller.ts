@@ -173,13 +173,14 @@ export class Caller implements ClientPlan {
   }
 
   /**
-   * Checks that no server returns an expired key, not even a replica that cannot delete it (I9).
+   * Checks that no server returns an expired key (I9). This also applies to replicas, although they
+   * cannot delete the key themselves.
    */
   #readUntil(reply: Reply, { sentUs }: Exchange): void {
     const untilMs = Number(textOf(reply));
     if (reply.is !== 'bulk') return;
     const { clockSetUs, machine } = this.#member;
-    // The clock has jumped since the request, so the time of the read is unknown.
+    // If the clock has jumped since the request was sent, the time of the read is unknown.
     if (clockSetUs >= sentUs) return;
     const passedUs = machine.world.nowUs - sentUs;
     const sentMs = machine.world.wallMs + machine.clockSkewMs - Math.ceil(passedUs / usPerMs);

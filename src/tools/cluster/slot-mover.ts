@@ -35,9 +35,9 @@ const becameReplica = 'ERR Please use SETSLOT only with masters.';
 export interface MoverSettings {
   readonly login: Login;
   readonly timeoutMs: number;
-  /** Keys per MIGRATE, if the user specified it. */
+  /** The number of keys per MIGRATE, or undefined if the user did not specify a number. */
   readonly batchKeys: number | undefined;
-  /** Whether keys that already exist on the target are overwritten. */
+  /** If true, keys that already exist on the target are overwritten. */
   readonly replaces: boolean;
 }
 

@@ -4,8 +4,9 @@
  *
  * Canonical text has no whitespace and no repeated member names, and every number and string has
  * one spelling. Equal strings therefore have equal bytes. Control characters are always escaped,
- * which leaves those byte values free for two internal uses. A link refers to a value in another
- * block (layout.ts). A float array mark gives the floating-point format of an array (floats.ts).
+ * which leaves those byte values free for two internal uses. The first is a link, which refers to a
+ * value in another block (layout.ts). The second is a float array mark, which gives the
+ * floating-point format of an array (floats.ts).
  */
 import { hexDigit } from '../../base/binary-float.ts';
 import type { TextBuffer } from './text-buffer.ts';
@@ -21,7 +22,10 @@ export const chars = {
   closeObject: 0x7d,
 } as const;
 
-/** Canonical text outside the arena: one value, or a list of them with a comma after each. */
+/**
+ * Canonical text outside the arena (the memory that holds the keyspace). The text is either one
+ * value, or a list of values with a comma after each.
+ */
 export interface JsonText {
   readonly bytes: Uint8Array;
   readonly start: number;

@@ -1,4 +1,4 @@
-/** Directives: Cluster. */
+/** The configuration directives for cluster mode. */
 import { type DirectiveTable, int64Max, uint64Max } from '../directive.ts';
 import { checkHostname, checkNodeName, checkViews } from './checks.ts';
 

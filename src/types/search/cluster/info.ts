@@ -19,8 +19,8 @@ interface Part {
   readonly documentCount: number;
   /**
    * The shard's FT.INFO reply. A node that is importing slots can send an extra `Part` for the
-   * imported keys. That part has no description, because the node's main part already covers those
-   * keys in its description.
+   * imported keys. This field is undefined in the extra part, because the FT.INFO reply in the
+   * node's main part already covers those keys.
    */
   readonly description: Pairs | undefined;
 }
