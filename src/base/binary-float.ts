@@ -12,7 +12,7 @@ export interface BinaryFloat {
 
 /**
  * A floating-point format. `precision` is the width of the mantissa in bits. The exponent limits
- * apply to the mantissa's least significant bit.
+ * are bounds on e in m × 2^e, where the mantissa m is an integer.
  */
 export interface FloatFormat {
   readonly precision: number;

@@ -11,8 +11,8 @@
  * (1) A request's bytes are overwritten after it runs, which exposes handlers that keep a reference
  *     to them.
  * (2) Time is frozen until a test sets `nowMs`.
- * (3) The allocator (the arena) poisons new and freed blocks and checks accesses, so a handler that
- *     misuses memory fails its test.
+ * (3) The allocator (the arena) fills new and freed blocks with marker bytes and checks accesses,
+ *     so a handler that misuses memory fails its test.
  */
 import { assert } from '../base/assert.ts';
 import { latin1, latin1Bytes } from '../base/bytes.ts';

@@ -4,8 +4,8 @@
  *
  * (1) A cache is valid for one source text, Node version, platform and architecture. The cache's
  *     file name encodes all of these; the source text is represented by the hash in the script's
- *     name. This is necessary because V8 itself checks only the V8 version, the V8 flags and the
- *     length of the source.
+ *     name. The file name must encode them because V8 itself checks only the V8 version, the V8
+ *     flags and the length of the source.
  * (2) If the process has different V8 flags, V8 rejects the cache and compiles the source.
  */
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
@@ -28,8 +28,8 @@ export function cachePathOf(scriptPath: string): string {
 }
 
 /**
- * Keeps the stub modules of `nameMap` alive, because Node drops a module's source map when the
- * module is garbage collected.
+ * Keeps alive the stub modules that the function `nameMap` creates, because Node drops a module's
+ * source map when the module is garbage collected.
  */
 const mapped = new Set<Module>();
 

@@ -32,8 +32,8 @@ export async function runCommand(words: readonly string[]): Promise<number> {
     else child.kill(signal);
   };
   for (const signal of forwardedSignals) process.on(signal, forward);
-  // The child process keeps this process alive, so `keepsProcess` is not needed. Setting that
-  // option would also stop the servers from recording the commands that clients send.
+  // `keepsProcess` would make the servers keep this process alive, but the child process already
+  // does that. The option would also turn off the recording of the commands that clients send.
   const defaults = {
     keepsProcess: false,
     ...(name === 'replicas' ? { replicas: 0 } : {}),

@@ -1,8 +1,9 @@
 /**
- * Holds files of lost writes in memory while their directory is not writable. Lost writes are
- * writes that a server discarded because its new primary did not have them (ledger-file.ts). Memory
- * is acceptable here because the data set cannot be saved to that directory either. The files are
- * written to disk as soon as the directory becomes writable.
+ * Lost writes are writes that a server discarded because its new primary did not have them. They
+ * are saved in files (ledger-file.ts), and this module holds those files in memory while their
+ * directory is not writable. Keeping the files only in memory is acceptable because the data set
+ * cannot be saved to that directory either. The files are written to disk as soon as the directory
+ * becomes writable.
  */
 import type { Disk } from '../platform/disk.ts';
 import type { Failure } from '../platform/failure.ts';

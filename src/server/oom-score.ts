@@ -7,7 +7,10 @@ import type { Host } from '../platform/host.ts';
 import type { LogLines } from './log-lines.ts';
 
 const scoreMax = 1000;
-/** Indexes into `oom-score-adj-values`. The third value is for child processes. */
+/**
+ * Indexes into `oom-score-adj-values`. The setting's third value, which is for child processes, is
+ * not used here.
+ */
 const primaryClass = 0;
 const replicaClass = 1;
 

@@ -36,7 +36,9 @@ export interface Bounds {
   readonly north: number;
 }
 
-/** A circle, box or polygon. For the last two, `radius` is that of the enclosing circle. */
+/**
+ * A circle, box or polygon. For a box or polygon, `radius` is the radius of the enclosing circle.
+ */
 export interface Shape {
   readonly center: GeoPoint;
   readonly isBox: boolean;
@@ -182,7 +184,8 @@ export function geohashText({ longitude, latitude }: GeoPoint): string {
   const bits = interleave(row, column);
   let text = '';
   for (let shift = 47; shift > 0; shift -= 5) text += alphabet[Math.floor(bits / 2 ** shift) % 32];
-  // Only 2 bits remain for the eleventh character, so it is always 0.
+  // Ten characters use 50 of the 52 bits. The last 2 bits cannot fill the eleventh character, so
+  // that character is always 0.
   return `${text}0`;
 }
 

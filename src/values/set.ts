@@ -77,7 +77,7 @@ export class Sets {
   maxListpackEntries = 128;
   /** `set-max-listpack-value`, in bytes. */
   maxListpackValueBytes = 64;
-  /** Cursor for callers. `random` also positions it. */
+  /** Cursor for callers. The `random` method moves it to the member that it picks. */
   readonly cursor: SetCursor;
   readonly #arena: Arena;
   readonly #tables: Tables;

@@ -7,6 +7,9 @@ export interface ValueHost {
   readonly arena: Arena;
   readonly tables: Tables;
   readonly hasher: Hasher;
-  /** Hash fields that expire before this time are hidden but not deleted. 0 hides none. */
+  /**
+   * Hash fields that expire before this time are hidden but not deleted. If the time is 0, no field
+   * is hidden.
+   */
   readonly hidesBefore?: number;
 }

@@ -41,7 +41,10 @@ export interface ShardResult<Part> {
 
 export const slotsMoving = 'TRYAGAIN The query could not cover all slots, because some are moving';
 
-/** The maximum number of keys in migrating slots. Their names are sent with every result. */
+/**
+ * A query fails if the migrating slots hold more keys than this, because the names of those keys
+ * are sent with every result.
+ */
 const openKeysMax = 200_000;
 
 /** Throws a reply error if this node cannot answer. */
@@ -109,7 +112,10 @@ function migratingSlots(cluster: Cluster, { keyspace }: Engine, database: Databa
     });
 }
 
-/** Returns a predicate that accepts the keys in these slots that the source no longer had. */
+/**
+ * Returns a predicate that accepts a key if it is in one of these slots and the source no longer
+ * had the key when it answered.
+ */
 function importedKeys({ myself, slots }: Cluster, imports: readonly OpenSlot[]): KeyTest {
   const covered = new Map<number, ReadonlySet<string>>();
   for (const { keys, slot, sourceId } of imports) {

@@ -1,8 +1,8 @@
 /**
  * A TLS connection. Node completes a TLS write only in a later event loop turn, while a plain
- * socket completes most writes immediately. Short writes are therefore copied and treated as
- * complete. A write counts as pending only if it is long, or if a slow client has let earlier
- * output accumulate.
+ * socket completes most writes immediately. So that the caller can reuse its buffer immediately,
+ * short writes are copied and treated as complete. A write counts as pending only if it is long, or
+ * if a slow client has let earlier output accumulate.
  *
  * (1) Every close that is not forced sends `close_notify`. Without that alert the peer cannot
  *     distinguish the close from a truncation attack, and clients report an error.

@@ -1,6 +1,7 @@
 /**
  * The append-only file (AOF): the commands that changed the data set, stored in the files that a
- * manifest lists.
+ * manifest lists. A base file holds the data set as of the last rewrite, and incremental files hold
+ * the later changes.
  *
  *   off ──▶ starting (its first base is being written) ──▶ on ──▶ off
  *
@@ -167,7 +168,9 @@ export class AppendOnlyLog {
     return isBegun && !directory.has(directory.logName);
   }
 
-  /** Makes a successfully loaded single-file AOF the base. A crash at any step is safe. */
+  /**
+   * Turns a successfully loaded single-file AOF into the base file. A crash at any step is safe.
+   */
   #upgrade(manifest: Manifest): boolean {
     const { disk, log } = this.#host;
     const { directory } = this;

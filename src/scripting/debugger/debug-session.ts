@@ -7,9 +7,9 @@
  *             └───────────────┘ step, continue
  *
  * (1) The script runs in short time slices, between which the server handles other events. In
- *     `apart` mode (SCRIPT DEBUG YES), other clients are served and do not see the script's changes
- *     (`Overlay`). In `sync` mode, other clients wait, and the changes are propagated to replicas
- *     and the AOF as one atomic unit.
+ *     `apart` mode (SCRIPT DEBUG YES), other clients are served and do not see the script's
+ *     changes, which go to private copies of the keys (`Overlay`). In `sync` mode, other clients
+ *     wait, and the changes are propagated to replicas and the AOF as one atomic unit.
  * (2) Time is frozen for the script.
  */
 import type { Context } from '../../engine/context.ts';

@@ -5,9 +5,10 @@
  *   disk      the job writes a file, which is then sent to each replica  $1234\r\n…
  *   sockets   the job produces pieces of RDB data, sent to all replicas  $EOF:<mark>\r\n…<mark>
  *
- * (1) `offset` is the replication offset at which the snapshot was taken. The replication stream
- *     after that offset starts with SELECT.
- * (2) A diskless job waits when the slowest replica is a fixed number of pieces behind.
+ * (1) `offset` is the replication offset at which the snapshot was taken. The first command in the
+ *     replication stream after that offset is SELECT.
+ * (2) A diskless job (`sockets` above) waits when the slowest replica is a fixed number of pieces
+ *     behind.
  * (3) A diskless job is cancelled when its last replica disconnects.
  */
 import { latin1Bytes } from '../../base/bytes.ts';

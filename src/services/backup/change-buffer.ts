@@ -1,6 +1,6 @@
 /**
- * Buffers recent changes on every server that can make backups, in case the uploading server dies
- * or is partitioned from its primary.
+ * Buffers recent changes on every server that can make backups, so that another server can upload
+ * them if the server that normally does so dies or is partitioned from its primary.
  *
  *   primary   SET a 1 ∙ PING "starling:cut c0ffee012345" ∙ SET b 2 ∙ …
  *   replicas       …  │                                  │  split at the same point
@@ -53,7 +53,8 @@ export class ChangeBuffer {
   #pieces: Uint8Array[] = [];
   /**
    * True while this replica is disconnected from its primary and uses its own clock. The changes
-   * that it receives afterwards would get timestamps later than the times when they were made.
+   * that it receives after reconnecting would get timestamps later than the times when they were
+   * made.
    */
   #isAway = false;
   /** The time of the last mark in the AOF that this server started from. */
@@ -143,9 +144,9 @@ export class ChangeBuffer {
   }
 
   /**
-   * Returns the runs of parts that should have been stored by `dueMs` but were not (2). Drops parts
-   * that are no longer needed. `changes` lists the stored change files, starting shortly before the
-   * time of the oldest part.
+   * Returns the runs of parts that should have been stored by `dueMs` but were not; see (2). Drops
+   * parts that are no longer needed. `changes` lists the stored change files, starting shortly
+   * before the time of the oldest part.
    */
   missing(changes: readonly ChangesFile[], dueMs: number): readonly BufferedRun[] {
     const { isReplica, replicas } = this.#server.replication;
@@ -181,16 +182,19 @@ function memoryOf(pieces: readonly Uint8Array[]): number {
 }
 
 /**
- * Returns `parts` up to the mark at which the changes that another server has stored diverge from
- * them. Any later parts are not valid history: they come from a primary that was replaced without
- * knowing it, or from a truncated AOF.
+ * Compares `parts` with the changes that another server has stored, and returns the parts up to the
+ * mark at which the two diverge. Any later parts are not valid history: they come from a primary
+ * that was replaced without knowing it, or from a truncated AOF.
  */
 export function sharedParts(
   parts: readonly BufferedPart[],
   changes: readonly ChangesFile[],
 ): readonly BufferedPart[] {
   const places = new Map(parts.map(({ mark }, i) => [mark, i]));
-  /** For each stream ID, the index of the latest part whose mark also occurs in that stream. */
+  /**
+   * For each stream (a numbered sequence of change files from one server), the index of the latest
+   * part whose mark also occurs in that stream.
+   */
   const latest = new Map<string, number>();
   let count = parts.length;
   for (const { mark, stream } of changes) {

@@ -152,8 +152,9 @@ export function shiftCounts(
 }
 
 /**
- * Frees about `budget` blocks of a tree or text block. If the whole value is freed, returns the
- * unused budget. Otherwise returns -1, and the next call continues where this one stopped.
+ * Frees a value, which is a tree or a text block, but stops after about `budget` blocks. If the
+ * whole value is freed, returns the unused budget. Otherwise returns -1, and the next call
+ * continues where this one stopped.
  */
 export function freeValue(arena: Arena, ref: number, budget = Number.POSITIVE_INFINITY): number {
   let left = budget;
