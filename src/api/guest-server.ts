@@ -23,7 +23,10 @@ const portTriesMax = 10;
 const usualDirectives = { bind: '127.0.0.1', save: '', 'repl-diskless-sync-delay': 0 };
 /** Directives that work only if the server has a process of its own. */
 const processDirectives = new Set(['daemonize', 'supervised']);
-/** Setting any of these directives makes the server load existing files and keep its files. */
+/**
+ * Setting any of these directives makes the server load existing files when it starts, and leave
+ * its files on disk when it is closed.
+ */
 export const fileDirectives: ReadonlySet<string> = new Set([
   'dir',
   'dbfilename',
@@ -51,8 +54,8 @@ export interface Plan {
   readonly args: readonly string[];
   readonly keepsFiles: boolean;
   /**
-   * True if the directives configure persistence. If false, a restart keeps all acknowledged
-   * writes.
+   * True if the directives configure persistence. If they do not, the data is saved automatically
+   * before a kill or restart, so that all acknowledged writes survive.
    */
   readonly hasOwnPersistence: boolean;
   readonly keepsProcess: boolean;

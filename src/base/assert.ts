@@ -1,7 +1,7 @@
 /**
  * Assertions. They stay enabled in production: a failure is a bug in Starling and stops the server
- * with a report. Messages are constants, because building a template string on each call costs 30
- * ns.
+ * with a report. Messages are constants, because building a template string would add 30 ns to each
+ * call.
  */
 
 /**

@@ -66,7 +66,8 @@ export function lowerThreadPriority(): void {
 
 /**
  * Returns a throttle for the calling thread, or undefined if it needs none. `isAwaited` means that
- * the server is busy processing this job's own reports, so the job is not throttled.
+ * the server is busy with the messages that this thread's job sends to it. Such a job is not
+ * throttled.
  */
 export function cpuYielder(isAwaited: boolean): CpuYielder | undefined {
   if (process.platform !== 'linux') return undefined;

@@ -1,6 +1,6 @@
 /**
  * The background job that writes a snapshot to a temporary file. On failure it reports a log
- * message. The code that started the job, not the job itself, renames the file, because that code
+ * message. The job does not rename the file. The code that started the job does, because that code
  * may have cancelled the save in the meantime.
  */
 

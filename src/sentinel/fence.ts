@@ -1,8 +1,8 @@
 /**
- * Fencing makes the replicas stop acknowledging the old primary's writes during a failover. It is
- * used if writes are semi-synchronous (`repl-sync-replicas`) and the primary does not hand over its
- * role itself (handover.ts). Suppose that k of the n replicas acknowledge each write. Once n-k+1
- * replicas are fenced, at least one of them has every acknowledged write:
+ * Fencing makes the replicas stop acknowledging the old primary's writes during a failover. Fencing
+ * is used if writes are semi-synchronous (`repl-sync-replicas`) and the primary does not hand over
+ * its role itself (handover.ts). Suppose that k of the n replicas acknowledge each write. Once
+ * n-k+1 replicas are fenced, at least one of them has every acknowledged write:
  *
  *   REPLICATION FENCE ──▶ replicas stop acknowledging ──▶ report offsets ──▶ promote the highest
  *
@@ -21,7 +21,10 @@ import { isDisconnected, type Primary, type Replica } from './watched.ts';
 
 const fenceMs = 3000;
 const renewalMs = 500;
-/** Longest allowed gap between renewals. The rest of `fenceMs` is for reconfiguring replicas. */
+/**
+ * Longest allowed gap between renewals. A fence lasts for `fenceMs`, and the difference leaves time
+ * to reconfigure the replicas.
+ */
 const gapMsMax = 2000;
 /** How long to wait for the remaining replicas if enough replicas have reported their offsets. */
 const spareMsMax = 300;
@@ -92,9 +95,9 @@ export function furthest(primary: Primary, replicas: readonly Replica[]): readon
 }
 
 /**
- * Returns the replication position by which to compare `replica`. If the server has become a
- * primary and has no replicas, the writes since its promotion were never acknowledged by a replica.
- * They do not count, so its position at the time of the promotion is returned.
+ * Returns the replication position by which to compare `replica`. If `replica` has become a primary
+ * and has no replicas of its own, the writes since its promotion were never acknowledged by a
+ * replica. They do not count, so its position at the time of the promotion is returned.
  */
 function positionOf(
   replica: Replica,

@@ -71,8 +71,8 @@ function popBatch(ctx: Context, count: number, isHead: boolean): number {
   let taken = Math.min(count, length - 1);
   if (taken === 0) return 0;
   replyEach(ctx, ref, isHead ? 0 : length - 1, taken, isHead);
-  // If the client has exceeded its output buffer limit, pop only one element. Had the requests run
-  // one by one, only the first would have run.
+  // If the client has exceeded its output buffer limit, pop only one element. Without batching, the
+  // server would have stopped after the first request.
   if (ctx.reply.isOverflown) taken = 1;
   values.lists.removeRange(ref, isHead ? 0 : -taken, taken);
   popped(ctx, 1, ref, isHead, taken);

@@ -15,8 +15,8 @@ import { enabledMetrics, SlotStats } from './slot-stats.ts';
  */
 const groupTimingUsMin = 1000;
 /**
- * Commands are also timed individually if the threshold for large requests or for large replies is
- * at most the corresponding constant below.
+ * Commands are also timed individually if `commandlog-request-larger-than` is at most
+ * `groupRequestBytesMax`, or if `commandlog-reply-larger-than` is at most `groupReplyBytesMax`.
  */
 const groupRequestBytesMax = 4096;
 const groupReplyBytesMax = 8192;
@@ -30,7 +30,10 @@ export class CommandTiming {
   isCollecting = false;
   /** Created when slot statistics are first enabled, and kept if they are disabled again. */
   slotStats: SlotStats | undefined;
-  /** The results of the latest HOTKEYS START, kept after tracking stops until HOTKEYS RESET. */
+  /**
+   * The results of the latest HOTKEYS START. They are kept until HOTKEYS RESET, even if tracking
+   * has stopped.
+   */
   latestHotKeys: HotKeys | undefined;
   #countsSlots = false;
   #hotKeys: HotKeys | undefined;

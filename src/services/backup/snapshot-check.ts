@@ -1,6 +1,7 @@
 /**
  * Verifies a snapshot as it is copied, without parsing its keys. It checks the RDB signature, the
- * end marker and the checksum, and that the snapshot was written under its current file name.
+ * end marker and the checksum. It also checks that the snapshot still has the file name under which
+ * it was written.
  */
 import { joinBytes, latin1 } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';

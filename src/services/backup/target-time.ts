@@ -23,8 +23,9 @@ export function targetSecond(
 }
 
 /**
- * Parses `2026-12-21 14:02:59` as local time, the same with `Z` or an offset such as `+01:00`, or
- * Unix seconds. `offsetMs` returns the local time zone's offset from UTC at a given time.
+ * Parses Unix seconds, or a date and time such as `2026-12-21 14:02:59`. The latter is local time
+ * unless it ends with `Z` or an offset such as `+01:00`. `offsetMs` returns the local time zone's
+ * offset from UTC at a given time.
  */
 export function secondOf(text: string, offsetMs: (atMs: number) => number): number | undefined {
   if (/^\d{9,11}$/.test(text)) return Number(text);

@@ -139,8 +139,8 @@ function joined(
 }
 
 /**
- * Converts upper-case words to lower case. They serve as emphasis in a terminal, but the console
- * shows the event's severity level instead.
+ * Converts upper-case words to lower case. Upper case serves as emphasis in a terminal, but the
+ * console shows the event's severity level instead.
  */
 function quiet(text: string): string {
   return text.replace(/\b[A-Z]{2,}(?: [A-Z]{1,})*\b/g, (words) => asciiLower(words));

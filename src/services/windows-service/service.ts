@@ -10,7 +10,8 @@
  * (1) Any user can connect to the pipe, but only administrators and the service account can write
  *     to it. A connection that writes nothing has no effect.
  * (2) Services and tasks installed by earlier releases depend on `--service-run` and on the pipe's
- *     name. The current `--service-*` commands also start, stop and remove them.
+ *     name. The current `--service-*` commands also start, stop and remove those services and
+ *     tasks.
  * (3) Programs are started by their full path, and never with the data directory as their working
  *     directory (`locations.ts`).
  */
@@ -308,7 +309,8 @@ class Service {
   #start(sinceUs: number): void {
     this.#runSystem(['sc.exe', 'start', this.#name], (code) => {
       if (code === 0) this.#awaitStart(sinceUs);
-      // A service that is reported as running may be about to exit, so each retry starts it again.
+      // A service that is reported as running may be about to exit. Each retry therefore runs
+      // `sc.exe start` again instead of only polling the pipe.
       else if (code === alreadyRunning) this.#awaitStart(sinceUs, () => this.#start(sinceUs));
       else this.#tryTask(['/Run'], code, () => this.#awaitStart(sinceUs));
     });

@@ -169,8 +169,8 @@ async function readAnswer(session: Session, isPlain: boolean): Promise<Answer> {
 const subscriptionVerb = /^[ps]?(un)?subscribe$/;
 
 /**
- * Reads the confirmations of a subscribe or unsubscribe command (2) and returns the last one. If a
- * reply other than a Pub/Sub message arrives first, that reply is returned instead.
+ * Reads the confirmations of a subscribe or unsubscribe command and returns the last one; see (2).
+ * If a reply other than a Pub/Sub message arrives first, that reply is returned instead.
  */
 async function readConfirmations(session: Session, words: readonly string[]): Promise<Answer> {
   session.pushes = 'in-band';

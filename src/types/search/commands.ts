@@ -20,8 +20,8 @@ import { suggestionHandlers } from './suggest/commands.ts';
 import { dictionaryHandlers } from './suggest/dictionary-commands.ts';
 
 /**
- * The arity of each command. The keys are command names without the prefix `ft.`, underscores, or
- * the suffix `ifx` or `ifnx`.
+ * The arity of each command, by name. The names omit the prefix `ft.`, any underscores, and any
+ * suffix `ifx` or `ifnx`.
  */
 const arities: Readonly<Record<string, number>> = {
   create: -5,

@@ -4,7 +4,8 @@
  *
  * (1) With the EMPTY option, the result includes the empty buckets between the first and the last
  *     sample of the range. For `twa` (time-weighted average), it includes every empty bucket in the
- *     range that has a sample of the series somewhere before it and another after it.
+ *     range, provided that the series has a sample somewhere before the bucket and another after
+ *     it.
  * (2) If the nearest sample outside a bucket is not NaN, `twa` interpolates up to the bucket's
  *     boundary. If the range ends inside the bucket, it interpolates only up to the range's
  *     boundary.

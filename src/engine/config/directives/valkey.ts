@@ -1,8 +1,8 @@
 /**
  * Directives that Valkey 9 or Redis 8 has and Redis 7.2 lacks. They are accepted so that the
- * configuration files of those servers load. They are hidden, and most have no effect
- * (`server/idle-settings.ts`). The defaults describe Starling's behaviour and can differ from
- * Valkey's.
+ * configuration files of those servers load. CONFIG GET returns them only by their exact names, and
+ * most have no effect (`server/idle-settings.ts`). The defaults describe Starling's behaviour and
+ * can differ from Valkey's.
  */
 import { type DirectiveTable, int64Max } from '../directive.ts';
 

@@ -4,8 +4,9 @@
  *
  * In order of increasing precedence, the operators are `||`, `&&`, `!`, the comparison operators,
  * `+ -`, `* / %` and `^`. As in Redis, a sign directly before a digit belongs to the number, so
- * `8-2` is an error. Consecutive operators of equal precedence are stored in one flat `Chain` node,
- * so only nesting adds to the depth of the tree.
+ * `8-2` is read as the two numbers 8 and -2, which is a syntax error. Consecutive operators of
+ * equal precedence are stored in one flat `Chain` node, so only nesting adds to the depth of the
+ * tree.
  */
 import { asciiLower, asciiUpper } from '../../../base/ascii.ts';
 import { ReplyError } from '../../../engine/reply-error.ts';

@@ -1,8 +1,8 @@
 /**
  * Saves and loads the search state that Redis's RDB format cannot represent. That state consists of
  * indexes in databases other than 0, the EPSILON of vector fields, HNSW graphs, and the version
- * number by which cluster nodes compare their definitions. It is saved as records, each in an RDB
- * aux field that Redis ignores.
+ * number by which cluster nodes compare their index definitions. The state is saved as records,
+ * each in an RDB aux field that Redis ignores.
  *
  *   record = header as a JSON array, line feed, bytes
  */
@@ -95,7 +95,8 @@ export class OwnState implements AuxiliaryState {
   }
 
   /**
-   * Returns no commands, because those of `Catalog.commands` recreate everything but the graphs.
+   * Returns no commands, because the commands from `Catalog.commands` already recreate everything
+   * except the graphs.
    */
   commands(): string[][] {
     return [];

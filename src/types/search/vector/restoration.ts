@@ -9,7 +9,7 @@
  *   repairing   nodes that lost many links, or had no record, are inserted as usual
  *
  * (1) The graph is incomplete until the last phase has ended. Until then, queries must scan the
- *     nodes.
+ *     nodes instead of following links.
  * (2) Even if the records are invalid, the restored links are bidirectional, have no duplicates and
  *     do not exceed the capacity of a node.
  */
@@ -29,7 +29,7 @@ const checkedPerSlice = 1024;
 interface Target {
   readonly memory: VectorMemory;
   readonly root: number;
-  /** The `ef` of insertions. */
+  /** The size of the candidate list (HNSW's `ef`) when a node is inserted. */
   readonly efConstruction: number;
 }
 
@@ -39,8 +39,8 @@ export class Restoration {
   readonly #root: number;
   readonly #efConstruction: number;
   /**
-   * Both arrays are indexed by record. They hold the node that claimed the record (0 if none), and
-   * the number of links that the record has lost.
+   * Both arrays are indexed by record. `#nodes` holds the node that claimed the record (0 if none),
+   * and `#lostLinks` holds the number of links that the record has lost.
    */
   #nodes = new Int32Array(0);
   #lostLinks = new Uint16Array(0);
