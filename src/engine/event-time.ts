@@ -1,8 +1,8 @@
 /**
  * The time that commands see, which is frozen while a command runs. The wall clock is read at the
- * start of an event, such as the arrival of input or a timer firing. The time that the event's
- * commands then take is measured with the monotonic clock and added to that reading. Later events
- * in the same event loop iteration can reuse the reading (`continueTurn`).
+ * start of an event, such as the arrival of input or a timer firing. As the event's commands run,
+ * the elapsed time is measured with the monotonic clock and added to that reading. Later events in
+ * the same event loop iteration can reuse the reading (`continueTurn`).
  */
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Stopwatch } from './stats/stopwatch.ts';
@@ -47,8 +47,8 @@ export class EventTime {
 
   /**
    * Freezes the result of TIME for a script until the monotonic time `untilUs`, at which the script
-   * counts as busy. TIME then advances again, so that a script that waits for a certain time can
-   * finish.
+   * counts as busy. After `untilUs`, TIME advances again, so that a script that polls TIME in a
+   * loop can finish.
    */
   holdForScript(wallUs: number, untilUs: number): void {
     this.#scriptUs = wallUs;

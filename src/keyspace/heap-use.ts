@@ -12,8 +12,8 @@ export interface HeapUser {
 }
 
 /**
- * The estimated overhead of one item besides its string: map and set entries, and small objects.
- * Measured values are 508 bytes for a subscription and 324 for a watched key.
+ * The estimated size of one item's map entries, set entries and small objects. The item's string is
+ * counted separately. Measured values are 508 bytes for a subscription and 324 for a watched key.
  */
 const entryBytes = 512;
 

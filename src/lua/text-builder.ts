@@ -1,7 +1,7 @@
 /**
- * Builds a string of any length from pieces, and counts its memory while it grows. The alternatives
- * (an array of all pieces, a rope or `String.replace`) would take up to 32 times the size of the
- * result, and that memory would not be counted.
+ * Builds a string of any length from pieces, and counts the string against the script's memory
+ * allowance as it grows. The alternatives (an array of all pieces, a rope or `String.replace`)
+ * would take up to 32 times the size of the result, and that memory would not be counted.
  */
 import { stringBytesMax } from '../base/bytes.ts';
 import { flat, type Heap } from './heap.ts';

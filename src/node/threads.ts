@@ -48,7 +48,10 @@ export function nodeThreads(keepsProcess = true): Threads {
   };
 }
 
-/** If a thread cannot be created, Node puts the system's error code in the message. */
+/**
+ * Returns the failure with the system's error code. If a thread cannot be created, Node reports a
+ * generic code and puts the system's code in the message.
+ */
 function namedAgain(failed: Failure): Failure {
   return failed.code === 'ERR_WORKER_INIT_FAILED' ? failureOf({ code: failed.message }) : failed;
 }

@@ -74,7 +74,7 @@ export class Hashes {
   readonly value = new Element();
   /** Editor for small hashes that use a form. */
   readonly forms: FilledForms;
-  /** Cursor for callers. `random` also positions it. */
+  /** Cursor for callers. The `random` method moves it to the field that it picks. */
   readonly cursor: HashCursor;
   readonly #host: ValueHost;
   readonly #arena: Arena;

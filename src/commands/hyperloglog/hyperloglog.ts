@@ -95,8 +95,8 @@ function addToDense({ args, keyspace }: Context, ref: number): number {
 }
 
 /**
- * Like `addToDense`, but for a sparse value. If `ref` is 0, the value is created and the returned
- * count is increased by 1.
+ * Like `addToDense`, but for a sparse value. If `ref` is 0, the value is created. The creation is a
+ * change too, so it adds 1 to the returned count.
  */
 function addToSparse(ctx: Context, ref: number): number {
   const { args, keyspace } = ctx;

@@ -13,7 +13,10 @@ const isPipe = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
 /** The maximum length of a pipe name, including the prefix. */
 const nameLengthMax = 256;
 
-/** Returns the pipe name for a path relative to `directory`. A pipe name maps to itself. */
+/**
+ * Returns the pipe name for a path relative to `directory`. If `path` already names a pipe, the
+ * result names the same pipe.
+ */
 export function pipeName(directory: string, path: string): string {
   if (isPipe.test(path)) return pipes + path.slice(pipes.length);
   // The part after the prefix must not contain backslashes. Like file names, pipe names are

@@ -19,9 +19,10 @@ export class Handover {
   }
 
   /**
-   * True if blocked clients are disconnected instead of getting an error. When Redis Sentinel
-   * performs a failover, blocked clients never get an error, and some applications depend on that.
-   * Celery workers, for example, exit on an unknown error but reconnect after a closed connection.
+   * True if blocked clients are to be disconnected without an error reply when this server becomes
+   * a replica. When Redis Sentinel performs a failover, blocked clients never get an error, and
+   * some applications depend on that. Celery workers, for example, exit on an unknown error but
+   * reconnect after a closed connection.
    */
   get closesWaiting(): boolean {
     return this.#isForSentinel && this.failover.isHandingOver;

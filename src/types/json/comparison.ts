@@ -8,8 +8,9 @@ export function isNumeric(kind: JsonKind): boolean {
 
 /**
  * Tests deep equality. The order of members does not matter, and an integer never equals a float.
- * Members are looked up by name in `stored`, and only objects in the arena can have a hash index.
- * If only one of the two values is in the arena, pass that value as `stored`.
+ * Members are looked up by name in `stored`, and only objects in the arena (the memory that holds
+ * the data set) can have a hash index to speed up that lookup. So if only one of the two values is
+ * in the arena, pass that value as `stored`.
  */
 export function areEqual(stored: JsonNode, other: JsonNode): boolean {
   const { kind } = stored;

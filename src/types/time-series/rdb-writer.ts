@@ -27,7 +27,8 @@ export const encodingFlags = { uncompressed: 1, compressed: 2 } as const;
 /** `step` measures its work in elements. This many bytes of a chunk count as one element. */
 const bytesPerElement = 64;
 /**
- * For an empty chunk, Redis stores this value as the number of leading and of trailing zeros.
+ * A compressed chunk records the numbers of leading and trailing zero bits in the XOR of
+ * consecutive values. For an empty chunk, Redis stores this value for both numbers.
  */
 const noWindowZeros = 32;
 

@@ -53,7 +53,8 @@ export class Dictionary implements Terms {
   }
 
   /**
-   * `isListed` says whether to add the term to the ordered list. By default, new terms are added.
+   * `isListed` says whether to add the term to the ordered list. If `isListed` is undefined, the
+   * term is added to that list only if it is new to the dictionary.
    */
   add(term: string, id: number, payload: Payload, isListed?: boolean): void {
     const count = this.termCount;

@@ -27,8 +27,8 @@ export function creationCommands(definition: IndexDefinition): string[][] {
   const { fields, name } = definition;
   const commands = [['FT._CREATEIFNX', name, ...optionWords(definition), 'SCHEMA']];
   for (const field of fields) {
-    // A path that looks like a field option would be parsed as part of the previous field, so such
-    // a field starts a new command.
+    // If a field's path looks like a field option, such as SORTABLE, it would be parsed as an
+    // option of the previous field. Such a field therefore starts a new command.
     if (field.number > 0 && fieldOption.test(field.path)) {
       commands.push(['FT._ALTERIFNX', name, 'SCHEMA', 'ADD']);
     }
