@@ -2,10 +2,11 @@
  * The cluster tick, which runs ten times a second: it opens links, pings nodes and marks
  * unresponsive nodes as PFAIL.
  *
- * (1) Each node is pinged at least once per half node timeout, so a failure is detected within 1.5
- *     node timeouts. Any packet from a node counts as a sign of life, not only a pong.
- * (2) Reconnecting does not restart the timer of an unanswered ping. A stall of this process
- *     restarts the timer only if the stall was long enough for other nodes to replace us.
+ * (1) By default, the interval between pings to a node is at most half the node timeout, so a
+ *     failure is detected within 1.5 node timeouts. Any packet from a node counts as a sign of
+ *     life, not only a pong.
+ * (2) Reconnecting does not restart the timer of an unanswered ping. If this server stalls, the
+ *     timer is restarted only if the stall was long enough for other nodes to replace us.
  * (3) A replica notifies the other nodes immediately when it gains or loses its data, because
  *     CLUSTER SLOTS lists only replicas that have data.
  */
@@ -21,8 +22,8 @@ const sleepMsMin = 500;
 const drawsPerSecond = 5;
 
 /**
- * Nodes with any of these flags are not monitored. A node without an address is still monitored, so
- * that it is eventually marked as unreachable.
+ * Nodes with any of these flags are not monitored. `noAddress` is not among the flags, so that a
+ * node without an address is eventually marked as unreachable.
  */
 const unasked = nodeFlags.myself | nodeFlags.handshake;
 

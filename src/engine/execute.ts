@@ -29,8 +29,8 @@ const redirectCodes = new Set(['MOVED', 'ASK', 'TRYAGAIN', 'CROSSSLOT', 'CLUSTER
 
 /**
  * Runs one request of a session. The arguments are in `engine.context.args`. If the caller has
- * already looked up the first argument, `known` is the result. For a subcommand, that is the parent
- * command, such as CONFIG.
+ * already looked up the first argument, `known` is the result. For a subcommand, `known` is the
+ * parent command, such as CONFIG.
  */
 export function execute(engine: Engine, session: Session, known: Command | undefined): void {
   const { args } = engine.context;
@@ -176,7 +176,8 @@ export function call(engine: Engine, session: Session, command: Command, isAgain
 /**
  * Runs a command from the AOF without gates or statistics. Only errors are counted; they mean that
  * the AOF's commands do not match its base file. Nothing is propagated, because any connected
- * replicas already have the data. Replicas can be connected during DEBUG LOADAOF.
+ * replicas already have the data. This matters for DEBUG LOADAOF, which can run while replicas are
+ * connected.
  */
 export function replay(engine: Engine, session: Session, command: Command): void {
   const { context, feed } = engine;

@@ -2,8 +2,9 @@
  * Public-key file encryption in the age format (X25519, ChaCha20-Poly1305). A plaintext of any
  * length is encrypted in pieces.
  *
- * (1) The length of every piece except the last is a multiple of `encryptedPieceBytes`. The last
- *     piece may be empty only if it is the only one.
+ * (1) Each encrypted piece holds `encryptedPieceBytes` of plaintext, but the last piece can be
+ *     shorter. Every input to `next` except the last must be a multiple of that length. The last
+ *     input can be empty only if the whole plaintext is empty.
  * (2) The ciphertext is authenticated: modified, truncated or reordered data is rejected.
  */
 import type { Failure } from './failure.ts';

@@ -1,8 +1,9 @@
 /**
  * Parses inline requests: commands typed as a line, as over telnet. The line is split at white
- * space. "Double quotes" support \n \r \t \b \a, \xHH and any other escaped byte; 'single quotes'
- * support only \'. A quote may open within a word, but the closing quote must be followed by white
- * space or the end of the line. The unescaped arguments are stored contiguously in `line`.
+ * space. Within double quotes, the escapes are \n \r \t \b \a and \xHH, and any other byte after a
+ * backslash is taken literally. Within single quotes, the only escape is \'. A quote may open
+ * within a word, but the closing quote must be followed by white space or the end of the line. The
+ * unescaped arguments are stored contiguously in `line`.
  */
 
 /** Receives the arguments. `splitInline` replaces `line` with a larger array if necessary. */

@@ -1,6 +1,6 @@
 /**
- * HyperLogLog estimates the number of distinct elements to about 0.8%, in at most 12 KB. The value
- * is a string, byte-for-byte the same as in Redis:
+ * HyperLogLog estimates the number of distinct elements with an error of about 0.8%, using at most
+ * 12 KB. The value is a string, byte-for-byte the same as in Redis:
  *
  *   BYTE     CONTENT
  *   0        "HYLL"

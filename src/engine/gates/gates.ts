@@ -1,7 +1,7 @@
 /**
- * The ordered list of gates, the checks that run before a command and can reject, postpone or queue
- * it. The order decides which error a client sees when several apply, so it follows Redis's
- * processCommand. To add a gate, write it in this directory and add it to `rows`.
+ * The ordered list of gates. A gate is a check that runs before a command and can reject, postpone
+ * or queue the command. The order decides which error a client sees when several apply, so it
+ * follows Redis's processCommand. To add a gate, write it in this directory and add it to `rows`.
  *
  * Some gates are enabled server-wide and others per session. In both cases, one bit of a mask
  * enables a gate. Only the gates that are enabled and apply to the command are evaluated.

@@ -54,8 +54,8 @@ export class Stats {
   reads = 0;
   writes = 0;
   /**
-   * The number of times that client input was parsed, how many of those times found at least one
-   * request, and the total number of requests found.
+   * `inputPasses` counts the times that client input was parsed. `pipelines` counts the passes that
+   * found at least one request, and `pipelinedRequests` counts the requests found.
    */
   inputPasses = 0;
   pipelines = 0;

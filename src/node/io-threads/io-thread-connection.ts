@@ -5,9 +5,10 @@
  *     write ──▶ ring ──▶ I/O thread ──▶ kernel
  *       └──▶ #left: the caller's ranges, queued while the window or the ring is full
  *
- * (1) The ring copies the bytes that it accepts, so the caller may reuse that range. At most
- *     `windowBytes` (the window) may have entered the ring without having reached the kernel. When
- *     the window is full, the I/O thread is asked to report back after it has written everything.
+ * (1) The ring copies the bytes that it accepts, so the caller may reuse that range. The output
+ *     that has entered the ring but has not yet reached the kernel is limited to `windowBytes` (the
+ *     window). When the window is full, the I/O thread is asked to report back after it has written
+ *     everything.
  * (2) After `pause`, input can still arrive until the I/O thread learns of the pause. That input is
  *     buffered in `#kept` until `resume`.
  */
@@ -223,7 +224,8 @@ export class IoThreadConnection implements Connection {
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (!this.#mayWrite || start === end) {
-      // The peer has already closed. Close too, as a plain socket would when this write failed.
+      // The peer has already closed. On a plain socket, this write would fail and close the
+      // connection, so close it here too.
       if (this.#keptReason !== undefined) this.#shut();
       return true;
     }

@@ -1,7 +1,7 @@
 /**
- * The Persistence section of INFO. Starling takes snapshots without forking. The fields that
- * describe the forked child in Redis report the copy-on-write size and the progress of the running
- * snapshot instead.
+ * The Persistence section of INFO. Starling takes snapshots without forking. In Redis, some fields
+ * describe the forked child. Here, those fields report the copy-on-write size and the progress of
+ * the running snapshot.
  */
 
 import { type InfoField, type InfoSection, percent } from '../../engine/info/info.ts';

@@ -12,8 +12,8 @@
  * (1) A stream is a sequence of change files from one server, numbered consecutively. A snapshot
  *     has the number of the first change file that it does not include.
  * (2) Sorting by name sorts by time.
- * (3) A mark is a point in the replication stream. All servers have the same data there, so the
- *     next file may come from another server's stream.
+ * (3) A mark is a point in the primary's replication stream. All servers have the same data at that
+ *     point, so the change file that follows a mark can come from a different server.
  */
 import { isoText, momentOf } from '../../base/calendar.ts';
 

@@ -74,7 +74,10 @@ export class Streams {
   readonly #nodeId = new Id();
   readonly #id = new Id();
   readonly #freed: number[] = [];
-  /** The size to preallocate for a new node, based on the node that just filled up, or 0. */
+  /**
+   * The size to preallocate for a new node, based on the node that just filled up. It is 0 if no
+   * node has just filled up.
+   */
   #nodeBytes = 0;
 
   constructor({ arena }: ValueHost) {
@@ -409,7 +412,8 @@ export class Streams {
   }
 
   /**
-   * Implements XSETID. An `entriesAdded` of -1 or a zero `deletedId` leaves that field unchanged.
+   * Implements XSETID. If `entriesAdded` is -1, the count of added entries is left unchanged. If
+   * `deletedId` is 0-0, the greatest deleted ID is left unchanged.
    */
   setLastId(ref: number, id: Id, entriesAdded: bigint, deletedId: Id): void {
     const arena = this.#arena;

@@ -7,7 +7,9 @@
  * be larger than the memory limit.
  *
  * In both cases, a document that matches for the whole life of the cursor appears exactly once. A
- * deleted or expired document no longer appears, except as part of a group.
+ * deleted or expired document no longer appears, but it still counts in any group that GROUPBY has
+ * already computed. Rows that were merged from the shards of a cluster are not checked for
+ * deletion.
  */
 import type { Context } from '../../../engine/context.ts';
 import { Query } from '../execute/query.ts';

@@ -6,7 +6,10 @@ import type { Query } from '../execute/query.ts';
 
 export interface Knn {
   readonly k: number;
-  /** The position of the KNN distance in `Query.yields`, which names the returned distances. */
+  /**
+   * The index of the KNN distance in `Query.yields`, the list of the names under which distances
+   * are returned.
+   */
   readonly number: number;
 }
 

@@ -86,9 +86,9 @@ export class DocumentTerms {
       payload.bytes = bytes;
       payload.end = at;
       // A derived term starts with a marker character, such as `+` for a stem. A real word can
-      // start with the same character if it is escaped, and can therefore equal a derived term. A
-      // term that starts with a marker is made available to pattern matching only if it occurred as
-      // a real word.
+      // start with the same character if that character is escaped in the text, so a real word can
+      // equal a derived term. A term that starts with a marker is made available to pattern
+      // matching only if it occurred as a real word.
       dictionary.add(term, id, payload, markers.includes(term[0]) ? isWord : undefined);
     }
   }

@@ -49,7 +49,10 @@ export interface QueryTarget {
 const scannedMax = 512;
 /** Following the links of one node in the graph costs as much as scanning this many nodes. */
 const expansionCost = 20;
-/** The minimum `ef` that a range query uses to find its first result. */
+/**
+ * The minimum `ef` (the size of HNSW's candidate list) that a range query uses to find its first
+ * result.
+ */
 const rangeEfMin = 32;
 
 export function nearest(target: QueryTarget, k: number, options: NearestOptions): Neighbors {
