@@ -1,6 +1,7 @@
 /**
  * Simulates a full disk. A server without persistence would never notice that its disk is full, so
- * it is given a save point and made to save. The save fails, and the server then refuses writes.
+ * we give the server a save point and start a save. The save fails, and the server then refuses
+ * writes.
  */
 
 import type { Server } from '../server/server.ts';

@@ -3,8 +3,8 @@ import type { KeyspaceSettings } from '../keyspace/settings.ts';
 import type { Config } from './config/config.ts';
 
 /**
- * The minimum number of slow active expiry cycles per second while many expired keys await
- * deletion. The time budget of each cycle is a fraction of the interval between two cycles.
+ * While many expired keys await deletion, the slow cycle of active expiry runs at least this many
+ * times per second. The time budget of each cycle is a fraction of the interval between two cycles.
  */
 export const expiryHzMin = 100;
 

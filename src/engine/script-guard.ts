@@ -1,6 +1,7 @@
 /**
- * The flags that a script declares determine how its EVAL or FCALL is treated, for example as a
- * write command. MULTI queueing and client pauses use this interface to get those effective flags.
+ * A script can declare flags. They determine how its EVAL or FCALL is treated, for example as a
+ * write command. MULTI queueing and client pauses use this interface to get the command's effective
+ * flags.
  */
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';

@@ -27,7 +27,7 @@ export class Frame {
   /** Returns the current values of the variables in `names`. */
   values: () => readonly LuaValue[] = () => [];
   readonly chunk: ChunkTrace;
-  /** The call's depth on the machine's stack. That stack also includes library functions. */
+  /** The call's depth on the Lua call stack. That stack also includes library functions. */
   readonly depth: number;
   /** True if this call is a tail call, and so replaced its caller. */
   readonly isTail: boolean;

@@ -11,7 +11,10 @@ export interface Trial {
   readonly platform: Platform;
   /** An empty directory on the platform's disk. */
   readonly directory: string;
-  /** Windows reports `ENOENT` for a path below a file, and can open a directory like a file. */
+  /**
+   * True on Windows, where some results differ. Windows reports `ENOENT` for a path that uses a
+   * file as a directory, and can open a directory like a file.
+   */
   readonly isWindows?: boolean;
   /** Resolves once the condition holds; rejects when nothing more can make it true. */
   until(condition: () => boolean): Promise<void>;

@@ -1,6 +1,8 @@
 /**
- * The set of lost writes that have been replayed. A write is identified by its original replication
- * ID and its end offset, which are the same on every server that has saved that write.
+ * The set of lost writes that have been replayed. Lost writes are those that a server discarded
+ * because its history had diverged from its new primary's. A write is identified by the ID of its
+ * original replication stream and by its end offset in that stream. Both are the same on every
+ * server that has saved the write. For example, the ranges of the stream with ID aaaa could be:
  *
  *   aaaa   (700, 812]  (850, 900]        a write that ends at 731 was replayed, one at 840 was not
  *

@@ -8,8 +8,8 @@
  *   encodings.listpack     root = the listpack, which may be floating
  *   encodings.quicklist    root = the root of the quicklist
  *
- * A floating listpack has free space before it in its block, so that elements can be added and
- * removed at the front without moving the others.
+ * A floating listpack does not start at the beginning of its block. The free space before the
+ * listpack lets elements be added and removed at the front without moving the others.
  *
  * Methods update the record when the root moves or the encoding changes. Index 0 is the first
  * element and -1 is the last.
@@ -182,8 +182,8 @@ export class Lists {
   }
 
   /**
-   * Converts a quicklist with one packed node to a listpack if its size and element count are at
-   * most the node limits divided by `part`.
+   * Converts a quicklist to a listpack if the quicklist consists of one packed node that is small
+   * enough. The node's size and element count must be at most the node limits divided by `part`.
    */
   #convert(ref: number, part: number): void {
     const arena = this.#arena;

@@ -2,7 +2,7 @@
  * CONFIG REWRITE: builds the new file from the old file and the current values.
  *
  *   old lines ──▶ each directive overwrites its own lines in order ──▶ leftover lines are cleared
- *                     └─ no line left: appended, unless the value is the default
+ *                     └─ if it has no old line left, a line is appended (not for a default value)
  *
  * (1) Comments, empty lines and lines that are not rewritten keep their position. Consecutive empty
  *     lines collapse into one. An unknown directive is commented out as `# ??? …`.

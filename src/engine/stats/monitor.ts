@@ -43,7 +43,10 @@ export class Monitors {
   #late: { readonly session: Session; readonly line: string }[] = [];
   /** In-process callbacks that receive the same commands as the monitoring sessions. */
   readonly #observers = new Set<Observer>();
-  /** The number of monitors and observers. It is not a getter, because every command reads it. */
+  /**
+   * The number of monitors and observers. Every command reads this number, so it is a plain field,
+   * which is cheaper to read than a getter.
+   */
   count = 0;
 
   add(session: Session): void {

@@ -18,8 +18,9 @@ import { empty, type ValueBuilder, whole } from './value-builder.ts';
 import { ZiplistReader, zipmapToListpack } from './ziplist.ts';
 
 export class PackedReader {
-  /** Whether listpacks are checked for duplicates, and how many values were checked. */
+  /** If true, every listpack is checked for duplicates. */
   sanitizes = false;
+  /** The number of values that were checked while `sanitizes` was true. */
   sanitized = 0;
   readonly #builder: ValueBuilder;
   readonly #input: RdbInput;
@@ -151,7 +152,7 @@ export class PackedReader {
       : this.#set(ref, count);
   }
 
-  /** Returns the number of entries above which the listpack is converted. */
+  /** Returns the number of entries above which a listpack is converted to the large encoding. */
   #entriesMax(type: PackedType): number {
     const { hashes, sets, zsets } = this.#values;
     if (type === valueTypes.setListpack) return sets.maxListpackEntries;

@@ -106,7 +106,7 @@ export class RegisteredWriter {
     this.#writer.begin(root);
   }
 
-  /** Writes about `elements` more elements. Returns true once the value is complete. */
+  /** Writes approximately `elements` more elements. Returns true once the value is complete. */
   step(elements: number): boolean {
     if (this.#writer?.step(elements) === false) return false;
     if (this.#needsEndTag) this.#output.end();

@@ -3,7 +3,7 @@
  *
  * (1) A session is a replica from the reply to its SYNC or PSYNC until its connection closes.
  * (2) Only one full sync runs at a time, because there can be only one snapshot. Replicas that
- *     cannot join it wait for the next.
+ *     cannot join the running sync wait for the next one.
  */
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Session } from '../../engine/session.ts';

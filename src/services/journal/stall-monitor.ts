@@ -1,6 +1,6 @@
 /**
- * Records events that are not logged: evictions, pauses, stalls of the whole server, and CONFIG SET
- * changes.
+ * Adds events that produce no log line to the event journal: evictions, pauses, stalls of the whole
+ * server, and CONFIG SET changes.
  *
  * (1) `check` is called about 10 times a second. If a call is at least `stallMsMin` late, the
  *     server was stalled by a long command, garbage collection or the system.

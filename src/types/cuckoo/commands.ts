@@ -123,8 +123,9 @@ function roundUp(value: number): number {
 }
 
 /**
- * Creates the key and returns its record. The new filter is propagated as CF.LOADCHUNK with its
- * header, because a replica or a restarted server may be configured with other defaults.
+ * Creates the key and returns its record (the memory block that stores the key). The creation is
+ * propagated as a CF.LOADCHUNK command that carries the filter's header, because a replica or a
+ * restarted server may be configured with other defaults.
  */
 function create(
   ctx: Context,

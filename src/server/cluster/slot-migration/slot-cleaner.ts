@@ -37,7 +37,8 @@ export class SlotCleaner {
   }
 
   #slice(job: SlotJob, from: number): void {
-    // This node may have become a replica, in which case its primary deletes the keys.
+    // If this node becomes a replica, the job leaves the `cleaning-up` state, and the node's
+    // primary deletes the keys instead.
     if (job.state !== 'cleaning-up') return;
     const { keyspace, monotonicUs, pause, stats } = this.#server.engine;
     if (pause.holds(keyspace.nowMs)) {
