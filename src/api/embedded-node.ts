@@ -1,8 +1,9 @@
 /**
  * An in-process node (server or Sentinel) and the faults that a test can inject into it.
  *
- * (1) The node object's own properties are only those that a Redis client's constructor reads when
- *     the object is spread into its options. Everything else is on the prototype.
+ * (1) A test can spread the node object into the options of a Redis client. The object's own
+ *     properties are therefore limited to those that the client's constructor reads. Everything
+ *     else is on the prototype.
  * (2) The node's port, files and network faults survive a kill and apply to its next start.
  * (3) Kills, restarts and the final close run in the order in which they were called.
  */

@@ -203,7 +203,7 @@ class Parser {
     return { is: 'bytes', set };
   }
 
-  /** Adds a byte to the set, in both cases if case is ignored. */
+  /** Adds a byte to the set. If case is ignored, a letter is added in upper and lower case. */
   #put(set: Uint8Array, byte: number): void {
     const isLetter = (byte | 0x20) >= 0x61 && (byte | 0x20) <= 0x7a;
     set[byte] = 1;

@@ -1,6 +1,6 @@
 /**
- * Key observers see every change to the keys, whether a client, the primary, expiry, eviction or a
- * load caused it. While no observer is registered, a change costs only one branch.
+ * Key observers see every change to the keys, whether it was caused by a client, the primary,
+ * expiry, eviction or loading. While no observer is registered, a change costs only one branch.
  *
  * An observer may read the keyspace but must not change keys. Key bytes are valid only during the
  * call.

@@ -1,6 +1,7 @@
 /**
- * Moves blocks for defragmentation, on behalf of the data structures that own them. Defragmentation
- * evacuates a chunk (a large region of the arena) by moving its blocks to other chunks.
+ * Moves blocks for defragmentation, on behalf of the data structures that own them. The arena,
+ * which holds the data set, consists of large regions called chunks. Defragmentation evacuates a
+ * chunk by moving its blocks to other chunks.
  *
  * A structure is visited by a `Walk`, a generator that yields whenever its work budget is used up
  * (`isSpent`). Commands run while the walk is suspended, so:
@@ -58,7 +59,7 @@ export class Relocator {
     return copied;
   }
 
-  /** Moves the block if necessary and returns its new reference. Returns 0 for 0. */
+  /** Moves the block if necessary and returns its new reference. Returns 0 if `ref` is 0. */
   move(ref: number): number {
     if (ref === 0) return 0;
     const moved = this.copy(ref);

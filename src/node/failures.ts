@@ -6,7 +6,8 @@ import { getSystemErrorMap } from 'node:util';
 import { Failure, failureTexts } from '../platform/failure.ts';
 
 /**
- * Error texts by code. libuv's messages are the C library's, but start with a lower-case letter.
+ * Error texts by code. libuv uses the same texts as the C library, except that they start with a
+ * lower-case letter.
  */
 const textByCode = new Map<string, string>([
   ...Object.entries(failureTexts),

@@ -1,5 +1,5 @@
 /**
- * Locates the code that worker threads run, by paths relative to this file.
+ * Locates the code for worker threads, using paths relative to this file.
  *
  * A bundle has no separate files for that code. `scripts/bundle.ts` therefore replaces this module
  * with versions that have the same exports and embed the code.

@@ -29,8 +29,8 @@ export class Fence {
 
   /**
    * Returns the offset at which the replica stopped acknowledging writes, or undefined if it is not
-   * fenced. The argument is the replica's current position. If the replication ID has changed since
-   * the replica was fenced, the current offset is returned instead.
+   * fenced. The argument is the replica's current position. If the replica is fenced but its
+   * replication ID has changed since the fencing, returns the current offset.
    */
   offsetIn({ id, offset }: StreamPosition): number | undefined {
     if (this.#position === undefined) return undefined;

@@ -72,7 +72,7 @@ export class NetworkHost {
     else work();
   }
 
-  /** Returns true if the connection from `remote` (`HOST:PORT`) belongs to another node. */
+  /** Returns true if the connection from `remote` (`HOST:PORT`) was opened by another node. */
   isNodeAt(remote: string): boolean {
     const port = Number(remote.slice(remote.lastIndexOf(':') + 1));
     for (const wire of this.wires) {
@@ -391,8 +391,9 @@ export class Wire implements Connection, ConnectionHandler {
   }
 
   /**
-   * Queues an event for delayed delivery. Each timer delivers the oldest queued event rather than
-   * its own, so events stay in order even if the delay changes.
+   * Queues an event for delayed delivery. Each timer delivers the oldest queued event, not
+   * necessarily the event for which it was set. Events therefore stay in order even if the delay
+   * changes.
    */
   #notifyLater(tell: () => void): void {
     this.#late.push(tell);

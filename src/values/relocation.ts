@@ -1,7 +1,7 @@
 /**
- * Active defragmentation of values of every type. A large value is moved by a walk, a generator
- * that yields whenever its work budget is used up so that commands can run. `memory/relocator.ts`
- * has the rules for walks.
+ * Active defragmentation of values of every type. A large value is moved by a generator, called a
+ * walk. The walk yields whenever its work budget is used up, so that commands can run.
+ * `memory/relocator.ts` has the rules for walks.
  *
  * (1) The caller must abandon a walk if the value's type or encoding changed during a yield.
  */

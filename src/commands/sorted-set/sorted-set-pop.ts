@@ -123,7 +123,7 @@ function countArgument({ args }: Context, index: number, min: number, error: str
 }
 
 /**
- * Checks the `keys` key arguments that start at index `from`. Returns the argument index of the
+ * Checks the key arguments at the indexes [from, from + keys). Returns the argument index of the
  * first key that exists, or -1.
  */
 function firstFound(ctx: Context, from: number, keys: number): number {

@@ -4,8 +4,8 @@
  *
  * (1) The cost to the server of reading a page does not depend on the size of the value.
  * (2) An element is shown and edited as a list of `parts`, which holds one byte string per column.
- * (3) A rename adds the new element before it removes the old one. In the other order, renaming the
- *     only element would delete the key and its TTL.
+ * (3) To rename an element, the console adds the new element before it removes the old one. In the
+ *     other order, renaming the only element would delete the key and its TTL.
  */
 import { byteText } from '../../base/byte-text.ts';
 import type { Change, Words } from './edits.ts';

@@ -1,7 +1,8 @@
 /**
- * Sums an amount, such as CPU time, for each key and finds the keys with the largest sums. It uses
- * a fixed-size table (the Space-Saving algorithm of Metwally, Agrawal and El Abbadi). If the table
- * is full, a new key replaces the key with the smallest sum and inherits that sum.
+ * Keeps a per-key sum of some quantity, such as CPU time, and finds the keys with the largest sums.
+ * The sums are kept in a fixed-size table (the Space-Saving algorithm of Metwally, Agrawal and El
+ * Abbadi). If the table is full, a new key replaces the key with the smallest sum and inherits that
+ * sum.
  *
  * (1) The value reported for a key excludes the inherited part, so it is a lower bound on the key's
  *     true sum.

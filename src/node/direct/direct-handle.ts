@@ -106,7 +106,8 @@ export class DirectHandle implements Handle {
   read(filled: number): void {
     const { inbox, system } = this.#sockets;
     const result = system.read(this.fd, inbox, filled, this.windowBytes);
-    // If `filled` > 0, an end of input or an error is ignored. The next read reports the end.
+    // If the inbox already holds data (`filled` > 0), deliver that data and ignore an end of input
+    // or an error. The next read reports the end.
     const length = filled > 0 ? filled + Math.max(result, 0) : result;
     this.readsLong = length >= shortReadBytesMax - 1;
     if (length > 0) this.#deliver(length);

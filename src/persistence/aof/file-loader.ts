@@ -39,13 +39,16 @@ export interface LoaderHost {
   event(work: () => void): void;
 }
 
-/** `truncated`: loaded except for an incomplete tail. `missing`: the file does not exist. */
+/**
+ * `truncated` means that the file was loaded except for an incomplete tail. `missing` means that
+ * the file does not exist.
+ */
 export type FileOutcome = 'ok' | 'truncated' | 'empty' | 'missing' | 'unopened' | 'failed';
 
 const pieceBytes = 512 * 1024;
 /** Bytes of RDB data loaded per event. */
 const preambleSliceBytes = 256 * 1024;
-/** How long commands run before clients are served, when `key-load-delay` is set. */
+/** If `key-load-delay` is set, loading pauses at about this interval to serve clients. */
 const sliceUs = 10_000;
 
 export class FileLoader {

@@ -3,9 +3,10 @@
  * keeps the last snapshot of each hour, day, week and month, for a configured number of hours,
  * days, weeks and months.
  *
- * Changes are kept for a configured number of days. To make every second of that window restorable,
- * the snapshots that the changes start from are kept too. These are the last snapshot before the
- * window, and the first snapshot of each later stream (one server's sequence of change files).
+ * Change files, which record the writes between snapshots, are kept for a configured number of
+ * days. To make every second of that window restorable, the snapshots that the changes start from
+ * are kept too. The policy therefore keeps the last snapshot before the window, and the first
+ * snapshot of each later stream (one server's sequence of change files).
  */
 import { dateOf, dayMs } from '../../base/calendar.ts';
 import type { BackupFile, SnapshotFile } from './names.ts';

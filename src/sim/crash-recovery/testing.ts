@@ -1,7 +1,9 @@
 /**
- * A crash-recovery test. A server is repeatedly killed and restarted on a disk that fails calls and
- * loses unsynced data. Each recovered state must be one of the states that the server went through,
- * and must meet the server's durability guarantees. A unit is one command or one transaction.
+ * A crash-recovery test. A server is repeatedly killed and restarted on a disk that returns errors
+ * and loses unsynced data. Each recovered state must be one of the states that the server went
+ * through, and must meet the server's durability guarantees. A unit is one command or one
+ * transaction. A kill ends only the process, whereas a crash is a power failure. A file has a hole
+ * if some data in its middle never reached the disk.
  *
  *   start ──▶ compare ──▶ units, rewrites, saves, disk faults ──▶ kill or crash ──▶ start ...
  *

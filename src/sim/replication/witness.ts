@@ -1,8 +1,8 @@
 /**
  * The witness is a standalone server that receives the whole replication stream as client commands.
  * Its clock is set back by several days. It must end up with the same data as the primary
- * (invariants I2 and I8). This check exposes any command in the stream that depends on randomness
- * or on the clock.
+ * (invariants I2 and I8 in docs/internals/simulation.md). This check exposes any command in the
+ * stream that depends on randomness or on the clock.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { Failure } from '../../platform/failure.ts';

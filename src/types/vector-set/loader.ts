@@ -6,9 +6,9 @@
  *
  * (1) Until `finish` completes, links hold placeholder numbers instead of references to nodes.
  *     During that time the set can be freed, but must not be used.
- * (2) The set is rejected unless every link is bidirectional. To check this, the loader keeps a sum
- *     of keyed hashes of the two ends of each link. A link in one direction adds its hash, and the
- *     reverse link subtracts the same hash, so the sum must be 0 at the end.
+ * (2) The set is rejected unless every link is bidirectional. To check this, the loader computes a
+ *     keyed hash of each link's pair of nodes, and keeps a running sum. A link in one direction
+ *     adds its hash, and the reverse link subtracts the same hash, so the sum must be 0 at the end.
  */
 import type { Arena } from '../../memory/arena.ts';
 import type { Hasher } from '../../structures/hasher.ts';

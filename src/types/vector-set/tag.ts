@@ -1,6 +1,6 @@
 /**
- * The type tag that marks a stored key as holding a vector set, and a function that returns the
- * object that manages all vector sets.
+ * The type tag that marks a stored key as holding a vector set. `vectorSetsOf` returns the object
+ * that manages all vector sets.
  */
 import { typeTag } from '../../values/type-registry.ts';
 import type { Values } from '../../values/values.ts';

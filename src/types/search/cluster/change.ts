@@ -6,8 +6,8 @@
  *
  * (1) The leader is the owner of slot 0. Every change runs on the leader, which serializes
  *     concurrent changes. The client receives the leader's reply.
- * (2) Nothing changes unless all shards are reachable at the start. The command reports success
- *     only if all shards have the change.
+ * (2) If a shard is unreachable at the start, nothing is changed. The command reports success only
+ *     if all shards have the change.
  * (3) An index is dropped only after its documents have been deleted, so that repeating a failed
  *     command finishes the work.
  */
@@ -42,8 +42,9 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
     const { dirty } = engine.stats;
     local(ctx);
     if (engine.stats.dirty === dirty) return;
-    // Dictionary commands rely on automatic propagation, which `advanceVersion` turns off by
-    // propagating a command of its own. A dictionary command must therefore be propagated here.
+    // Dictionary commands rely on automatic propagation. `advanceVersion` propagates a command of
+    // its own, which turns automatic propagation off. A dictionary command must therefore be
+    // propagated here.
     if (command.name.includes('.dict')) engine.propagateAs(ctx.db.index, args.texts(0));
     advanceVersion(ctx);
     if (role === 'alone') synchronizerOf(engine).markForCheck();
@@ -52,8 +53,8 @@ export function changeDefinitions(ctx: Context, shards: Shards, local: Handler):
   if (session.deniesBlocking) {
     fail('ERR A change to the indexes of several shards cannot run in a transaction or script');
   }
-  // The leader runs the command as the ACL user for connections between nodes, not as the client's
-  // user. The client's permissions must therefore be checked here.
+  // On the leader, the command runs with the ACL user that nodes use to connect to each other, not
+  // with the client's user. The client's permissions must therefore be checked here.
   if (session.user?.isFree === false && createsTemporary(ctx)) checkMayWriteAll(ctx);
   const change = new Change(ctx, shards);
   shards.after(0, () => change.start());
@@ -109,7 +110,8 @@ class Change {
       }
       const deletes = deletesDocuments(entry, command, this.#words.slice(2));
       if (typeof deletes === 'string') return this.#end({ is: 'error', text: deletes });
-      // The second PURGE deletes keys that migrated to a shard after that shard's first PURGE.
+      // PURGE deletes the index's documents on each shard. The second PURGE deletes keys that
+      // migrated to a shard after that shard's first PURGE.
       const passes = [...(this.#user.length > 0 ? ['CHECK'] : []), 'PURGE', 'PURGE'];
       this.#purge(deletes ? passes : [], entry.definition.name, () => {
         this.#runOn(leaders[0], [command, entry.definition.name, '_FORCEKEEPDOCS']);

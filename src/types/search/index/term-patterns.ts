@@ -105,8 +105,8 @@ function characterOf(bytes: Uint8Array, start: number, end: number): number {
 }
 
 /**
- * Matches terms within a Levenshtein distance. It computes only the diagonal band of the matrix in
- * which values can be within that distance.
+ * Matches terms whose Levenshtein distance from the pattern is within a limit. Only a band around
+ * the diagonal of the distance matrix is computed, because all values outside it exceed the limit.
  */
 class FuzzyMatcher implements TermMatcher {
   readonly prefix = '';
