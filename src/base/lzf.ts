@@ -138,15 +138,17 @@ export function lzfCompress(
     three = ((three << 8) | source[from + 1]) & 0xffffff;
     seen[slotOf(three)] = from - 1 + shift;
   }
-  // At most two input bytes are left. Redis requires output space for three, plus a run's header.
+  // At most two input bytes are left. Redis nevertheless requires output space for three bytes,
+  // plus the header byte of a run of literals.
   const literals = from - literalsAt;
   if (out + literals + Math.floor(literals / literalMax) + 4 > targetEnd) return -1;
   return writeLiterals(source, literalsAt, end, target, out);
 }
 
 const wordBytes = 4;
-// Cached views for copying by words. An array larger than the buffers used for reading files is not
-// kept in the cache, so that it can be garbage collected.
+// Cached views for copying by words. The cache does not keep an array larger than this limit, so
+// that such an array can be garbage collected. The buffers used for reading files are within the
+// limit.
 const viewedBytesMax = 1 << 22;
 const noBytes = new Uint8Array(0);
 const noView = new DataView(noBytes.buffer);

@@ -250,8 +250,8 @@ export class Redirects {
     const command = session.blocked?.command.command;
     if (key === undefined || command === undefined) return undefined;
     const { health, myself, slots } = this.#cluster;
-    // Return the error even if reads are allowed while the cluster is down, because only a write
-    // could serve the blocked client.
+    // Return the error even if reads are allowed while the cluster is down, because the blocked
+    // client is waiting for a write, and writes are refused.
     if (!health.isOk) return down;
     const slot = keySlot(key, 0, key.length);
     const owner = slots.owners[slot];

@@ -29,7 +29,7 @@ const reflectionNames = ['_G', 'getfenv', 'load', 'loadstring', 'setfenv'];
 
 /**
  * Returns undefined if the chunk is not a script, or if it names a global through which it could
- * reach `setfenv` and break (2).
+ * reach `setfenv` and so violate invariant (2).
  */
 export function bindingsOf(
   { globalNames }: Chunk,

@@ -7,8 +7,9 @@
  *               ├── timeout with FORCE ────────────────────────┘   and asks it to take over
  *               └── timeout: idle
  *
- * (1) Unless idle, the server accepts no writes and adds nothing to the stream, so a replica that
- *     has caught up is still in sync when it is asked to take over.
+ * (1) In every state except idle, the server accepts no writes and adds nothing but REPLCONF GETACK
+ *     to the replication stream. A replica that has caught up is therefore still in sync when it is
+ *     asked to take over.
  */
 import { asciiLower } from '../base/ascii.ts';
 

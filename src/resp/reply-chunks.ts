@@ -1,7 +1,7 @@
 /**
  * A session's pending output. `reply-writer.ts` encodes replies into chunks (buffers from a pool),
- * which are held here until they are sent. This is the writer's base class, so that the hot path
- * reaches the current chunk without indirection.
+ * which are held here until they are sent. `ReplyChunks` is the base class of the reply writer, so
+ * that the hot path reaches the current chunk without indirection.
  *
  *     full chunks, in order                     the current chunk
  *     [16 KiB ......][64 KiB ......][fitted]    [...............|          ]
@@ -18,7 +18,8 @@
  * (1) A gap lies within one chunk.
  * (2) Gaps are closed in reverse order of opening, because closing one moves the bytes after it.
  * (3) The writer holds no buffer when nothing is pending.
- * (4) A chunk is returned to the pool exactly once, unless the socket kept it.
+ * (4) A chunk is returned to the pool exactly once. The exception is a chunk that the socket keeps
+ *     to finish sending it later: that chunk is never returned.
  *
  * The *guard* limits the amount of pending output. If it refuses more, the writer overflows: it
  * drops everything pending and keeps overwriting one buffer. The command handler runs to
@@ -146,8 +147,8 @@ export class ReplyChunks {
     const full = this.#full;
     this.#isLong = this.length > replyBufferBytes;
     this.#isStalled = false;
-    // Return early to avoid clearing the arrays. Setting `length` takes 100 ns, even if an array
-    // is already empty.
+    // Return early to avoid clearing the arrays. Setting an array's `length` takes 100 ns, even if
+    // the array is already empty.
     if (full.length === 0) return this.#sendCurrent(sink);
     for (let i = 0; i < full.length; i++) {
       const buffer = full[i];

@@ -7,7 +7,7 @@ import type { Host } from '../platform/host.ts';
  */
 export function onOtherSignals(host: Host, end: (name: 'SIGBREAK' | 'SIGHUP') => void): void {
   host.onSignal('SIGBREAK', () => end('SIGBREAK'));
-  // Except on Windows, the server survives when its terminal closes.
+  // Except on Windows, the server keeps running after its terminal is closed.
   host.onSignal('SIGHUP', () => {
     if (host.endsAfterHangup) end('SIGHUP');
   });

@@ -9,8 +9,9 @@
  * its length and thus never with 0. Only lists use floating listpacks.
  *
  * (1) `start` leaves room for the two header words.
- * (2) A listpack stays floating only if it is changed at either end. Before any other change,
- *     `settle` turns it into an ordinary listpack, which `listpack-editor.ts` can modify.
+ * (2) A listpack stays floating as long as it is changed only at its front or back. Before any
+ *     other change, `settle` turns it into an ordinary listpack, which `listpack-editor.ts` can
+ *     modify.
  * (3) A listpack starts to float only when it reaches `floatingBytesMin`, because floating does not
  *     make a smaller listpack faster. From that size on, its block is over-allocated and shrinks
  *     only when much of it is unused, so that the listpack rarely moves.
@@ -29,8 +30,8 @@ export const floatingBytesMin = 256;
 /** The minimum free space added when a block grows. */
 const roomBytesMin = 64;
 /**
- * A block is replaced by a smaller one if its size exceeds twice the size of its listpack plus this
- * many bytes.
+ * A block is replaced by a smaller one if its size exceeds `2 * total + wasteBytesMax`, where
+ * `total` is the size of its listpack.
  */
 const wasteBytesMax = 128;
 /** The maximum overhead of an entry, in addition to its string. */

@@ -97,7 +97,10 @@ export class Imports {
     this.#close(job, state);
   }
 
-  /** Deletes the keys of slots that another node has taken, in the background if there are many. */
+  /**
+   * Deletes the keys of slots that another node has taken. If there are many keys, they are deleted
+   * in the background.
+   */
   leave(slots: readonly number[]): void {
     const cluster = this.#cluster;
     const { dataState } = cluster;
@@ -182,7 +185,9 @@ export class Imports {
     cluster.migrate({ is: 'clean', job });
   }
 
-  /** Called when cleanup is done: those of the job's slots that we do not own have no keys left. */
+  /**
+   * Called when cleanup is done. The job's slots are then empty, except for the slots that we own.
+   */
   cleaned(job: SlotJob): void {
     if (job.state === 'cleaning-up') this.#close(job, job.endsAs);
   }

@@ -1,7 +1,7 @@
 /**
- * DEBUG subcommands that inspect keys and hash tables. They show an expired key like any other key,
- * except for DEBUG LISTPACK and HTSTATS-KEY. Those two treat it as missing, because Redis does a
- * normal key lookup for them.
+ * DEBUG subcommands that inspect keys and hash tables. DEBUG LISTPACK and HTSTATS-KEY treat an
+ * expired key as missing, because Redis does a normal key lookup for these two subcommands. The
+ * others show an expired key like any other key.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Context } from '../../engine/context.ts';

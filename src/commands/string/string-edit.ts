@@ -3,9 +3,10 @@ import type { Context } from '../../engine/context.ts';
 import { encodingOf, encodings } from '../../values/value.ts';
 
 /**
- * Makes the string of the key at argument 1 writable through `stringBlock` and `stringAt`, and
- * zero-pads it to at least `length` bytes. `ref` refers to the key's record in memory, or is 0 to
- * create the key. Returns the new reference, because the record may have moved.
+ * Prepares the string value of the key at argument 1, so that the caller can write to it through
+ * `stringBlock` and `stringAt`. The string is zero-padded to at least `length` bytes. `ref` refers
+ * to the key's record in memory, or is 0 to create the key. Returns the new reference, because the
+ * record may have moved.
  */
 export function editString(ctx: Context, ref: number, length: number): number {
   const { args, db, keyspace } = ctx;

@@ -18,7 +18,7 @@ export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failo
  * - `confirmed`: writes are persisted and replicated semi-synchronously. In scenarios where only
  *   some replicas must acknowledge a write, only one node fails at a time.
  * - `addresses`: nodes restart at new or reused addresses. Unlike the others, this profile is also
- *   the default for some seeds.
+ *   chosen for some seeds if no profile is requested.
  */
 export const namedProfiles = ['handovers', 'rushes', 'losses', 'confirmed', 'addresses'] as const;
 export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[number];
@@ -159,8 +159,9 @@ const lateMost = 0.6;
 const handovers = ['none', 'plain', 'struck', 'rivals', 'seized'] as const;
 const losses = ['nobody', 'one', 'unheard', 'joined'] as const;
 /**
- * Added to the seed of a second random number generator. Some options are drawn from that
- * generator, so that they do not change the steps that a seed produces.
+ * A second random number generator is seeded with the scenario's seed plus this number. Some
+ * options are drawn from that generator, so that drawing them does not change the steps that a seed
+ * produces.
  */
 const lateSeed = 1e12;
 

@@ -27,7 +27,10 @@ export interface ClusterOptions {
   copies: boolean;
   /** `id=weight` pairs. An ID may be abbreviated. */
   weights: readonly string[] | undefined;
-  /** Rebalancing is skipped if every node is within this percentage of its share of the slots. */
+  /**
+   * Rebalancing is skipped if no node's slot count differs from its intended share by more than
+   * this percentage.
+   */
   threshold: number;
   simulates: boolean;
   usesEmpty: boolean;

@@ -68,8 +68,8 @@ export class Connection {
   }
 
   /**
-   * Connects, or rejects with a `ConnectionLost`. Its message gives only the reason, such as
-   * "Connection refused". Without `limitMs`, the system's connect timeout applies, which is two
+   * Connects, or rejects with a `ConnectionLost`. The error's message gives only the reason, such
+   * as "Connection refused". Without `limitMs`, the system's connect timeout applies, which is two
    * minutes or more.
    */
   static async open(target: Target, limitMs?: number): Promise<Connection> {

@@ -18,7 +18,7 @@ export interface PackedSamples {
 const firstCapacity = 4;
 /**
  * `clear` shrinks the buffers only if they have room for more than this many samples. The limit is
- * large enough to hold any chunk of the default size.
+ * large enough for all samples of any time series chunk with the default CHUNK_SIZE.
  */
 const keptCapacityMax = 32_768;
 

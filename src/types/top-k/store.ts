@@ -110,8 +110,8 @@ export class TopKStore extends PartStore {
 
   /**
    * Moves an entry down to its position in the heap. The order of entries with equal counts
-   * matters, because it decides which item is displaced next. To match Redis, only the first swap
-   * may be with a child of equal count.
+   * matters, because it decides which item is displaced next. To match Redis, the entry is swapped
+   * with a child of equal count only in the first step down.
    */
   #siftDown(from: number, k: number): void {
     const heap = this.#heap;

@@ -34,8 +34,7 @@ export const jsonErrors = {
 
 /**
  * A float array (JSON.SET ... FPHA) stores its numbers in a 16-bit or 32-bit format. Converting it
- * to an ordinary array is called widening, and multiplies the length of its text by at most this
- * factor.
+ * to an ordinary array is called widening, and makes its JSON text at most this many times as long.
  */
 const wideningMax = 6;
 
@@ -124,7 +123,7 @@ export function checkGrowth(editor: JsonEditor, bytes: number): void {
  * Redis 8.8 stores an array of only integers or only floats in a packed encoding. In Redis,
  * JSON.CLEAR and JSON.MERGE fail if the path matches an element of such an array. This function
  * throws the same error, so that code that was tested on Starling also works on Redis. A command
- * from a primary or an AOF succeeded where it first ran, so it is never refused.
+ * that comes from a primary or an AOF is never refused, because it succeeded where it first ran.
  */
 export function refusePackedElements(ctx: Context, matches: readonly JsonNode[]): void {
   if (ctx.session.repeats) return;

@@ -12,7 +12,9 @@ const keysPerStep = 16;
 
 export class Scan {
   visited = 0;
-  /** Documents with a higher ID were indexed after the scan began, and are skipped. */
+  /**
+   * Documents whose ID is higher than this one were indexed after the scan began, and are skipped.
+   */
   readonly lastOldId: number;
   /** The SCAN cursor, or -1 after the last keys were fetched. */
   #cursor = 0;

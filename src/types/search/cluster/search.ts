@@ -1,6 +1,6 @@
 /**
- * FT.SEARCH over all shards. Each shard returns its matches from the first one up to the end of the
- * page that LIMIT requests.
+ * FT.SEARCH over all shards. Each shard ranks its own matches. It returns those on the page that
+ * LIMIT requests, and also all those before that page.
  */
 import type { Context } from '../../../engine/context.ts';
 import { collectRows, type ResultRow, type SearchResult } from '../execute/collect.ts';
@@ -18,8 +18,8 @@ interface Part extends SearchResult {
   readonly rows: readonly (ResultRow & { readonly distance?: number | undefined })[];
   readonly knn: Knn | undefined;
   /**
-   * The number by which the shard divided its scores: the shard's highest score with the scorer
-   * BM25STD.NORM, and otherwise 1.
+   * The number by which the shard divided its scores. With the scorer BM25STD.NORM, it is the
+   * shard's highest score. With other scorers, it is 1.
    */
   readonly divisor: number;
   readonly profile: QueryProfile | undefined;
