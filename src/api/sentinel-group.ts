@@ -20,7 +20,9 @@ import type { World } from './world.ts';
 const host = '127.0.0.1';
 const configFile = 'sentinel.conf';
 const countMax = 99;
-/** Redis's default of 30 s is meant for real networks. */
+/**
+ * The default for `down-after-milliseconds`. Redis's default of 30 s is meant for real networks.
+ */
 const downAfterMsDefault = 1000;
 /** The Sentinels' `failover-timeout`. After a split vote, they wait twice this long to retry. */
 const failoverMsMax = 5000;

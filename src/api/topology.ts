@@ -36,7 +36,10 @@ export abstract class Topology implements RunningGroup {
   /** All nodes, including those that are still starting. */
   readonly #starting: Promise<EmbeddedNode>[] = [];
   readonly #members = new Map<RunningNode, EmbeddedNode>();
-  /** A description of the nodes' initial roles and slots. `reset` restores them if they differ. */
+  /**
+   * A description of the nodes' initial roles and slots. If the roles or slots have changed since
+   * then, `reset` restores the initial ones.
+   */
   #layout = '';
 
   constructor(keepsProcess: boolean) {
@@ -247,7 +250,8 @@ export async function startGroup<Group extends Topology>(
 ): Promise<Group> {
   try {
     await work();
-    // Start-up skipped some time. Return to the real time of day, so that clients do not notice.
+    // Start-up fast-forwarded the group's clock. Set the time of day back to the real time, so that
+    // clients do not notice the jump.
     group.world.setDay(group.world.time.realMs);
     group.markStart();
     Reflect.get(globalThis, groupObserver)?.(group);

@@ -19,7 +19,7 @@ import type { LuaObject, LuaValue } from './value.ts';
 export const objectBytes = { table: 120, slot: 8, node: 32, closure: 120, thread: 400 } as const;
 
 const initialAllowanceBytes = 1024 * 1024;
-/** The estimate for uncounted allocations between two ticks (3): 128 bytes for each step. */
+/** The estimate for uncounted allocations between two ticks: 128 bytes for each step. See (3). */
 const tickBytes = 1280 * 1024;
 /** A script is stopped at a tick if fewer than this many bytes are available to it. */
 const tickHeadroomBytes = 16 * 1024;
@@ -31,7 +31,10 @@ const tickHeadroomBytes = 16 * 1024;
  */
 const lastRead = new Uint16Array(1);
 
-/** Makes the engine copy a concatenated string into one piece. The caller has counted its bytes. */
+/**
+ * Makes V8 copy a concatenated string into one piece. The caller must already have counted the
+ * string's bytes.
+ */
 export function flat(text: string): string {
   if (text.length > 0) lastRead[0] = text.charCodeAt(0);
   return text;

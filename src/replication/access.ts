@@ -38,7 +38,7 @@ export function replicaGuard(
   const writeRefusal = config.bool('replica-read-only') ? readOnly : undefined;
   const refusesReads = link.state !== 'connected' && !config.bool('replica-serve-stale-data');
   const readRefusal = refusesReads ? noPrimary : undefined;
-  // In cluster mode the guard names no primary to redirect to, because MOVED already does that.
+  // In cluster mode the guard does not name the primary, because MOVED already redirects clients.
   const primary = config.bool('cluster-enabled') ? undefined : `${link.host}:${link.port}`;
   const isFree = [primary, readRefusal, writeRefusal].every((each) => each === undefined);
   return isFree ? undefined : { primary, readRefusal, writeRefusal };

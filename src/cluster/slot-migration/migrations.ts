@@ -43,7 +43,10 @@ export class SlotMigrations {
     for (const order of orders) this.exports.begin(order);
   }
 
-  /** Cancels the job. Returns false if it is too late. */
+  /**
+   * Cancels the job. Returns false if the job can no longer be cancelled, for example because it
+   * has ended.
+   */
   cancel(job: SlotJob): boolean {
     return job.operation === 'export' ? this.exports.cancel(job) : this.imports.cancel(job);
   }

@@ -6,8 +6,8 @@
  *     which scores are added, and therefore the rounding.
  * (2) A product or sum that is NaN counts as 0.
  * (3) The AGGREGATE option is SUM, MIN, MAX or COUNT. COUNT ignores the scores and sums the
- *     weights. A result stored with COUNT is propagated as ZADD, because only Redis 8.8 supports
- *     COUNT.
+ *     weights. Redis supports COUNT only in 8.8, so a STORE command that uses COUNT is not
+ *     propagated itself. Its result is propagated as ZADD instead.
  */
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';

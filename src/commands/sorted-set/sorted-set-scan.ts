@@ -11,8 +11,8 @@ import { beginScanReply, scanCursor, scanOptions } from '../generic/scan.ts';
 import { beginMembers, replyMember } from './sorted-set-changes.ts';
 
 /**
- * ZRANDMEMBER with a count above 1 scans the whole set if the set's size is less than the count
- * times this factor.
+ * If ZRANDMEMBER's count is above 1 and the set has fewer than count × `membersPerDraw` members,
+ * the command scans the whole set.
  */
 const membersPerDraw = 3;
 

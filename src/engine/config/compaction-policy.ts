@@ -1,6 +1,7 @@
 /**
- * The grammar of `ts-compaction-policy`, and the aggregator names and chunk size limits that are
- * needed to validate time series directives. A policy is a list of rules, separated by semicolons:
+ * Defines what is needed to validate time series directives: the aggregator names, the chunk size
+ * limits and the grammar of `ts-compaction-policy`. A policy is a list of rules, separated by
+ * semicolons:
  *
  *   aggregator:bucket:retention[:alignment]        for example  max:1M:1d;avg:1h:30d
  */

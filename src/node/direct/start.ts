@@ -16,7 +16,10 @@ import { openRing } from './io-ring.ts';
 import { findSystem } from './system.ts';
 
 const message = Uint8Array.of(0, 255, 13, 10, 42);
-/** The self-test's timeout. It expires only if nothing arrives; the test normally takes < 1 ms. */
+/**
+ * The self-test's timeout. It expires only if a test message never arrives. The test normally takes
+ * less than 1 ms.
+ */
 const probeTimeoutMs = 2000;
 
 /**

@@ -55,8 +55,8 @@ const joinedBytesMax = 1900;
 
 export interface BaseCommandsOptions {
   /**
-   * Whether to use the commands of Redis 8.8 to also write a stream's idempotent producer (IDMP)
-   * state and the pending entries that XNACK released.
+   * If true, commands of Redis 8.8 are added to restore a stream's idempotent producer (IDMP) state
+   * and the pending entries that XNACK released.
    */
   readonly usesRedis88?: boolean;
   /** Unix seconds for a leading timestamp annotation; 0 for none. */
@@ -70,8 +70,8 @@ export interface BaseCommandsOptions {
   /** Slot imports in progress, as arguments of CLUSTER SYNCSLOTS ESTABLISH. */
   readonly slotImports?: readonly (readonly string[])[];
   /**
-   * Batch strings that have no expiry into MSET commands. All keys must be in one hash slot.
-   * Batching saves a Valkey node that receives the commands a third of its CPU time.
+   * If true, strings that have no expiry are batched into MSET commands. All keys must be in one
+   * hash slot. When a Valkey node receives the commands, batching cuts its CPU time by a third.
    */
   readonly joinsStrings?: boolean;
 }

@@ -20,7 +20,7 @@ export type RdbVersion = (typeof rdbVersions)[keyof typeof rdbVersions];
 export const readableVersionMax = rdbVersions.redis88;
 /** Valkey numbers its RDB versions independently of Redis, starting with this one in Valkey 9.0. */
 export const valkeyVersion = rdbVersions.valkey90;
-/** From this version on a file ends with a checksum. */
+/** In this RDB version and later ones, a file ends with a checksum. */
 export const checksumVersionMin = 5;
 
 export const signature = 'REDIS';
@@ -73,7 +73,7 @@ export const valueTypes = {
   streamListpacks2: 19,
   setListpack: 20,
   streamListpacks3: 21,
-  // Hashes with field TTLs. The first two types come from release candidates.
+  // Hashes with field TTLs. The first two types come from release candidates of Redis 7.4.
   hashTimedEarly: 22,
   hashListpackTimedEarly: 23,
   hashTimed: 24,
@@ -159,8 +159,8 @@ export const rdbTypeNames: Readonly<Record<number, string>> = {
 } satisfies Record<RdbType, string>;
 
 /**
- * Values of the two highest bits of a length's first byte. With `long`, the whole byte is either
- * `length32` or `length64`.
+ * Values of the two highest bits of a length's first byte. If those bits are `long`, the whole byte
+ * is either `length32` or `length64`.
  */
 export const lengthForms = { bits6: 0, bits14: 1, long: 2, encoded: 3 } as const;
 export const length32 = 0x80;

@@ -29,7 +29,8 @@ export class ServerDataState implements DataState {
     const { link } = this.#server.replication;
     if (link === undefined) return;
     if (link.state !== 'connected') {
-      // The link came up and went down between two ticks. Record that the primary was heard now.
+      // If the link came up and went down again between two ticks, no tick saw it connected. Count
+      // the current time as the last time that the primary was heard.
       const isMissed = link.downSinceMs > 0 && this.#heardMs === Number.NEGATIVE_INFINITY;
       if (isMissed) this.#heardMs = nowMs;
       return;
@@ -96,7 +97,10 @@ export class ServerDataState implements DataState {
     return link.syncFailures.reason !== undefined || this.#beforeMove?.isStalled === true;
   }
 
-  /** Counts the slot's keys in all databases. A role change may call this for every slot. */
+  /**
+   * Counts the slot's keys in all databases. During a role change, this method may be called once
+   * for every slot.
+   */
   keysInSlot(slot: number): number {
     let sum = 0;
     for (const database of this.#databases) sum += database.sizeOfSlot(slot);

@@ -21,7 +21,10 @@ export class EventStream implements ClientListener {
   #stream: HttpStream | undefined;
   #heartbeat: Timer | undefined;
 
-  /** The stream adds itself to the set `open` in `start`, and removes itself when it ends. */
+  /**
+   * `open` is the set of open streams. This stream adds itself to the set when `start` is called,
+   * and removes itself when it ends.
+   */
   constructor(call: Call, open: Set<EventStream>) {
     this.call = call;
     this.#open = open;
@@ -86,8 +89,8 @@ function textOf(reply: Uint8Array): string {
 /**
  * Appends one event. After each line break in `data`, the event continues in another `data` field.
  * Upstash's client treats every line that starts with "data: " as a separate message, so
- * continuation lines omit the optional space. Otherwise a payload could pose as a message on
- * another channel.
+ * continuation lines omit the optional space after the colon. Otherwise a payload could pose as a
+ * message on another channel.
  */
 function addEvent(out: ByteBuffer, data: string): void {
   const lineBreak = /\r\n?|\n/g;

@@ -190,8 +190,8 @@ async function takeOwnership(slot: number, node: Member): Promise<boolean> {
 }
 
 /**
- * Makes `node` give up the slot and put it in the importing state. The commands must run
- * atomically, or the node would delete its keys on learning of the new owner.
+ * Makes `node` give up the slot and mark the slot as importing. The commands must run atomically.
+ * Otherwise the node would delete the slot's keys when it learns of the new owner.
  */
 async function yieldSlot(slot: number, node: Member, owner: Member): Promise<boolean> {
   const isDone = await transact(node, 2, [

@@ -1,7 +1,8 @@
 /**
  * The layout of a time series in the arena, the off-heap memory that holds the data
- * (docs/formats/time-series.md). A series consists of the blocks (allocations) below, all of which
- * its root block owns. The directory is an array of slots that refer to the chunks of samples.
+ * (docs/formats/time-series.md). A series consists of the blocks (allocations) shown below. The
+ * root block owns all the others. The directory is an array of slots that refer to the chunks of
+ * samples.
  *
  *   root ──▶ directory ──▶ chunks, in order of time
  *        ──▶ own name, name of the source, labels
@@ -55,12 +56,13 @@ export const chunkWords = {
   firstValue: 10,
   lastDelta: 12,
   /**
-   * The window, which is the range of bits stored for the XOR of two consecutive values. It is
-   * encoded as (number of leading zeros) + 256 * (number of trailing zeros).
+   * In a compressed chunk, each value is XORed with the previous one, and only a range of the
+   * result's bits is stored. That range is the window. It is encoded as (number of leading zeros)
+   * + 256 * (number of trailing zeros).
    */
   window: 14,
-  // The next three fields hold the encoder's state from before it wrote the last value, so that the
-  // last value can be replaced in constant time.
+  // The next three fields hold the state that the encoder had before it wrote the last value. They
+  // allow the last value to be replaced in constant time.
   previousWindow: 15,
   previousValue: 16,
   lastValueBit: 18,

@@ -1,6 +1,7 @@
 /**
- * Directives: TLS. A directive that names a file has the flag `volatile`. It is applied again even
- * if it is set to the same value, because the file's contents might have changed.
+ * Directives: TLS. A directive that names a file has the flag `volatile`. Such a directive is
+ * applied again even if it is set to the same value, because the file's contents might have
+ * changed.
  */
 import type { DirectiveTable } from '../directive.ts';
 
