@@ -10,8 +10,9 @@ const wordBytesMin = 8;
 /** From this length on, comparing by words is faster. */
 const equalWordBytesMin = 16;
 
-// A weak cache of DataViews for word access. The latest source and target are also kept directly,
-// because a lookup costs 6 ns and most copies are between the same two buffers.
+// A weak cache of DataViews for word access. The views of the latest source and target are also
+// kept in variables, because a cache lookup costs 6 ns and most copies are between the same two
+// buffers.
 const views = new WeakMap<Uint8Array, DataView>();
 let latestSource: Uint8Array = new Uint8Array(0);
 let latestSourceView: DataView = new DataView(latestSource.buffer);
@@ -121,7 +122,8 @@ export function copyBlocks(
   const h = source.getFloat64(lastAt + 24, true);
   // The sum is NaN if any operand is.
   const isLastNumber = !Number.isNaN(e + f + g + h);
-  // If the last block has a NaN, it is copied by words, so the loop must leave at least one word.
+  // If the last block has a NaN, the bytes that remain after the loop are copied by `copyWords`.
+  // That function needs at least 4 bytes, so the loop must leave that many.
   const blocksEnd = isLastNumber ? lastAt : lastAt - 4;
   let from = start;
   for (; from < blocksEnd; from += blockBytes) {
@@ -230,8 +232,9 @@ export function indexOfByte(bytes: Uint8Array, byte: number, start: number, end:
 }
 
 /**
- * The longest client input that is converted to a string. Longer names and settings serve no
- * purpose and could fill the JavaScript heap. V8 cannot create strings of 512 MiB at all.
+ * Client input is converted to a string only if it has at most this many bytes. Longer names and
+ * settings serve no purpose and could fill the JavaScript heap. V8 cannot create strings of 512 MiB
+ * at all.
  */
 export const textBytesMax = 1024 * 1024;
 

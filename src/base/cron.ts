@@ -5,8 +5,8 @@
  *   @hourly  @daily  @midnight  @weekly  @monthly  @yearly
  *   15 3 * * MON-FRI           minute, hour, day of the month, month, day of the week: local time
  *
- * (1) The time of the next backup depends only on the time of the last one. However many backups
- *     were missed, exactly one is due immediately.
+ * (1) The time of the next backup depends only on the time of the last one. If backups were missed,
+ *     exactly one is due immediately, no matter how many were missed.
  * (2) When the clocks go back, one hour occurs twice. A schedule with a wildcard as its minute or
  *     hour runs in both occurrences, and a schedule with fixed times runs only in the first. When
  *     the clocks go forward, backups scheduled for the skipped hour run after the change.
@@ -20,7 +20,8 @@ export type Schedule =
       readonly is: 'calendar';
       readonly fields: readonly ReadonlySet<number>[];
       /**
-       * True if a day needs to match only one of the two day fields (day of month, day of week).
+       * True if it is enough for a day to match either of the two day fields (day of month, day of
+       * week).
        */
       readonly isEither: boolean;
       /** Neither the minute nor the hour is a wildcard. */

@@ -23,9 +23,9 @@ export function addIntegers(one: Integer, other: Integer): Integer {
 }
 
 /**
- * Parses an unsigned 64-bit integer as leniently as Redis's `string2ull`. Text that is not a
- * canonical int64 follows the rules of C's `strtoull`, which accepts leading white space, a sign
- * and leading zeros.
+ * Parses an unsigned 64-bit integer as leniently as Redis's `string2ull`. Text that is a canonical
+ * int64 is accepted unless it is negative. Any other text is parsed by the rules of C's `strtoull`,
+ * which accepts leading white space, a sign and leading zeros.
  */
 export function readUint64(bytes: Uint8Array, start: number, end: number): Integer | undefined {
   const quick = parseSafeInteger(bytes, start, end);

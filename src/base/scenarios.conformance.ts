@@ -8,8 +8,9 @@ import { test } from 'node:test';
 type Play = (words: readonly string[]) => readonly string[];
 
 /**
- * Runs each file in a directory, given relative to the project root. A file has `> input` lines,
- * each followed by its expected output. UPDATE=1 rewrites the expected output; review the diff.
+ * Runs each `.txt` file in `directory`, which is a path relative to the project root. In such a
+ * file, each line of the form `> input` is followed by its expected output. UPDATE=1 rewrites the
+ * expected output; review the diff.
  */
 export function testScenarios(directory: string, begin: () => Play): void {
   const path = join(import.meta.dirname, '../../..', directory);

@@ -8,9 +8,9 @@
  * (1) This refusal to acknowledge is called the fence. It begins before we announce our offset to
  *     the siblings. Any sibling at or past that offset therefore has every write that we
  *     acknowledged.
- * (2) The fence ends when we start replicating from the winner of the election. If we instead clear
- *     the primary's FAIL flag, the fence ends shortly afterwards. The delay is needed because a
- *     sibling might keep that flag longer than we do.
+ * (2) The fence ends when we start replicating from the winner of the election. If instead the
+ *     primary turns out to be alive and we clear its FAIL flag, the fence ends after a short delay.
+ *     The delay is needed because a sibling might keep that flag longer than we do.
  */
 import type { Cluster } from './cluster.ts';
 import { type ClusterNode, nodeFlags } from './node.ts';

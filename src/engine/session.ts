@@ -68,7 +68,10 @@ export interface Inflow {
   closed(): void;
 }
 
-/** `skipNext` becomes `skip` for the next command, and `skip` lasts for one command. */
+/**
+ * The mode that CLIENT REPLY sets. CLIENT REPLY SKIP sets `skipNext`, which becomes `skip` for the
+ * next command. `skip` suppresses the reply of that one command.
+ */
 export type ReplyMode = 'on' | 'off' | 'skipNext' | 'skip';
 
 /** The ID of the session that replays the AOF. No client has this ID. */
@@ -140,7 +143,7 @@ export class Session implements HeapUser {
    */
   writtenOffset = -1;
   loggedAt = -1;
-  /** Requests run, and bytes read and written: for CLIENT LIST. */
+  /** Counters for CLIENT LIST: the number of requests that ran, and the bytes read and written. */
   commandsRun = 0;
   bytesRead = 0;
   bytesWritten = 0;
@@ -165,7 +168,10 @@ export class Session implements HeapUser {
     this.hasSpecialLookup = is || this.#isImportSource;
   }
 
-  /** The client imports data from another server, which controls expiry (`import-mode`). */
+  /**
+   * The client imports data from another server (`import-mode`). That server decides when the keys
+   * expire.
+   */
   get isImportSource(): boolean {
     return this.#isImportSource;
   }
@@ -183,7 +189,7 @@ export class Session implements HeapUser {
     this.#gate(gateBits.unauthenticated, !is);
   }
 
-  /** Undefined for unrestricted sessions: the primary and AOF loading. */
+  /** Undefined for the unrestricted sessions, which run commands from the primary or the AOF. */
   get user(): User | undefined {
     return this.#user;
   }

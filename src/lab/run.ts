@@ -1,11 +1,13 @@
 /**
  * One execution of a test in the simulator. It consists of the test, its servers, and the
- * *programs* that it spawns, which are parts of the application on their own simulated machines.
+ * *programs* that the test spawns. A program is a part of the application that runs on its own
+ * simulated machine.
  *
  *     simulated event ─▶ application code ─▶ its microtasks and ticks ─▶ next event
  *
  * (1) After an event, application code runs until it is idle. To ensure this, the next event waits
- *     for a real `setImmediate`, before which Node runs all microtasks and ticks.
+ *     for a real `setImmediate`. Node runs all microtasks and ticks before it calls a
+ *     `setImmediate` callback.
  * (2) The seed determines the events and the events determine everything else, provided that the
  *     application uses nothing outside the simulation (`outside.ts`).
  */
@@ -202,7 +204,7 @@ export class Run implements ProgramOwner, Turns {
     this.world.wire.healAll();
   }
 
-  /** Runs the next events from a real `setImmediate` (1). */
+  /** Runs the next events from a real `setImmediate` callback; see (1). */
   #proceed(): void {
     realSetImmediate(() => {
       try {

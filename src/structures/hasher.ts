@@ -1,6 +1,6 @@
 /**
- * The server's keyed hash function. The key is chosen at random at start-up, so that clients cannot
- * force collisions.
+ * The server's keyed hash function. Its secret key is chosen at random at start-up, so that clients
+ * cannot force collisions.
  */
 import { halfSipHash } from '../base/half-siphash.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Fast paths for pushing and popping at the ends of a quicklist, the most frequent list operations.
- * In uncommon cases the fast paths change nothing and return false. The caller then uses the
- * general path (quicklist-editor.ts), which produces the same bytes.
+ * Fast paths for pushing and popping at the ends of a quicklist. These are the most frequent list
+ * operations. In uncommon cases the fast paths change nothing and return false. The caller then
+ * uses the general path (quicklist-editor.ts), which produces the same bytes.
  *
  * Each function fetches a block's underlying typed arrays only once, because calling the arena (the
  * memory allocator) for every word would cost more than all the other work.

@@ -1,5 +1,6 @@
 /**
- * The source of an atomic slot migration: streams the slots to the target, then hands them over.
+ * The source node's side of an atomic slot migration. The source streams the slots to the target,
+ * then hands them over.
  *
  *   connecting ─▶ reading-establish-response ─▶ waiting-to-snapshot ─▶ snapshotting ─▶ replicating
  *     REQUEST-PAUSE ──▶ waiting-to-pause     until the target has nearly all changes
@@ -13,9 +14,9 @@
  * (2) After the grant, the target may own the slots without our knowing, so we resume serving them
  *     in only two cases. In the first, the target answers a ping that we sent after the grant
  *     expired, and still does not claim the slots. In the second, the target has been silent for so
- *     long that the majority of the cluster would also ignore it. Time during which this node was
- *     suspended does not count as silence, because packets from the target may be waiting to be
- *     read.
+ *     long that the majority of the cluster would also ignore the target. Time during which this
+ *     node was suspended does not count as silence, because packets from the target may be waiting
+ *     to be read.
  * (3) A grant expires: the target rejects it if it arrives more than `grantMsMax` after the target
  *     sent REQUEST-FAILOVER.
  * (4) If our config epoch rises after the grant, we stop claiming the granted slots. Otherwise the
@@ -57,7 +58,8 @@ export class Exports {
   }
 
   /**
-   * Returns the kind of commands on this slot that must wait until the handover succeeds or fails.
+   * Returns which commands on this slot must wait: only writes, or all commands. They wait until
+   * the handover succeeds or fails.
    */
   holds(slot: number): 'writes' | 'all' | undefined {
     const job = this.#held.get(slot);
@@ -175,8 +177,8 @@ export class Exports {
       this.end(job, 'failed', 'Unpaused before failover completed');
       return;
     }
-    // Forget any recent import of these slots. If they came from the target, that record would make
-    // us contest the target's claim.
+    // Forget any recent import of these slots. If we had imported them from the target, our record
+    // of that import would make us contest the target's claim.
     for (const slot of job.slots) slots.taken.delete(slot);
     job.decidedMs = nowMs;
     job.grantEpoch = cluster.myself.configEpoch;

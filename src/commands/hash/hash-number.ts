@@ -85,8 +85,8 @@ function floatValue({ args, keyspace }: Context, ref: number): LongDouble {
 }
 
 /**
- * Sets the field at argument 2 to text[0, length). `had` refers to the existing hash. If `had` is
- * 0, a new hash is created.
+ * Stores text[0, length) in the hash field that argument 2 names. `had` refers to the existing
+ * hash. If `had` is 0, a new hash is created.
  */
 function store(
   ctx: Context,

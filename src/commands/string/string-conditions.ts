@@ -22,7 +22,8 @@ const value = new Element();
 export function isMet(ctx: Context, ref: number, condition: number, match: number): boolean {
   const { args, keyspace } = ctx;
   if ((condition & (ifDigestEqual | ifDigestNotEqual)) !== 0) {
-    // As in Redis, a digest with non-hexadecimal characters simply does not match.
+    // As in Redis, only the length is validated. A digest with non-hexadecimal characters is not an
+    // error; it simply does not match.
     if (args.length(match) !== digestLength) {
       fail(`ERR must be exactly ${digestLength} hexadecimal characters`);
     }

@@ -14,7 +14,10 @@ export interface InfoSection {
   /** The lower-case names that select this section. */
   readonly names: readonly string[];
   readonly title: string;
-  /** `default`: in plain INFO; `all`: in `INFO all`; `named`: only when requested by name. */
+  /**
+   * Determines which requests include the section. Plain INFO includes the `default` sections, and
+   * `INFO all` adds the `all` sections. A `named` section appears only when requested by name.
+   */
   readonly shown: 'default' | 'all' | 'named';
   readonly fields: () => readonly InfoField[];
 }
@@ -22,8 +25,8 @@ export interface InfoSection {
 export type InfoField = readonly [name: string, value: string | number];
 
 /**
- * `words` are the requested section names, ignoring case. An empty list selects the default
- * sections.
+ * `words` are the requested section names, which are case-insensitive. An empty list selects the
+ * default sections.
  */
 export function infoText(sections: readonly InfoSection[], words: readonly string[]): string {
   const asked = new Set(words.length === 0 ? ['default'] : words.map(asciiLower));

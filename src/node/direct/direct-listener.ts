@@ -16,8 +16,8 @@ import { readable } from './poller.ts';
 import { wouldBlock } from './system.ts';
 
 /**
- * The most connections accepted per poll. It keeps a burst of new clients from delaying connected
- * clients by more than a few milliseconds.
+ * The most connections accepted per poll. With this limit, a burst of new connections delays the
+ * existing clients by at most a few milliseconds.
  */
 const acceptsMax = 64;
 const noDelay = [6, 1] as const;
@@ -59,7 +59,7 @@ export class DirectListener {
   readonly #sockets: DirectSockets;
   readonly #accepted: Accepted;
   /**
-   * The listener's keepalive time. 0 means that keepalive is off, and -1 that setting it failed.
+   * The listener's keepalive time. It is 0 if keepalive is off, and -1 if setting the time failed.
    */
   #keepAliveSeconds = 0;
   /** False while the accept queue may hold sockets that inherited an earlier keepalive time. */

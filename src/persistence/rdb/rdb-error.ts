@@ -2,8 +2,9 @@
 import { rdbTypeNames } from './types.ts';
 
 /**
- * `format`: not an RDB file, or an unknown version. `short`: the file ends early. `corrupt`:
- * invalid data. `refused`: valid data that this server cannot load.
+ * `format` means that the file is not an RDB file or has an unknown version. `short` means that the
+ * file ends early. `corrupt` means that the data is invalid. `refused` means that the data is
+ * valid, but this server cannot load it.
  */
 export type RdbErrorKind = 'format' | 'short' | 'corrupt' | 'refused';
 

@@ -49,8 +49,8 @@ export class Locations {
   }
 
   /**
-   * Returns the top-level files and directories of the data directory that are, or contain, one of
-   * `paths`.
+   * For each of `paths` that lies in the data directory, finds the top-level file or subdirectory
+   * that the path belongs to. Returns those entries without duplicates.
    */
   dataEntriesWith(paths: readonly string[]): readonly string[] {
     const prefixLength = comparable(this.data).length;

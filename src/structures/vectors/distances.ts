@@ -6,8 +6,8 @@
  *
  * The arithmetic is done by WebAssembly routines called kernels (kernels.ts). Nodes are stored in
  * the arena, which consists of large buffers called chunks, and a kernel can address only one
- * chunk. The nodes are therefore grouped by chunk, and the query is copied to each chunk when it is
- * first needed there.
+ * chunk. The nodes are therefore grouped by chunk, and the query is copied into a chunk the first
+ * time that a node in that chunk is measured.
  *
  * (1) The query must not change or be freed while it is in use.
  */

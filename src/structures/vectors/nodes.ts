@@ -21,7 +21,7 @@ export interface GraphShape {
   readonly dimension: number;
   /** HNSW's `M`. If it is 0, nodes have no links and can be searched only by a linear scan. */
   readonly degree: number;
-  /** The number of words that the owner keeps in each node. */
+  /** The number of 32-bit words that the owner keeps in each node. */
   readonly ownerWords: number;
 }
 
@@ -29,7 +29,7 @@ export interface NewNode {
   readonly image: NodeImage;
   readonly owner: number;
   readonly top: number;
-  /** Overrides the link capacity of each layer. */
+  /** The maximum number of links in each layer of the node, if it differs from the default. */
   readonly rooms?: readonly number[] | undefined;
 }
 

@@ -195,8 +195,8 @@ export class TerminalLines implements LineSource {
   }
 
   /**
-   * Shows the hint if the cursor is at the end of a line that fits on one row, then moves the
-   * cursor back.
+   * Prints the hint and moves the cursor back to the end of the typed text. The hint is shown only
+   * if the cursor is at the end of the line and the line fits on one row.
    */
   readonly #afterKey = (_: unknown, key: Key | undefined): void => {
     const editor = this.#editor;

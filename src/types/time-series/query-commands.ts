@@ -89,8 +89,8 @@ export function multiGet(ctx: Context): void {
 export function multiRange(ctx: Context, isReverse: boolean): void {
   const query = parseMultiRange(ctx, isReverse);
   const { grouping, labels: choice, matchers, range } = query;
-  // With GROUPBY, Redis computes `first` and `last` in ascending order of time, even for
-  // TS.MREVRANGE.
+  // With GROUPBY, Redis computes the aggregators `first` and `last` in ascending order of time,
+  // even for TS.MREVRANGE.
   const aggregator = range.aggregation?.aggregators[0];
   const isTurned = isReverse && grouping && (aggregator === 'first' || aggregator === 'last');
   const perSeries = isTurned ? { ...range, isReverse: false, count: endless } : range;

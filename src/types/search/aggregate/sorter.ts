@@ -1,10 +1,12 @@
 /**
  * The SORTBY stage of an aggregation. It buffers at most twice as many rows as LIMIT needs, or
  * `bufferedRowsMin` rows if that is more. Whenever the buffer is full, it is sorted and cut down to
- * the rows that LIMIT needs. New rows that sort after the last remaining row are discarded.
+ * the rows that LIMIT needs. From then on, a new row is discarded if it sorts after the last row
+ * that was kept.
  *
  * Missing values come last in both ascending and descending order. Rows that compare equal stay in
- * their order of arrival. As in Redis, that order is reversed if the last sort key is descending.
+ * their order of arrival. As in Redis, equal rows come in reverse order of arrival if the last sort
+ * key is descending.
  */
 import { compareValues, type Row, valueBytes } from '../expression/value.ts';
 import { type Budget, rowBytes } from './budget.ts';

@@ -1,10 +1,11 @@
 /**
  * Reclaims the postings of changed and deleted documents by sweeping over all term dictionaries of
- * an index in small steps. Each such document counts as garbage.
+ * an index in small steps. Those postings are garbage, which is measured as the number of documents
+ * that they came from.
  *
- * A sweep reads every posting, so it starts only when the garbage amounts to a fixed share of the
- * live documents, or has waited for `search-fork-gc-run-interval`. This rule bounds both the wasted
- * memory and the work per write.
+ * A sweep reads every posting, so it starts in only two cases: the garbage amounts to a fixed share
+ * of the live documents, or `search-fork-gc-run-interval` has passed since the garbage was first
+ * seen. This rule bounds both the wasted memory and the work per write.
  */
 import type { SearchSettings } from '../settings.ts';
 import type { Dictionary } from './dictionary.ts';

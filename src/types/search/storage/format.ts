@@ -56,7 +56,7 @@ export const tagFlags = { caseSensitive: 0x1, defaults: 0x6 } as const;
 export const elementBytes = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 };
 
 /**
- * The numbers of the vector algorithms. In Redis, a tiered index buffers vectors for an index that
- * uses another algorithm.
+ * The numbers of the vector algorithms. In Redis, a tiered index wraps an index that uses one of
+ * the other algorithms, and buffers vectors before they are added to that inner index.
  */
 export const algorithms = { flat: 0, hnsw: 1, tiered: 2, vamana: 3 } as const;
