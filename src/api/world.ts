@@ -6,9 +6,9 @@
  * (1) No timer runs until all messages between nodes have arrived. A reply therefore takes no
  *     virtual time, and a healthy node never appears to have failed.
  * (2) Time advances timer by timer for at most `steppedMs`, which is long enough for anything that
- *     the nodes do automatically. If the duration is longer, the time of day jumps over the
- *     remainder. The jump expires keys and times out blocking commands, but does not trigger
- *     failure detection.
+ *     the nodes do automatically. If the caller asks for a longer duration, the time of day jumps
+ *     over the remainder. The jump expires keys and times out blocking commands, but does not
+ *     trigger failure detection.
  * (3) `passUntil` moves only the monotonic clock, which failure detection uses. The time of day
  *     does not change, so keys do not expire early.
  */

@@ -104,7 +104,7 @@ export class Engine implements KeyspaceListener {
   running: Session | undefined;
   /** Asks the server to call `expireWaits` at the time `atMs`. */
   deadlineSet: ((atMs: number) => void) | undefined;
-  /** Starts data types' background work, such as indexing, without waiting for the cron tick. */
+  /** Starts the background work of data types, such as indexing, before the next cron tick. */
   hasWork: (() => void) | undefined;
   /** Propagates changes to replicas and the AOF. Undefined if there are no consumers. */
   feed: Feed | undefined;
@@ -227,7 +227,7 @@ export class Engine implements KeyspaceListener {
 
   /**
    * Returns the writer for the session's command replies. Push messages always use the session's
-   * own writer. As in Redis, a session closed inside its own transaction gets no more replies.
+   * own writer. As in Redis, replies stop once a session is closed inside its own transaction.
    */
   replyOf(session: Session): ReplyWriter {
     if (!session.isClosing && (session.replyMode === 'on' || !session.isMuted)) {
@@ -572,9 +572,9 @@ export class Engine implements KeyspaceListener {
   }
 
   /**
-   * Ends the group of changes that replicas and the AOF apply atomically, called a unit. If the
-   * command touches arbitrary keys, as SCAN does when it deletes expired keys, its changes are not
-   * wrapped in MULTI.
+   * Ends the current unit, which is a group of changes that replicas and the AOF apply atomically.
+   * If the command touches arbitrary keys, as SCAN does when it deletes expired keys, its changes
+   * are not wrapped in MULTI.
    */
   #unitEnds(feed: Feed): void {
     const { command, session } = this.context;

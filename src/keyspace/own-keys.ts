@@ -12,7 +12,10 @@ import type { Arena } from '../memory/arena.ts';
 import { expires, expiryOf } from '../values/value.ts';
 import type { Database } from './database.ts';
 
-/** Per database, a cycle checks at most this many unexpired keys and `keysPerCycle` in total. */
+/**
+ * In each database, a call of `cycle` stops after it has found `liveKeysPerCycle` unexpired keys or
+ * has checked `keysPerCycle` keys in total.
+ */
 const liveKeysPerCycle = 20;
 const keysPerCycle = 2000;
 

@@ -85,7 +85,8 @@ export class LuaError {
   finalize(): this {
     if (this.#detail !== undefined) this.value = describe(this.#detail, undefined);
     this.#detail = undefined;
-    // If there is no position, Lua prefixes an empty string, which turns a number into a string.
+    // If there is no position, Lua uses an empty string as the prefix. Adding that prefix still
+    // turns a number into a string.
     if (this.#level > 0 && typeof this.value === 'number') this.value = numberText(this.value);
     this.#level = 0;
     return this;

@@ -28,7 +28,10 @@ const nothing: Call = () => {};
 export class Turn {
   /** Undefined if there are no other threads. */
   exchange: Exchange | undefined;
-  /** Makes `soon` queue its callbacks even without an `exchange`. Must be set to use `runNow`. */
+  /**
+   * If true, `soon` puts its callbacks in a queue even if there is no `exchange`. Must be true to
+   * use `runNow`.
+   */
   queuesCalls = false;
   #waiting: Call[] = [];
   #count = 0;

@@ -207,8 +207,9 @@ function isNoPrimary(state: State, primary: Primary): boolean {
   const { nowMs, periods } = state;
   const { downAfterMs, isRebooting, rebootDownAfterMs, rebootedMs, role, roleSinceMs } = primary;
   if (role === 'slave' && nowMs - roleSinceMs > downAfterMs) {
-    // Allow time for a hello message with the new configuration. If another Sentinel caused the
-    // role swap, that Sentinel sends a hello within one publish period.
+    // Allow time for a hello message with the new configuration. The primary may have swapped roles
+    // with one of its replicas. If another Sentinel caused that swap, that Sentinel sends a hello
+    // within one publish period.
     const waitMs = swappedPrimary(state, primary) ? periods.publishMs : periods.infoMs * 2;
     if (nowMs - roleSinceMs > downAfterMs + waitMs) return true;
   }

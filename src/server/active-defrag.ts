@@ -8,7 +8,7 @@ import type { Server } from './server.ts';
 
 /** The minimum length of a slice, which also applies if `active-defrag-cycle-us` is 0. */
 const sliceUsMin = 50;
-/** Changes in the wasted or used bytes below this fraction are ignored. */
+/** A change in the number of wasted or used bytes is ignored if it is less than this fraction. */
 const changeShareMin = 0.05;
 
 export class ActiveDefrag {
@@ -114,10 +114,11 @@ export class ActiveDefrag {
     const sliceUs = Math.max(sliceUsMin, config.integer('active-defrag-cycle-us'));
     const work = config.integer('active-defrag-max-scan-fields');
     const startUs = engine.monotonicUs();
-    // Moving data needs free space in other chunks. The step limit ends the slice when the clock is
-    // simulated and does not advance.
+    // Moving data needs free space in other chunks (the arena's large buffers), so the cycle ends
+    // if memory is low.
     let isRunning = !arena.isLowOnMemory;
     let tookUs = 0;
+    // The limit on `steps` ends the slice even if the clock is simulated and does not advance.
     for (let steps = 0; isRunning && tookUs < sliceUs && steps < sliceUs; steps++) {
       isRunning = defragmenter.step(work);
       tookUs = engine.monotonicUs() - startUs;

@@ -71,7 +71,7 @@ export function QueryPanel(props: IndexProps): VNode {
           Search
         </button>
       </form>
-      {/* A query would wait for indexing to end, delaying this session's other requests. */}
+      {/* A query sent during indexing would block, delaying this session's other requests. */}
       {index.isBuilding && <Empty>Queries run once the index has been built.</Empty>}
       {!index.isBuilding && query && <ResultPage {...props} query={query} ask={ask} />}
     </>

@@ -92,8 +92,9 @@ export class Served implements ConnectionHandler {
   // Orders from the main thread.
 
   /**
-   * Writes or queues bytes[start, end). The caller may reuse that memory after this event loop
-   * turn, unless a pending write still needs it, which is reported through `IoThread.lose`.
+   * Writes or queues bytes[start, end). Normally the caller may reuse that memory after this event
+   * loop turn. If a pending write still needs the memory, `IoThread.lose` is called, and the caller
+   * must not reuse it.
    */
   send(bytes: Uint8Array, start: number, end: number): void {
     this.#sentBytes = (this.#sentBytes + end - start) | 0;

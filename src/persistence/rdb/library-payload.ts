@@ -1,7 +1,8 @@
 /**
  * Payloads of FUNCTION DUMP and FUNCTION RESTORE: library source code in RDB encoding.
  *
- *   245 | code (a string) … | RDB version (2) | CRC64 of all preceding bytes (8)
+ *   for each library:  opcode 245 | source code (a string)
+ *   at the end:        RDB version (2 bytes) | CRC64 of all preceding bytes (8 bytes)
  */
 import { joinBytes, latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Crc64 } from '../../base/crc64.ts';

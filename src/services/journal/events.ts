@@ -1,7 +1,7 @@
 /**
- * Collects a node's events for a time range. They come from its cluster or Sentinel failover
- * journal, the slow log, the latency monitor and its notes. The notes record log lines,
- * configuration changes, evictions, pauses and stalls.
+ * Collects a node's events for a time range. The sources are the node's cluster or Sentinel
+ * failover journal, the slow log, the latency monitor and the node's notes. The notes record log
+ * lines, configuration changes, evictions, pauses and stalls.
  */
 import type { CommandLogEntry } from '../../engine/stats/command-log.ts';
 import type { JournalHost } from './host.ts';

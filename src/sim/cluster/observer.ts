@@ -51,8 +51,8 @@ const lateMs = 200;
  */
 const sleepMsMin = 500;
 /**
- * Extra time for which a failure report stays valid. A node timestamps a report on reading it. If
- * the node was paused, that may be long after the report was sent.
+ * Extra time for which a failure report stays valid. A node timestamps a report when it reads the
+ * report. If the node was paused, that may be long after the report was sent.
  */
 const heldMsMax = 15_000;
 const noSlots = new SlotSet();
@@ -67,7 +67,7 @@ export class ClusterObserver {
   readonly splitEpochs = new Set<number>();
   /** The candidate that got the first vote in each epoch. */
   readonly #preferredCandidates = new Map<number, string>();
-  /** Maps "voter epoch" to the candidate that got the vote. */
+  /** The candidate that got each vote. The key is the voter's ID, a space and the epoch. */
   readonly #votes = new Map<string, string>();
   /** The highest epoch that each node has announced, and when it first announced that epoch. */
   readonly #epochs = new Map<string, { readonly epoch: number; readonly atUs: number }>();

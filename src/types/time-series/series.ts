@@ -4,8 +4,9 @@
  * block of memory that holds its settings and refers to its directory.
  *
  * Appending a sample takes constant time. So does replacing the last sample's value, unless its
- * chunk is nearly full. Other changes re-encode the affected chunks, except that a deletion frees
- * the chunks between its first and last chunk without decoding them.
+ * chunk is nearly full. Other changes re-encode the affected chunks. However, a deletion re-encodes
+ * only the first and the last chunk of its range, and frees the chunks in between without decoding
+ * them.
  *
  * (1) Samples are hidden as soon as they fall outside the retention period (`oldestVisible`). Their
  *     memory is freed later, in whole chunks, when a new chunk is started.

@@ -4,8 +4,8 @@
  *
  *   checking (if the user is restricted) ──▶ deleting ──▶ the index is dropped
  *
- * (1) The definition is dropped last. After a restart, failover or backup during the purge, the
- *     index is consistent with the remaining keys, and repeating the command finishes the work.
+ * (1) The index's definition is dropped last. After a restart, failover or backup during the purge,
+ *     the index is consistent with the remaining keys, and repeating the command finishes the work.
  * (2) No document is deleted unless the user may delete all of them.
  * (3) A key that is written during the purge is not deleted. The write either gives its document an
  *     ID above those that the purge visits, or removes the document from the index.

@@ -151,8 +151,8 @@ export function readsAllKeys({ db, session: { user } }: QueryContext): boolean {
 }
 
 /**
- * Returns a function that tests whether a document's key is among the keys that the query covers
- * and the user is allowed to read. Returns undefined if every document would pass.
+ * Returns a function that tests a document's key. A key passes if the query covers it and the user
+ * is allowed to read it. Returns undefined if every document would pass.
  */
 export function readableSlots(
   ctx: QueryContext,

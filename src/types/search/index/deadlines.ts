@@ -1,6 +1,7 @@
 /**
- * A binary heap of the indexed documents whose key or hash fields expire, ordered by expiry time. A
- * document is identified by its slot, which is its position in the index's arrays.
+ * A binary heap of indexed documents, ordered by expiry time. It holds only documents that have an
+ * expiring key or expiring hash fields. A document is identified by its slot, which is its position
+ * in the index's arrays.
  */
 import { DoubleColumn, IntColumn } from './columns.ts';
 
