@@ -1,7 +1,7 @@
 /**
- * Helpful errors for method names that users know from Redis, other test libraries or fake timers,
- * but that this API does not have. Calling such a method throws an error that gives the correct
- * name. The types do not declare these methods.
+ * Helpful errors for methods that this API does not have. Users may guess the names of such methods
+ * from Redis, other test libraries or fake timers. Calling such a method throws an error that gives
+ * the correct name. The types do not declare these methods.
  */
 type Guesses = Readonly<Record<string, string>>;
 

@@ -169,7 +169,10 @@ function orders(give: (ctx: Context, operator: Operator) => string | undefined):
   };
 }
 
-/** Like `orders`, but propagates FLUSHALL if the command made this replica an empty primary. */
+/**
+ * Like `orders`, but propagates FLUSHALL if the command turned this node from a replica into a
+ * primary, which discards the node's data.
+ */
 function empties(give: (ctx: Context, operator: Operator) => string | undefined): Act {
   return (ctx, service) => {
     const { myself } = service.cluster;
@@ -310,8 +313,8 @@ function countReports({ args, reply }: Context, { cluster }: ClusterService): vo
 }
 
 /**
- * A primary that shuts down sends CLUSTER FAILOVER to its replicas. Wraps `handler` so that a
- * replica without cluster mode ignores that request.
+ * Wraps `handler` so that a replica without cluster mode ignores CLUSTER FAILOVER from its primary.
+ * A primary sends that command to its replicas when it shuts down.
  */
 function unlessStandaloneReplica(
   service: () => ClusterService | undefined,

@@ -9,10 +9,10 @@
  *
  * (1) A replica does not stand for election if its data is too old or it has never synchronized
  *     with the primary.
- * (2) Voters refuse a replica that has a stale config epoch for its primary. That replica learns
- *     the current value and retries without the initial delay. Siblings that are not ahead of it
- *     postpone their elections to leave time for the retry. Otherwise two replicas could request
- *     votes simultaneously and split the vote.
+ * (2) Voters refuse a replica that has a stale config epoch for its primary. A voter sends the
+ *     newer config epoch to that replica, which then retries without the initial delay. Siblings
+ *     that are not ahead of it postpone their elections to leave time for the retry. Otherwise two
+ *     replicas could request votes simultaneously and split the vote.
  * (3) A replica is stalled if it cannot apply or load its primary's data. A stalled replica does
  *     not stand for election while a sibling that is ahead of it could still win. It waits long
  *     enough for that sibling to hold two elections.

@@ -1,7 +1,8 @@
 /**
  * Formats a session (a client connection) for CLIENT LIST, CLIENT INFO and the log. The fields and
- * their order match Redis. Unlike Redis's clients, sessions use common request and reply buffers,
- * and each session is charged for a share of them. Some fields therefore need a definition:
+ * their order match Redis. Unlike in Redis, the server has request and reply buffers that are
+ * common to all sessions, and each session is charged for a share of them. The meaning of some
+ * fields is therefore defined here:
  *
  *   qbuf        bytes of received requests that have not finished, including the running request.
  *               If a request is only partly received, its complete arguments are not counted here.

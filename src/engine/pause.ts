@@ -76,8 +76,8 @@ export class Pause {
   }
 
   /**
-   * Returns the active pause with the widest scope. If there are several, it returns the one that
-   * ends last.
+   * Returns the active pause with the widest scope. If several pauses have that scope, returns the
+   * one that ends last.
    */
   strongest(nowMs: number): Readonly<Period & { reason: PauseReason }> | undefined {
     const isAll = this.#allUntilMs > nowMs;

@@ -22,7 +22,10 @@ export const unauthenticatedBulkBytesMax = 16 * 1024;
  */
 export const requestBytesMax = 0x7fff_ff00;
 
-/** An incomplete request with fewer complete arguments than this is parsed again from its start. */
+/**
+ * If an incomplete request has fewer complete arguments than this, it is parsed again from its
+ * start when more bytes arrive.
+ */
 export const rereadArgumentsMax = 8;
 
 /**
@@ -79,7 +82,8 @@ export const viewedSourceBytesMin = 4096;
 export const replyLineBytesMax = 1024 * 1024;
 
 /**
- * The maximum length of a bulk string in a peer's reply. It fits in an array on every Node version.
+ * The maximum length of a bulk string in a peer's reply. A string of this length fits in a byte
+ * array on every Node version.
  */
 export const replyBulkBytesMax = 0x7fff_0000;
 

@@ -10,8 +10,8 @@ export interface ReplySink {
 }
 
 /**
- * Limits pending output. The writer calls it for each output buffer after the first, rather than
- * for each reply element.
+ * Limits pending output. The writer calls `allows` for each output buffer after the first, rather
+ * than for each reply element.
  */
 export interface ReplyGuard {
   allows(pendingBytes: number): boolean;

@@ -61,8 +61,9 @@ export class Forms {
   }
 
   /**
-   * Returns the form for the field names among the strings numbered [first, last), or 0. The
-   * strings are alternating names and values. String i is bytes[bounds[2 * i], bounds[2 * i + 1]).
+   * Returns the form for a hash's field names, or 0 if there is none. The hash is given as the
+   * strings numbered [first, last), which are alternating names and values. String i is
+   * bytes[bounds[2 * i], bounds[2 * i + 1]).
    */
   forRanges(bytes: Uint8Array, bounds: Int32Array, first: number, last: number): number {
     const latest = this.#latest;
@@ -214,7 +215,7 @@ export class Forms {
     return Math.round(bytes / arena.i32(form, formWords.users));
   }
 
-  /** Takes over the forms of `other` after its arena was copied. */
+  /** Takes over the forms of `other`. This arena must already be a copy of the arena of `other`. */
   become(other: Forms): void {
     this.#signatures.set(other.#signatures);
     this.#seen.set(other.#seen);

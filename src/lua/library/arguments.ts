@@ -27,8 +27,9 @@ export function plain(run: (...args: LuaValue[]) => Results): LuaFunction {
 
 /**
  * Like `plain`, but prevents V8 from inlining `run`. Otherwise V8 would compile a copy of a large
- * function into each Lua function that calls it. `run` is read from an array and called in
- * `callFirst`. V8 cannot inline that call once it has seen several different targets there.
+ * function into each Lua function that calls it. To prevent inlining, `run` is read from an array
+ * and called in `callFirst`, a call site that all such functions share. V8 cannot inline a call
+ * once it has seen several different targets at its call site.
  */
 export function large(run: (args: Args) => Results): LuaFunction {
   // Make V8 see two other targets first. Loop, because V8 does not record the first few calls.

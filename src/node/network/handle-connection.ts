@@ -1,6 +1,6 @@
 /**
- * Implements the `Connection` of `platform/network.ts` on a handle, Node's internal object for a
- * socket, without a `net.Socket` (see `socket-internals.ts`).
+ * Implements the `Connection` of `platform/network.ts` directly on a handle, without a
+ * `net.Socket`. A handle is Node's internal object for a socket (see `socket-internals.ts`).
  *
  * A connection is first open, then destroyed, and finally closed. If `end` is called while output
  * is pending, the connection is in an ending state before it is destroyed. Data is received and
@@ -126,7 +126,7 @@ export class HandleConnection implements Connection, Owner {
     this.handler.received(bytes, this.#windowBytes);
     window.took(monotonicMs() - startMs);
     // Only direct handles, which bypass libuv, have a `release` method. They read only once per
-    // turn, so they need not yield.
+    // event loop turn, so they need not yield.
     if (this.#isOpen && !this.#isPaused && this.#handle.release === undefined) {
       this.#handle.readStop();
       setImmediate(() => {

@@ -83,7 +83,7 @@ export function commandNotFound(filter: CommandFilter, from: SnapshotFile | unde
   return new Failure(notFoundCode, `No ${filter.name} command${keys} was found${where}`);
 }
 
-/** Leaves out spans that end before an earlier span does. */
+/** Leaves out a span if another span starts before it and also ends after it. */
 function furthest(spans: readonly Span[]): readonly Span[] {
   let untilMs = Number.NEGATIVE_INFINITY;
   return spans.filter((span) => {

@@ -1,6 +1,6 @@
 /**
  * Recovers the most recent changes from the AOF after a restart. This server may be the only one
- * that has these changes, and the backup needs them to continue without a gap. They are split into
+ * that has these changes, and without them the backup would have a gap. The changes are split into
  * parts at the `#CUT` lines, called marks, where all servers split their changes.
  *
  *   … ∙ #CUT:c0ffee012345 ∙ SET a 1 ∙ #CUT:0123456789ab ∙ SET b 2 ∙ (the server died here)
@@ -41,7 +41,8 @@ export function recall(
     const bytes = i > 0 && atMs > last.atMs - msMax ? between(cuts[i - 1], cuts[i]) : undefined;
     left -= bytes?.length ?? 0;
     const isFirst = bytes === undefined || left < 0;
-    // The oldest part only shows where the others belong, so it needs its mark but no data.
+    // The oldest part serves only to identify the mark at which the next part starts, so it needs
+    // its mark but no data.
     parts.unshift({ mark, atMs, pieces: isFirst ? [] : [bytes] });
     if (isFirst) break;
   }

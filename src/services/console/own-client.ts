@@ -1,7 +1,7 @@
 /**
- * The console's in-process client of its own server. The server sees an ordinary connection, so
- * the usual ACL rules, limits and pre-command checks apply. The client also appears in MONITOR and
- * CLIENT LIST.
+ * The in-process client through which the console sends commands to the server that it runs in. The
+ * server sees an ordinary connection, so the usual ACL rules, limits and pre-command checks apply.
+ * The client also appears in MONITOR and CLIENT LIST.
  *
  *   send ──▶ handler.received ──▶ the command runs in its turn ──▶ write ──▶ replied
  */

@@ -34,8 +34,8 @@ export interface KnownTopology {
   readonly nodes: readonly KnownNode[];
   readonly moves: readonly SlotMove[];
   /**
-   * The ID of a node that the console also asks, in order to discover more nodes. On a replica
-   * outside cluster mode, this is the replica's primary.
+   * The ID of a node whose list of replicas the console reads, in order to discover more nodes. On
+   * a replica outside cluster mode, this is the replica's primary.
    */
   readonly askAlso: string | undefined;
   /** This node's address as the `askAlso` node knows it. */

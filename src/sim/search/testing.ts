@@ -5,9 +5,9 @@
  * The model reaches the servers only through an `Ask` function, and none of its commands uses keys
  * from more than one slot. It can therefore drive a single server, a replica or a cluster.
  *
- * Every expiry time that the model sets is a whole second. The caller must keep the servers' clocks
- * away from a whole second during each call to the model, so that the model and the servers agree
- * on which keys have expired.
+ * Every expiry time that the model sets is a whole second. The caller must make sure that the
+ * servers' clocks are not near a second boundary during any call to the model. The model and the
+ * servers then agree on which keys have expired.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import type { Prng } from '../../base/prng.ts';

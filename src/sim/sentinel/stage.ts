@@ -1,6 +1,6 @@
 /**
  * Runs a Sentinel scenario: injects the faults, heals them, and checks that the group converges
- * within a time limit (I48).
+ * within a time limit (invariant I48).
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Machine } from '../machine.ts';

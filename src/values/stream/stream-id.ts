@@ -18,8 +18,9 @@ const minus = 0x2d;
 export type ParsedId = 'invalid' | 'whole' | 'open';
 
 /**
- * Parses an ID. `-` and `+` are invalid here. An omitted sequence number defaults to `missing`: 0,
- * or -1 for the maximum. Numbers are parsed as leniently as in Redis.
+ * Parses an ID. `-` and `+` are invalid here. If the sequence number is omitted, the parameter
+ * `missing` is used instead, where -1 stands for the maximum. Numbers are parsed as leniently as in
+ * Redis.
  */
 export function parseStreamId(
   bytes: Uint8Array,

@@ -8,8 +8,8 @@ import { alignment, squaredDistance, type Vertex } from './surfaces.ts';
 import { InvalidShape } from './wkt.ts';
 
 /**
- * The maximum work for validating one shape. A fixed limit is needed because writes have no
- * timeout.
+ * The maximum work for validating one shape. A fixed limit is needed because shapes are validated
+ * during writes, which have no timeout.
  */
 const validationUnitsMax = 1_000_000;
 
