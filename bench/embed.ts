@@ -3,7 +3,7 @@
  *
  * - the time until a server's first reply, or until a replicated setup or cluster is ready;
  * - the operations that tests use (`fork`, `reset` and `restore`), on 100,000 keys;
- * - the time that a failover takes while the servers' clock advances.
+ * - the real time that a failover takes when the servers' clock is advanced without waiting.
  *
  * CPU time is that of the whole process. It is less sensitive to machine load than wall time.
  */
@@ -19,8 +19,8 @@ const keys = 100_000;
 
 await bundleIfOld();
 /**
- * The name is in a variable because, given a literal in `import()`, the compiler would look for
- * type declarations that are not built yet.
+ * The package name is kept in a variable. If `import()` were given a string literal, the compiler
+ * would look for the package's type declarations, which are not built yet.
  */
 const packageName: string = 'starling';
 const { startCluster, startReplicas, startSentinel, startServer } = (await import(

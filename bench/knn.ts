@@ -210,7 +210,10 @@ function compareWithPeer(): void {
   measureRestoring(own, buildMs);
 }
 
-/** Returns the milliseconds from `startMs` to the first reply, and to when the server is idle. */
+/**
+ * Returns two times, in milliseconds since `startMs`: when the first search was answered, and when
+ * the server became idle.
+ */
 async function timeIndexing(server: Server, startMs: number): Promise<[number, number]> {
   const connection = await Connection.open(server.port);
   const query = ['FT.SEARCH', 'words', '*=>[KNN 10 @v $v]', 'NOCONTENT', 'DIALECT', '2'];

@@ -58,7 +58,10 @@ function serve(port: number): void {
   });
 }
 
-/** Returns the last argument, which the harness expects as the reply to its final ECHO. */
+/**
+ * Returns the last argument of the received requests. The harness ends a series of requests with
+ * ECHO, and expects that argument as the reply.
+ */
 function echo(bytes: Uint8Array, length: number): Uint8Array {
   return bytes.slice(bytes.lastIndexOf(dollar, length - 1), length);
 }

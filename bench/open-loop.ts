@@ -4,10 +4,10 @@
  *
  *   node dist/bench/open-loop.js PORT REQUESTS-PER-SECOND KEYS
  *
- * It prints `ready` after its warm-up. For each line of input, it prints the maximum latency in
- * milliseconds since the previous line. Latency is measured from the write to the socket, so that a
- * delay in the client does not count against the server. For a request that has no reply yet, the
- * time it has waited so far counts as its latency.
+ * It prints `ready` after its warm-up. Whenever it reads a line from standard input, it prints the
+ * maximum latency in milliseconds since its previous report. Latency is measured from the write to
+ * the socket, so that a delay in the client does not count against the server. For a request that
+ * has no reply yet, the time it has waited so far counts as its latency.
  */
 import { connect } from 'node:net';
 import { setPriority } from 'node:os';

@@ -77,8 +77,8 @@ function queryText(kind: Kind, words: Query): string {
 }
 
 /**
- * Builds the index on a server. The old RediSearch version indexes documents with FT.ADD, and
- * NOSAVE keeps it from storing the documents themselves.
+ * Builds the index on a server. Debian's RediSearch is an old version that indexes documents with
+ * FT.ADD. NOSAVE keeps RediSearch from storing the documents themselves.
  */
 async function serverEngine(server: Server, isPeer: boolean): Promise<Engine> {
   const connection = await Connection.open(server.port);

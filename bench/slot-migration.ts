@@ -31,7 +31,10 @@ interface Writers {
   stop(): Promise<{ longestMs: number; errors: number }>;
 }
 
-/** Selects keys in the migrating slots, plus a tenth as many in slots that the target owns. */
+/**
+ * Returns true for the keys that the clients write: those in the migrating slots, and a tenth as
+ * many in slots that the migration's target node already owns.
+ */
 function isWritten(key: string): boolean {
   const slot = keySlot(Buffer.from(key), 0, key.length);
   return slot < slots || slot >= 16_384 - slots / 10;

@@ -131,8 +131,8 @@ export const withoutTypeCommands: Plugin = {
     onLoad({ filter }, ({ path }) => {
       const exported = readFileSync(path, 'utf8').matchAll(/\b\w+(?:Commands|Rows|Docs|Work)\b/g);
       const names = new Set([...exported].map(([name]) => name));
-      // Export empty objects, because another file of the type may still import the command table
-      // to build its commands.
+      // Keep the exported names, as empty objects. Another file of the same data type may still
+      // import the command table to build its commands.
       return { contents: [...names].map((name) => `export const ${name} = {};`).join('') };
     });
   },

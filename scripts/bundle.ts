@@ -2,7 +2,7 @@
  * Builds the package contents in `dist/package` from the compiled sources:
  *
  *   index.js, index.cjs          the API for `import` and for `require`, with types
- *   main-HASH.cjs                the main script: the code of the API and the large programs
+ *   main-HASH.cjs                the main script: the code of the API, the server and most tools
  *   main-HASH.cjs.map            maps stack traces to lines of `src/`, which is not shipped
  *   main-HASH.cjs.*.cache        the V8 code cache of the main script (`bundle-cache.ts`)
  *   main.cjs                     loads the main script in Node and in bundlers that emit CommonJS
@@ -309,11 +309,12 @@ async function workerCode(): Promise<string> {
  * full program were passed as a data URL, Node would parse and copy it on the main thread. Starting
  * the first worker would then take 12 ms instead of 5, and each later worker 4 ms instead of 1.
  *
- * The program's string literal is inside `startWorker`, because the code cache would hold a second
- * copy of a top-level literal.
+ * The compressed program is a string literal inside the generated `startWorker` function. If the
+ * literal were at the top level, the code cache would hold a second copy of it.
  */
 function jobCode(compressed: string): Plugin {
-  // Use import instead of eval, because process flags determine whether evaluated code is a module.
+  // Import the code, so that it always runs as an ES module. With eval, the flags of the process
+  // would determine whether the code is a module.
   const first = [
     "import{workerData}from'node:worker_threads'",
     "import{inflateRawSync}from'node:zlib'",

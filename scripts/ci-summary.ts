@@ -10,8 +10,8 @@
  * (1) A step that could not run counts as one failure.
  * (2) A skipped test is a failure unless `.ci/expected-skips.tsv` lists it.
  * (3) A case of Redis's test suite counts as a failure if it passes in the baseline (the recorded
- *     results of Redis 7.0) but is missing or skipped in this run. Otherwise the cases lost when a
- *     server exits early would go unnoticed.
+ *     results of Redis 7.0) but is missing or skipped in this run. Without this rule, a server that
+ *     exits early could keep cases from running, and the run would still pass.
  * (4) Suite cases that differ between Redis 7.0 and 7.2, and those in
  *     `test/conformance/exceptions.tsv`, are allowed to fail or be missing.
  */

@@ -16,7 +16,10 @@ export interface PlantedBug {
   readonly by: string;
   /** The simulation to run. The default is the replication simulation. */
   readonly world?: '--cluster' | '--sentinels';
-  /** A test under `dist/src/` that must fail. By default, a simulator seed must fail. */
+  /**
+   * A test under `dist/src/` that must fail when the bug is injected. If no test is named, the
+   * simulator must fail for at least one seed.
+   */
   readonly test?: string;
 }
 

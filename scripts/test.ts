@@ -1,6 +1,7 @@
 /**
  * Runs one group of compiled tests. Further arguments are filters: a file runs only if its path
- * contains one of them. `npm test -- WORD` searches both the unit tests and the system tests.
+ * contains one of them. `npm test -- WORD` runs the matching files of both the unit tests and the
+ * system tests.
  *
  *   npm test                 unit tests
  *   npm run system-test      whole servers, real or simulated, and the fuzz tests
@@ -88,8 +89,8 @@ const serverStart =
 
 function usesDirectSockets(file: string): boolean {
   if (file.endsWith('roaming-connection.test.js')) return true;
-  // This long test is about backup files, not sockets. Shorter tests also kill servers and fail
-  // over.
+  // This long test is left out because it is about backup files, not sockets. Killed servers and
+  // failovers are also covered by shorter tests.
   if (file.endsWith('backup-hour.test.js')) return false;
   const isCandidate = file.startsWith(tests) && ['--system', '--clients'].includes(groupOf(file));
   return isCandidate && serverStart.test(readFileSync(file, 'utf8'));

@@ -62,8 +62,9 @@ const entriesPerTurn = 10;
 const requestsPerTurn = 2;
 const streamOf = (connection: number): string => `stream:${10 + connection}`;
 /**
- * Each stream is loaded with this many times the entries that an average connection reads, because
- * some connections complete more turns than others.
+ * Each stream is loaded with the number of entries that an average connection reads, multiplied by
+ * this factor. The spare entries are needed because some connections complete more turns than
+ * others.
  */
 const spareTurns = 2;
 

@@ -7,7 +7,8 @@
  *   p+1 … 2p    one replica of each
  *
  * (1) Nodes start from a nodes.conf that lists all nodes, as after a restart.
- * (2) A replica is in sync with its primary and hears from it 10 times per second.
+ * (2) A replica is in sync with its primary. While the primary is alive, the replica records
+ *     contact with it 10 times per second.
  * (3) Packet buffers are reused. With a million node records on the heap each garbage collection
  *     takes seconds, and allocating buffers would trigger many.
  */

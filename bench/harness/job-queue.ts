@@ -16,7 +16,8 @@ export const jobQueueRow = 'bullmq';
 
 const jobsPerRun = 10_000;
 /**
- * The warm-up is not shortened for short runs, because they would then measure unoptimized code.
+ * Options that shorten the runs, such as `--quick`, do not shorten the warm-up, because the runs
+ * would then measure unoptimized code.
  */
 const warmUpJobs = 20_000;
 const concurrency = 50;

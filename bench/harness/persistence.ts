@@ -159,7 +159,8 @@ interface LogRow {
   readonly pipeline: number;
   readonly target: number;
   /**
-   * Multiplier for the usual request count of SET. It is below 1 if fsync makes the requests slow.
+   * Multiplier for the number of requests that the ordinary SET workload sends. It is below 1 if
+   * fsync makes the requests slow.
    */
   readonly share: number;
 }

@@ -204,14 +204,15 @@ async function takesWrites({ port }: Server): Promise<boolean> {
 const writers = 10;
 const writesBeforeMs = 500;
 /**
- * The wait before lost writes are counted. It is needed because the clients of both servers are
- * disconnected at the end of a failover.
+ * The wait before lost writes are counted. The clients of both servers are disconnected at the end
+ * of a failover, so the connection that counts the writes must be opened after that.
  */
 const settleMs = 500;
 
 /**
  * Counts the acknowledged writes that SENTINEL FAILOVER loses. Starling Sentinels monitor Starling
- * servers here, because the servers themselves hand over the primary role.
+ * servers here, because a Starling primary takes part in the failover: it hands its role over to
+ * the replica.
  */
 async function plannedFailover(count: number): Promise<Figure[]> {
   const lost = await inPairs(count, async (name) => {

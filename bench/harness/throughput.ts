@@ -1,8 +1,8 @@
 /**
  * Measures the throughput of one workload on Redis and Starling. Runs come in pairs, one on each
  * server, and the server that goes first alternates. Each server gets an unmeasured warm-up run
- * first. The servers are reused across workloads, so that neither is optimized for a single
- * command.
+ * first. The servers are reused across workloads, so that neither server's code is optimized at run
+ * time for just one command.
  */
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';

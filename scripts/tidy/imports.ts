@@ -1,7 +1,8 @@
 /**
  * Checks that files import only from their own directory and from lower layers
  * (`scripts/layers.ts`). Imports are found by running a regular expression over the source with its
- * comments removed. It matches `import`, `export … from`, and the `import('…')` that types use.
+ * comments removed. It matches `import`, `export … from`, and `import('…')`, which also occurs in
+ * type annotations.
  *
  * The check for unused files also treats any string that is a relative file name as a reference to
  * that file, because workers are started by URL.
@@ -27,7 +28,7 @@ const seededFastCheck = 'src/base/fast-check.conformance.ts';
 /** The console's libraries, which are included in its bundle. */
 const pagePackages = /^(?:preact|uplot)(?:\/|$)/;
 
-/** Libraries of the value types, which are included in the server's bundle. */
+/** Libraries that the data types in `src/types` use. They are included in the server's bundle. */
 const bundledPackages: ReadonlySet<string> = new Set([
   '@orama/stemmers',
   'double-metaphone',
