@@ -14,7 +14,8 @@ const { context } = test.engine;
 function rangeOf(name: string, text: (i: number) => string, isForward: boolean): void {
   for (let i = 0; i < listElements; i++) test.run('RPUSH', name, text(i));
   test.run('LLEN', name);
-  // The context is reused from the LLEN above, but the key must be looked up again by name.
+  // `replyRange` reuses the command context that the LLEN above has set up. The key, however, must
+  // be looked up again by name.
   const key = new TextEncoder().encode(name);
   const ref = test.keyspace.read(context.db, key, 0, key.length);
   const mark = context.reply.mark();

@@ -122,7 +122,9 @@ async function attempt(
   return result;
 }
 
-/** Text for each benchmark group's report that says when servers also use the client's core. */
+/**
+ * A phrase for the report of each benchmark group. It says when servers also use the client's core.
+ */
 const sharedCores: Readonly<Record<Group, string>> = {
   commands: '',
   applications: '',

@@ -4,9 +4,9 @@
  *
  *   node dist/bench/startup.js OTHER/dist/package [ROUNDS]
  *
- * Each round starts one process for this build and one for the build in OTHER, in alternating
- * order. The result is the median of the rounds' ratios, and the exit status is 1 if a budget is
- * exceeded.
+ * OTHER is the directory of the build to compare with, normally release 0.1.0. Each round starts
+ * one process for this build and one for the build in OTHER, in alternating order. The result is
+ * the median of the rounds' ratios, and the exit status is 1 if a budget is exceeded.
  */
 import { execFileSync } from 'node:child_process';
 import { join, resolve } from 'node:path';

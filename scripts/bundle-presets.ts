@@ -11,9 +11,10 @@ export const server = await setUpVitest(beforeEach);
 `;
 
 /**
- * Jest loads this file as the environment, and again inside the sandbox when a test imports
- * `server`. The Node environment is resolved from Jest's runner, which depends on it, because a
- * strict package manager does not make it visible to this package.
+ * The text of `jest.cjs`. Jest loads that file as the test environment, and again inside the
+ * sandbox when a test imports `server`. A strict package manager does not make
+ * `jest-environment-node` visible to this package. That module is therefore resolved from Jest's
+ * runner, which has it as a dependency.
  */
 const jest = `'use strict';
 Object.defineProperty(exports, '__esModule', { value: true });

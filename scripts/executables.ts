@@ -56,8 +56,8 @@ const versionInWine = '22.24.0';
 /** The first major version with `--build-sea`. */
 const versionThatBuilds = 26;
 /**
- * The flag that marks a Node.js binary as containing an application. It is set explicitly only for
- * versions without `--build-sea`.
+ * The flag that marks a Node.js binary as containing an application. This script has to set the
+ * flag only for Node.js versions without `--build-sea`.
  */
 const sentinelFuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 const systems: readonly System[] = [

@@ -21,8 +21,8 @@ const compiled = join(root, 'dist', 'src');
 const seedsUsual = 1000;
 const seedLine = /^seed (\d+)$/m;
 /**
- * Matches the failure count that a completed test run prints. The exit code is not used, because a
- * test that fails to start has not found the bug.
+ * Matches the failure count that a completed test run prints. The exit code is not used, because it
+ * is also nonzero for a test that fails to start, and such a test has not found the bug.
  */
 const failedLine = /^# fail ([1-9]\d*)$/m;
 /** The timeout for all seeds of one bug. */

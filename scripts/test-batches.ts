@@ -4,8 +4,9 @@
  *
  * (1) Only the tests of pure layers (the directories of `src/` that use no Node.js API) are
  *     combined, because they leave no timers, sockets or changed globals behind.
- * (2) All files of a batch come from one directory of `src/`. Lower layers are therefore still
- *     tested without the value types that higher layers register.
+ * (2) All files of a batch come from one directory of `src/`. A lower layer's tests therefore share
+ *     no process with a higher layer's tests, and still run without the value types that higher
+ *     layers register.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';

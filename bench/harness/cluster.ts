@@ -72,7 +72,10 @@ async function rates(options: BenchOptions, attempt: Attempt): Promise<RowResult
 // Time from the failure of a primary until its slots accept writes again.
 
 const failoverShape: ClusterShape = { primaries: 3, replicasEach: 1, nodeTimeoutMs: 2000 };
-/** Failover time is partly random, so the median needs about 10 samples, each on a new cluster. */
+/**
+ * Multiplier for the `--pairs` option; the default of 3 pairs gives 12 samples. Failover time is
+ * partly random, so the median needs about 10 samples, each on a new cluster.
+ */
 const failoversPerPair = 4;
 const quietMs = 2000;
 /**

@@ -29,7 +29,10 @@ interface Guard {
 /** About half the memory that a million keys need. */
 const limit = ['--maxmemory', '64mb', '--maxmemory-policy', 'allkeys-lru'];
 
-/** Allows the harness's own commands. The benchmark's keys match only the last pattern. */
+/**
+ * The ACL rules of the default user. They also allow the commands that the harness itself sends.
+ * The benchmark's keys match only the last of the key patterns.
+ */
 const rules = [
   ...['~user:*', '~session:*', '~cart:*', '~page:*', '~key:*'],
   ...['-@all', '+@read', '+@write', '+@connection', '+flushall'],

@@ -3,9 +3,9 @@
  * followed by a write, as in a cache. Each server gets enough memory for the same number of keys,
  * so the result reflects its eviction choices and not its memory efficiency.
  *
- * The clocks that eviction uses tick once per second, so the hit rate depends on the request rate.
- * The trace therefore runs at a fixed rate that saturates neither server. Both servers run at the
- * same time.
+ * The clocks that eviction uses tick once per second, so LRU cannot order the accesses within one
+ * second. This makes the hit rate depend on the request rate. The trace therefore runs at a fixed
+ * rate that saturates neither server. Both servers run at the same time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomSequence } from './commands.ts';

@@ -27,7 +27,8 @@ const startDeadlineMs = 120_000;
 const retryMs = 5;
 
 /**
- * The benchmark runs the bundle, as users do. It is about 10% faster than the unbundled modules.
+ * The benchmark runs the bundle, as users do. The bundle is about 10% faster than the unbundled
+ * modules.
  */
 const starlingPath = fileURLToPath(
   new URL('../../package/bin/starling-server.js', import.meta.url),

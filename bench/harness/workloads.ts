@@ -23,8 +23,8 @@ export interface Workload {
    */
   readonly pairsTimes: number;
   /**
-   * The number of warm-up requests. It is not reduced for short runs, because they would then
-   * measure unoptimized code.
+   * The number of warm-up requests. Options that shorten the runs, such as `--quick`, do not reduce
+   * it, because the runs would then measure unoptimized code.
    */
   readonly warmUp: number;
   readonly command: Command;
@@ -34,9 +34,9 @@ export interface Workload {
    */
   readonly client: 'benchmark' | 'loop';
   /**
-   * The number of lines in each reply. Set this if replies vary in length, or if requesting a
-   * sample reply to learn its length would change the data. 'any' means that the line count varies
-   * too.
+   * The number of lines in each reply. If this is not set, the client sends `command` once and
+   * expects every reply to be as long as that sample reply. Set this if replies vary in length, or
+   * if the extra command would change the data. 'any' means that the line count varies too.
    */
   readonly replyLines?: number | 'any';
   /**
@@ -145,8 +145,8 @@ export function at(depth: Depth, contents: readonly Content[]): Workload[] {
 }
 
 /**
- * Without pipelining, the servers are nearly equally fast. A few percent decide whether the target
- * is met, so these workloads get more runs.
+ * Without pipelining, the servers are nearly equally fast. A difference of a few percent in
+ * throughput decides whether the target is met, so these workloads get more runs.
  */
 const alone: Depth = { pipeline: 1, target: 0.97, requests: 24_000, pairsTimes: 3 };
 const batched: Depth = { pipeline: 16, target: 1.35, requests: 1_600_000 };

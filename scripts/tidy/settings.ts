@@ -8,7 +8,10 @@ const listPath = 'src/server/idle-settings.ts';
 /** The configuration code mentions every setting, so it does not count as a reader. */
 const configuration = 'src/engine/config/';
 const tables = 'src/engine/config/directives/';
-/** Settings that are read through a computed name, or kept for old configuration files. */
+/**
+ * Settings for which the check need not find a reader. Each is either read through a computed name,
+ * or kept only for old configuration files.
+ */
 const exceptions: readonly string[] = [
   'backup-s3-access-key',
   'backup-s3-secret-key',
