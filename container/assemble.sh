@@ -19,7 +19,8 @@ fi
 
 mkdir -p "$image/bin" "$image/data" "$image/etc" "$image/proc" "$image/root" "$image/tmp" \
   "$image/usr/bin" "$image/usr/local/bin"
-# /data must also be writable with `--user`, and by root without CAP_DAC_OVERRIDE.
+# /data must also be writable by any user given to `docker run --user`, and by a root user that
+# lacks CAP_DAC_OVERRIDE.
 chown 999:999 "$image/data"
 chmod 1777 "$image/data" "$image/tmp"
 

@@ -14,8 +14,8 @@ can_switch_user() {
   [ "$(id -u)" = 0 ] && [ -z "${SKIP_DROP_PRIVS-}" ] && $as_redis true 2>/dev/null
 }
 
-# A failure is not fatal: read-only mounts such as a configuration file are common in /data.
-# -h keeps a symbolic link in the volume from changing the owner of a file outside it.
+# A failure is not fatal: read-only mounts such as a configuration file are common in /data. With
+# -h, chown does not follow symbolic links, so it cannot change a file outside the volume.
 fix_ownership() {
   find . ! -user redis -exec chown -h redis:redis {} + ||
     echo "Warning: could not change the owner of all files in $PWD to redis; continuing." \

@@ -1,5 +1,6 @@
 # This workflow passes actionlint, but it has not run on GitHub yet. Starling has never been tested
-# on macOS, and on Windows only under Wine, so those jobs may need fixes after their first run.
+# on macOS, and its Windows tests have run only under Wine. The macOS and Windows jobs may therefore
+# need fixes after their first run.
 name: CI
 
 on:
@@ -31,7 +32,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # The package tests clone the checkout, which belongs to another user in a container.
+      # The package tests clone the checkout. In a container the checkout belongs to another user,
+      # so Git refuses to use it unless it is marked as safe.
       - run: git config --global --add safe.directory '*'
       - run: .ci/run
         env:

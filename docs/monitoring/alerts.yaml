@@ -2,8 +2,9 @@
 groups:
   - name: starling
     rules:
-      # A node that is down cannot report it. This supplies the 0 that an exporter would report,
-      # for as long as a target that has had the metric fails to respond.
+      # A separate exporter would report `redis_up 0` for a node that is down, but a node that
+      # serves its own metrics cannot. This rule records that 0 for as long as a target fails to
+      # respond, provided that the target has had a `redis_up` metric before.
       - record: redis_up
         expr: up == 0 and on (instance, job) count_over_time(redis_up[1d])
       - alert: NodeDown
@@ -106,7 +107,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The backups of {{ $labels.instance }} are {{ $value | humanizeDuration }} behind"
-      # Unlike the age, this survives restarts of a server that has never completed a backup.
+      # If a server has never completed a backup, each restart resets the age that BackupStale
+      # checks. This alert is not affected by that reset.
       - alert: BackupMissing
         expr: starling_backup_safe_time == 0 and starling_backup_safe_age_seconds >= 0
         for: 30m

@@ -1,4 +1,6 @@
-/** Expiry after 30 days, and what happens while Redis is down. */
+/**
+ * Tests that a cached value expires after 30 days, and that the cache works while Redis is down.
+ */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { server } from 'starling/vitest';
@@ -32,7 +34,7 @@ test('a cached value needs one command', async () => {
 });
 
 test('the application works while Redis is down', async () => {
-  // The preset restarts the server for the next test.
+  // The `starling/vitest` preset restarts the server for the next test.
   await server.kill();
   assert.deepEqual(await cache.get('user:1', load), { name: 'Ada', load: 1 });
 });

@@ -1,6 +1,7 @@
-# A cluster of three primaries and their replicas that can be used from two sides: by containers in
-# its network (node1:6379), and by programs on the host (`redis-cli -c -p 7001`). Those come from the
-# gateway of the network, 172.30.0.1, and are sent to the published ports.
+# A cluster of three primaries and their replicas. It can be used both by containers in its network
+# (node1:6379) and by programs on the host (`redis-cli -c -p 7001`). Connections from the host come
+# from the network's gateway, 172.30.0.1. `cluster-announce-views` makes the nodes redirect clients
+# with that address to the published ports.
 
 x-node: &node
   image: starling
@@ -57,7 +58,7 @@ services:
     volumes: ["node6:/data"]
     networks: { nodes: { ipv4_address: 172.30.0.16 } }
 
-  # Joins the nodes at the first start, and ends.
+  # Forms the cluster from the six nodes at the first start, and then exits.
   create:
     image: starling
     command:

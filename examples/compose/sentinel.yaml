@@ -1,8 +1,10 @@
-# A primary with two replicas, and three Sentinels that replace it. Applications in the same network
-# ask sentinel1:26379, sentinel2:26379 and sentinel3:26379 for `mymaster`.
+# A primary with two replicas, and three Sentinels that promote a replica if the primary fails.
+# Applications in the same network ask sentinel1:26379, sentinel2:26379 and sentinel3:26379 for the
+# address of `mymaster`.
 #
-# Servers and Sentinels write into their configuration who is the primary. So `command` has the lines
-# with which that file begins; later starts use it as it is.
+# Servers and Sentinels record the current primary in their configuration files, so a restart must
+# not overwrite those files. A service's `command` therefore lists configuration lines, which the
+# entrypoint writes to the file only at the first start. Later starts use the existing file.
 
 x-server: &server
   image: starling

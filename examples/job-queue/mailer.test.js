@@ -1,4 +1,4 @@
-/** The primary dies while mails are being sent: each of them has to arrive nevertheless. */
+/** Tests that every email is sent, even if the primary is killed while emails are being sent. */
 import assert from 'node:assert/strict';
 import { startSentinel } from 'starling';
 import { server } from 'starling/vitest';

@@ -1,8 +1,8 @@
 # A cluster of three primaries and three replicas. Applications connect to starling:6379 with a
 # cluster client. Replace `image: starling` with the name under which you pushed the image.
 
-# DNS names for the pods. A node is not ready until the cluster exists, so the names must be
-# published before that.
+# DNS names for the pods. A node is not ready until the cluster exists, and the Job that creates the
+# cluster needs these names. They must therefore be published before the pods are ready.
 apiVersion: v1
 kind: Service
 metadata: { name: starling-nodes }
@@ -29,7 +29,8 @@ metadata: { name: starling }
 spec:
   serviceName: starling-nodes
   replicas: 6
-  # The default, OrderedReady, would wait for ever for the first pod to become ready on its own.
+  # The default, OrderedReady, starts the second pod only when the first is ready. It would wait
+  # forever, because no pod is ready until the cluster exists.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
@@ -75,7 +76,8 @@ spec:
             - { name: redis, containerPort: 6379 }
             - { name: bus, containerPort: 16379 }
             - { name: http, containerPort: 9121 }
-          # /healthz also responds while the data set is loading. A slow command delays it.
+          # /healthz responds even while the data set is loading. A slow command delays the
+          # response.
           livenessProbe:
             httpGet: { path: /healthz, port: 9121 }
             timeoutSeconds: 5

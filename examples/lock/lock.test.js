@@ -1,4 +1,4 @@
-/** Two workers share a lock while servers die and lose sight of each other. */
+/** Two workers share a lock while the simulator injects failovers and network partitions. */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { lab } from 'starling/lab';
@@ -9,7 +9,7 @@ async function workersTakeTurns({ random, spawn, startSentinel }) {
   const group = await startSentinel({ replicas: 2 });
   let holders = 0;
   const worker = async () => {
-    // Without these times a client waits for a connection that was cut until it heals.
+    // Without these timeouts, a client that a partition has cut off waits until the partition ends.
     const timeouts = { connectTimeout: 1000, socketTimeout: 1000 };
     const redis = new Redis({ ...group.ioredis, ...timeouts, maxRetriesPerRequest: null });
     redis.on('error', () => {});

@@ -23,7 +23,7 @@ def test_a_command_runs_although_its_reply_is_lost(lab, client):
     try:
         client.incrby("paid", 10)
     except redis.ConnectionError:
-        # Newer versions of redis-py make this retry automatically.
+        # Newer versions of redis-py retry the command automatically.
         client.incrby("paid", 10)
     assert client.get("paid") == "20"
 

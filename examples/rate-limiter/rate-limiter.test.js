@@ -1,4 +1,4 @@
-/** Each test has a server of its own, forked from one with the users that all of them need. */
+/** Each test gets its own server, forked from a server that holds the shared test data. */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { expiring, startServer } from 'starling';
@@ -10,7 +10,7 @@ let fixtures;
 
 beforeAll(async () => {
   fixtures = await startServer();
-  // Otherwise the window would run out while earlier tests run.
+  // Freeze the clock, or the window of the user `busy` would run out while earlier tests run.
   fixtures.clock.freeze();
   await fixtures.load({ 'limit:busy': expiring(3, '1 minute') });
 });

@@ -1,4 +1,7 @@
-/** Two processes on two sides of a network that is cut: both believe that they have the primary. */
+/**
+ * Tests the lock with two clients on opposite sides of a network partition. Each client believes
+ * that it is connected to the primary.
+ */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { startSentinel } from 'starling';

@@ -6,9 +6,10 @@ export class SemanticCache {
   #options;
 
   /**
-   * `redis` is an ioredis client with `protocol: 2`, because search replies differ in RESP3. `embed`
-   * turns a text into `dimensions` numbers. An answer is reused for `ttlMs`, for questions within
-   * the cosine distance `maxDistance`.
+   * `redis` is an ioredis client with `protocol: 2`, because search replies differ in RESP3.
+   * `embed` turns a text into `dimensions` numbers. An answer stays cached for `ttlMs`. It is
+   * reused if the cosine distance between a new question and the original question is at most
+   * `maxDistance`.
    */
   constructor(redis, { embed, dimensions, maxDistance, ttlMs }) {
     this.#redis = redis;

@@ -20,7 +20,7 @@ const ask = async () => `answer ${++calls}`;
 
 beforeEach(async () => {
   calls = 0;
-  // The preset resets the server before each test, which also removes the index.
+  // The `starling/vitest` preset resets the server before each test, which also removes the index.
   await cache.createIndex();
 });
 afterAll(() => redis.disconnect());

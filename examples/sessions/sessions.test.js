@@ -1,11 +1,11 @@
-/** All slots of a node move to another one while users go on. */
+/** Migrates all slots of one node to another node while users keep using their sessions. */
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
 import { startCluster } from 'starling';
 import { test } from 'vitest';
 import { Sessions } from './sessions.js';
 
-/** As an operator does who takes a node out of the cluster. */
+/** Migrates all slots of `from` to `to`, as an operator does before removing a node. */
 async function moveAllSlots(from, to) {
   const [source, target] = [from, to].map((node) => new Redis(node.ioredis));
   const [targetId, shards] = await Promise.all([target.cluster('MYID'), source.cluster('SLOTS')]);

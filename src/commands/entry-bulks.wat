@@ -1,6 +1,8 @@
-;; Writes listpack entries as bulk strings, for entry-bulks.ts. Memory layout:
+;; Writes listpack entries as bulk strings, for entry-bulks.ts. A run is one call of the exported
+;; function "run" or "pairs". Memory layout:
 ;;
-;;   0        "$<length>\r\n" for each length up to 4095, in 8 bytes; the last is the header's size
+;;   0        the header "$<length>\r\n" for each length up to 4095, in 8 bytes each; the last of
+;;            the 8 bytes holds the header's size
 ;;   32768    where the last run stopped: the first unwritten entry, the end of the output and, for
 ;;            pairs, the first unwritten entry of the second listpack
 ;;   65536    64 KiB of listpack input, plus padding because it is read in 16-byte blocks
@@ -40,7 +42,7 @@
     (if (i32.eq (local.get $head) (i32.const 0xf4)) (then (return (i32.const 9))))
     (i32.sub (local.get $head) (i32.const 0xee)))
 
-  ;; Decodes the integer.
+  ;; Decodes the integer entry at $from, whose first byte is $head.
   (func $integer (param $from i32) (param $head i32) (result i64)
     (if (i32.lt_u (local.get $head) (i32.const 0x80))
       (then (return (i64.extend_i32_u (local.get $head)))))
@@ -90,8 +92,8 @@
     (i32.store16 (local.get $end) (i32.const 0x0a0d))
     (i32.add (local.get $end) (i32.const 2)))
 
-  ;; Writes up to $most entries between $from and $fromEnd to $to, overrunning $toEnd by at
-  ;; most 15 bytes. Returns the number of entries written.
+  ;; Reads up to $most entries between $from and $fromEnd, and writes them as bulk strings at $to.
+  ;; It may write up to 15 bytes past $toEnd. Returns the number of entries written.
   (func $run (export "run")
     (param $from i32) (param $fromEnd i32) (param $most i32) (param $to i32) (param $toEnd i32)
     (result i32)
@@ -145,7 +147,8 @@
           (local.set $to (i32.add (local.get $to) (local.get $length)))
           (i32.store16 (local.get $to) (i32.const 0x0a0d))
           (local.set $to (i32.add (local.get $to) (i32.const 2))))
-        ;; Skip the trailing length: one byte up to 127, otherwise two.
+        ;; Skip the entry's trailing length field. It takes one byte if the entry has up to 127
+        ;; bytes, and two bytes otherwise.
         (local.set $from (i32.add (local.get $end)
           (select (i32.const 1) (i32.const 2)
             (i32.lt_u (i32.sub (local.get $end) (local.get $from)) (i32.const 128)))))
@@ -155,8 +158,9 @@
     (i32.store offset=32772 (i32.const 0) (local.get $to))
     (i32.sub (local.get $most) (local.get $left)))
 
-  ;; Like $run, for up to $most pairs of one entry between $first and $firstEnd and one between
-  ;; $second and $secondEnd. Returns the number of pairs written.
+  ;; Like $run, but writes up to $most pairs of entries. The first entry of a pair is read between
+  ;; $first and $firstEnd, and the second between $second and $secondEnd. Returns the number of
+  ;; pairs written.
   (func (export "pairs")
     (param $first i32) (param $firstEnd i32) (param $second i32) (param $secondEnd i32)
     (param $most i32) (param $to i32) (param $toEnd i32) (result i32)

@@ -1,5 +1,7 @@
-// Stand-ins for the Windows APIs that the service host uses, for Mono on Linux: a service manager
-// that reads one command per line and prints status changes, and named pipes as Unix sockets.
+// Stand-ins for Windows APIs, so that the service host can run under Mono on Linux. The service
+// host is the C# program that connects the Windows service manager to the server. The stand-in for
+// the service manager reads one command per line and prints status changes. Named pipes are
+// implemented as Unix sockets.
 using System.Diagnostics;
 using System.IO;
 using System.Net;
@@ -32,7 +34,7 @@ namespace System.ServiceProcess
         protected virtual void OnShutdown() { }
         protected virtual void OnCustomCommand(int command) { }
 
-        // Windows also rejects this call in other states.
+        // As on Windows, this call is rejected unless the service is starting or stopping.
         public void RequestAdditionalTime(int ms)
         {
             if (state != State.StartPending && state != State.StopPending)

@@ -10,7 +10,8 @@ test('a page counts its visits', async () => {
   expect(await visit('home')).toBe(2);
 });
 
-// The preset removes the faults that these tests leave behind.
+// The tests below leave faults behind, such as injected errors or a killed server. The
+// `starling/jest` preset removes these faults after each test.
 
 test('an error reaches the caller', async () => {
   await server.failNext('INCR', 'ERR out of order', 5);

@@ -1,4 +1,4 @@
-/** `node --test` runs each file in a process of its own, and so has a server for each. */
+/** `node --test` runs each test file in a separate process, so each file starts its own server. */
 import assert from 'node:assert/strict';
 import { after, beforeEach, test } from 'node:test';
 import { startServer } from 'starling';

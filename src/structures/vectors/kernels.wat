@@ -1,15 +1,19 @@
-;; Distance kernels, for kernels.ts. An instance reads the nodes of one arena chunk in place.
-;; scripts/wat-macros.ts explains the macros. The scratch space starts after the chunk:
+;; Kernels that compute vector distances, for kernels.ts. The nodes of a vector graph are stored in
+;; the arena, which consists of large buffers called chunks. Each instance of this module reads the
+;; nodes of one chunk in place. scripts/wat-macros.ts explains the macros. The scratch space starts
+;; after the chunk:
 ;;
 ;;   0x4000000   references of up to 256 nodes
 ;;   0x4000400   their distances from the query, as doubles
 ;;   0x4000c00   the query's scale, then a word that receives prefetched values
-;;   0x4001000   room for a query from elsewhere, laid out like a node
+;;   0x4001000   room for a query that is not stored in this chunk, laid out like a node
 ;;   0x4082000   the query, widened to the type in which the kernel computes
-;;   0x4102800   if widening doubles its size: the second half of each 16 bytes
+;;   0x4102800   if widening doubles the query's size: the widened second half of each 16-byte
+;;               block of the query (the first halves are in the area above)
 ;;
-;; A node has its scale at byte 12 and its vector at byte 16, padded with zeros to a multiple of 16
-;; bytes. Integer sums cannot overflow within 65,536 dimensions.
+;; A node has its scale at byte 12. The scale is a factor that accounts for the vector's
+;; quantization or normalization. The vector starts at byte 16, and is padded with zeros to a
+;; multiple of 16 bytes. Integer sums cannot overflow within 65,536 dimensions.
 (module
   (import "chunk" "memory" (memory 1056 1056 shared))
 
@@ -29,7 +33,8 @@
   (macro unsigned (%at %half) (v128.load8x8_u offset=16+%at+%half (local.get $from)))
   (macro bfloat (%at %half)
     (i32x4.shl (v128.load16x4_u offset=16+%at+%half (local.get $from)) (i32.const 16)))
-  ;; Moves the exponent and the fraction into place, and corrects the bias by multiplication.
+  ;; Converts float16 to float32: shifts the exponent and the fraction into place, and corrects the
+  ;; exponent's bias by multiplication.
   (macro half (%at %half)
     (f32x4.mul
       (v128.and
@@ -60,7 +65,8 @@
   (loader "loadBfloat" bfloat 2)
   (loader "loadHalf" half 2)
 
-  ;; Terms. Each macro adds the contribution of one register of the node and the query to %sum.
+  ;; Terms. Each macro combines one SIMD register of the node's vector with the matching register of
+  ;; the query, and adds the result to %sum.
 
   (macro product (%shape %sum %node %query)
     (local.set %sum (%shape.add (local.get %sum) (%shape.mul %node %query))))
@@ -110,7 +116,8 @@
   (macro double-complement (%total) (f64.sub (f64.const 1) %total))
 
   ;; Loads a word from each of the first cache lines of the nodes. WebAssembly has no prefetch
-  ;; instruction, but the cache misses of a loop that does nothing else overlap.
+  ;; instruction, but a loop that contains only loads has a similar effect, because the CPU overlaps
+  ;; the cache misses of those loads.
   (func $prefetch (param $count i32) (param $bytes i32)
     (local $n i32) (local $from i32) (local $end i32) (local $loaded i32)
     (local.set $bytes
@@ -127,8 +134,9 @@
       (br_if $nodes (i32.lt_u (local.get $n) (local.get $count))))
     (i32.store (i32.const 0x4000c04) (local.get $loaded)))
 
-  ;; Computes the distances of the first $count listed nodes. Four sums hide the latency of an
-  ;; addition. NaN becomes infinity, so that distances can be ordered.
+  ;; Computes the distances of the first $count listed nodes. It keeps four separate sums, so that
+  ;; an addition need not wait for the result of the previous one. NaN becomes infinity, so that
+  ;; distances can be ordered.
   (macro kernel (%name %step %widen %term %shape %finish)
     (func (export %name) (param $count i32) (param $bytes i32)
       (local $n i32) (local $node i32) (local $from i32) (local $i i32) (local $blocksEnd i32)
