@@ -209,7 +209,7 @@ function writeMagnitude(value: number, target: Uint8Array, at: number): number {
 
 /**
  * Writes a safe integer in decimal (-0 as "0"), using at most 17 bytes. Returns the position after
- * it.
+ * the last byte written.
  * @hot
  */
 export function writeInteger(value: number, target: Uint8Array, at: number): number {
@@ -432,7 +432,7 @@ const plainIntegerMax = 2 ** 62;
 
 /**
  * Writes a double as Redis prints scores, using at most `doubleBytesMax` bytes. Returns the
- * position after it. @hot
+ * position after the last byte written. @hot
  */
 export function writeDouble(value: number, target: Uint8Array, at: number): number {
   if (value === Math.trunc(value) && Math.abs(value) <= plainIntegerMax && value !== 0) {

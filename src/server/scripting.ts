@@ -11,8 +11,9 @@ import { Scripts } from '../scripting/scripts.ts';
 import type { Server } from './server.ts';
 
 /**
- * Heap usage is checked again after scripts have allocated this many bytes. If a single string or
- * table needs more, the whole amount is granted at once, provided that the heap has room.
+ * Heap usage is checked again after scripts have allocated this many bytes, or sooner if the heap
+ * is nearly full. If a single string or table needs more, the whole amount is granted at once,
+ * provided that the heap has room for twice that amount.
  */
 const stepBytesMax = 64 * 1024 * 1024;
 /** Scripts may fill at most this share of the heap; the server needs the rest. */

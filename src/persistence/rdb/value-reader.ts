@@ -252,7 +252,7 @@ export class ValueReader {
 
   /**
    * Creates a table presized for `count` elements, or for fewer if `count` is implausibly large for
-   * the bytes received so far.
+   * the input that is buffered but still unread.
    */
   #tableFor(count: number): number {
     return this.#builder.host.tables.createFor(this.#input.plausibleCount(count));

@@ -321,7 +321,7 @@ export class ClientConnection implements ConnectionHandler, Carrier, ReplyGuard 
     }
   }
 
-  /** Shrinks oversized buffers. Called from the tick. */
+  /** Shrinks oversized buffers. Called from the server's periodic work (the tick). */
   trim(nowMs: number): void {
     const idleSeconds =
       Math.floor(nowMs / 1000) - Math.floor(this.session.lastInteractionMs / 1000);
