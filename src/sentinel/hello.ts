@@ -67,7 +67,7 @@ export function sendHello(state: State, about: AnyWatched): void {
 
 /**
  * Returns the primaries that the Sentinel `about` monitored under its old ID. A primary is omitted
- * once the new ID is listed among its Sentinels. See (3).
+ * if we no longer monitor it, or if the new ID is already among that primary's Sentinels. See (3).
  */
 function unmetPrimaries(about: AnyWatched): Primary[] {
   if (about.kind !== 'sentinel') return [];

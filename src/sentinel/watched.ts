@@ -92,9 +92,9 @@ abstract class DataServer extends Watched {
   /** The replica priority. 0 means that the server must not be promoted. */
   priority = 100;
   /**
-   * While a server lacks its primary's data, its `priority` is 0 and this field holds its
-   * configured priority. Otherwise this field is 0. The value comes from the last INFO that the
-   * server sent as a replica.
+   * If `priority` is 0 only because the server lacks its primary's data, this field holds the
+   * server's configured priority. Otherwise this field is 0. The value comes from the last INFO
+   * that the server sent as a replica.
    */
   withheldPriority = 0;
   /** True if the server had any keys according to its latest INFO. */

@@ -48,7 +48,10 @@ export type FileOutcome = 'ok' | 'truncated' | 'empty' | 'missing' | 'unopened' 
 const pieceBytes = 512 * 1024;
 /** Bytes of RDB data loaded per event. */
 const preambleSliceBytes = 256 * 1024;
-/** If `key-load-delay` is set, loading pauses at about this interval to serve clients. */
+/**
+ * If `key-load-delay` is set, commands run in batches whose delays add up to about this long. After
+ * each batch, the loader waits for the batch's total delay, and clients are served meanwhile.
+ */
 const sliceUs = 10_000;
 
 export class FileLoader {

@@ -121,7 +121,7 @@ const renewalMsMin = 11 * second;
 /**
  * Added to the seed for a second random generator. That generator chooses the profile (the kind of
  * scenario) and generates the `rushes` and `confirmed` scenarios. A seed's `accidents` scenario
- * uses only the first generator, so it is not affected by that work.
+ * uses only the first generator, so the second generator's draws do not change it.
  */
 const lateSeed = 1e12;
 
