@@ -232,9 +232,9 @@ export function indexOfByte(bytes: Uint8Array, byte: number, start: number, end:
 }
 
 /**
- * Client input is converted to a string only if it has at most this many bytes. Longer names and
- * settings serve no purpose and could fill the JavaScript heap. V8 cannot create strings of 512 MiB
- * at all.
+ * A name or setting from a client is converted to a string only if it has at most this many bytes.
+ * Longer names and settings serve no purpose and could fill the JavaScript heap. V8 cannot create
+ * strings of 512 MiB at all.
  */
 export const textBytesMax = 1024 * 1024;
 

@@ -43,7 +43,10 @@ const roundsPerClockCheck = 4;
 /** Maximum records prefetched per round. */
 const loadedMax = 64;
 const secondUs = 1_000_000;
-/** Fields deleted per step, and steps between two clock checks. */
+/**
+ * One step of field expiry deletes up to `fieldsPerStep` fields of one hash. The clock is checked
+ * after every `hashesPerClockCheck` such steps.
+ */
 const fieldsPerStep = 32;
 const hashesPerClockCheck = 4;
 

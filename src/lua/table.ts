@@ -50,8 +50,8 @@ const arraySizeMax = 2 ** 26;
 /** A hash part with more nodes would not fit in one JavaScript array. */
 const nodesMax = 2 ** 24;
 /**
- * While a long array part is being filled, its memory is counted against the script's memory limit
- * once per this many slots.
+ * V8 copies an array to grow it. While a long array part is being filled, the memory for such a
+ * copy is counted against the script's memory limit once per this many slots.
  */
 const growthSlots = 2 ** 16;
 

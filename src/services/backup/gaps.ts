@@ -44,7 +44,7 @@ export function brokenChains(files: readonly BackupFile[]): BrokenChain[] {
     if (file.is !== 'changes') continue;
     // Skip backfills that start before the latest snapshot. Such a backfill may start at a mark at
     // which no other stream has a file boundary, and would then look like a break. See
-    // `backfillStarts` for backfills and marks.
+    // `backfillStarts` for the definitions of a backfill and a mark.
     if ((backfills.get(file.stream) ?? Number.POSITIVE_INFINITY) <= latestMs) continue;
     while (at + 1 < periods.length && periods[at + 1].fromMs <= file.atMs) at++;
     const period = at < 0 ? undefined : periods[at];
