@@ -4,7 +4,7 @@ groups:
     rules:
       # A separate exporter would report `redis_up 0` for a node that is down, but a node that
       # serves its own metrics cannot. This rule records that 0 for as long as a target fails to
-      # respond, provided that the target has had a `redis_up` metric before.
+      # respond, provided that the target has had a `redis_up` metric within the last day.
       - record: redis_up
         expr: up == 0 and on (instance, job) count_over_time(redis_up[1d])
       - alert: NodeDown

@@ -9,8 +9,8 @@
  *     └─ refused ┘           └── the primary hangs ──▶ an ordinary failover
  *
  * (1) While the primary answers, no replica is promoted until the primary has agreed. However, if
- *     the primary keeps refusing, this Sentinel stops waiting for agreement. The time limit is the
- *     same as for marking a silent primary as down.
+ *     the primary keeps refusing, this Sentinel stops waiting for agreement. The time limit is
+ *     `down-after-milliseconds`, within the bounds that `timeoutMs` sets.
  * (2) A hung primary delays the failover by at most `silenceMsMax`. Our request carries this
  *     deadline, expressed on the primary's own clock. If the primary reads the request after the
  *     deadline, it refuses to hand over.

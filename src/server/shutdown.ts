@@ -70,8 +70,8 @@ export class Shutdown {
 
   tick(): void {
     // When a failover ends, `#checkFailover` starts the wait for replicas. Because `#checkReplicas`
-    // runs first, that wait ends in the next tick at the earliest. One tick thus passes between the
-    // end of the failover and the exit.
+    // runs first, that wait ends in the next tick at the earliest. At least one tick thus passes
+    // between the end of the failover and the exit.
     this.#checkReplicas();
     this.#checkFailover();
     if (this.#asked === undefined || this.#isInProgress) return;

@@ -165,7 +165,8 @@ class Extreme implements Operation {
     const isDecimal = readDecimal(bytes, start, end, decimal);
     const about = isDecimal ? decimal.digits / powers[decimal.fraction] : Number.NaN;
     if (this.#sign * about < this.#sign * this.#about) return;
-    // A plain decimal that is an integer is exact as a double, so the candidate equals `#best`.
+    // Every integer that `readDecimal` accepts is exact as a double. If the doubles are equal
+    // integers, the candidate therefore equals `#best`.
     if (about === this.#about && Number.isInteger(about)) return;
     const value = parseLongDouble(bytes, start, end);
     if (value === undefined) return;
