@@ -8,7 +8,7 @@
  *
  * A *unit* is one atomic write: a command or a transaction. In the PING, `aaaa…:700` is the
  * position at which the histories diverged. `aaaa…:jq,1f` gives the offsets at which the units end,
- * in base 36: the first offset, and then the distance to each following offset.
+ * in base 36: the first offset, and then the distance from each offset to the next.
  *
  * (1) If the PING is missing or lists the wrong number of units, the units have no positions.
  */

@@ -16,8 +16,8 @@ export function installHooks(server: Server): void {
       saving.cancel();
       // Cancel a running full sync. The replicas reconnect and sync the data that is left.
       if (snapshots.running === 'replicas') snapshots.cancel();
-      // Restart a running AOF rewrite. Otherwise its snapshot would keep the flushed data in
-      // memory, only to save keys that have been deleted.
+      // Restart a running AOF rewrite. Otherwise its snapshot would copy every memory page that the
+      // flush frees, only to save keys that have been deleted.
       server.aof.rewrite.beginAgain();
     },
     ended: () => {

@@ -41,7 +41,7 @@ import {
   terminator,
 } from './listpack-entry.ts';
 
-/** The maximum size of a listpack. The largest possible block is slightly larger. */
+/** The maximum size of a listpack. It is slightly less than the largest possible allocation. */
 const bytesMax = 512 * 1024 * 1024;
 /** The maximum space preallocated for the first entries of a new listpack. */
 export const roomBytesMax = 8192;

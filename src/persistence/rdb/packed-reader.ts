@@ -18,7 +18,7 @@ import { empty, type ValueBuilder, whole } from './value-builder.ts';
 import { ZiplistReader, zipmapToListpack } from './ziplist.ts';
 
 export class PackedReader {
-  /** If true, every listpack is checked for duplicates. */
+  /** If true, the listpack of every hash, set and sorted set is checked for duplicates. */
   sanitizes = false;
   /** The number of values that were checked while `sanitizes` was true. */
   sanitized = 0;
@@ -152,7 +152,7 @@ export class PackedReader {
       : this.#set(ref, count);
   }
 
-  /** Returns the number of entries above which a listpack is converted to the large encoding. */
+  /** Returns the entry count above which the encoding changes to `hashtable` or `skiplist`. */
   #entriesMax(type: PackedType): number {
     const { hashes, sets, zsets } = this.#values;
     if (type === valueTypes.setListpack) return sets.maxListpackEntries;

@@ -23,7 +23,7 @@ import { UsageError } from './usage-error.ts';
 
 export type OutputFormat = 'standard' | 'raw' | 'csv' | 'json' | 'quoted-json';
 
-/** The program's mode. The interactive prompt also runs in the mode 'command'. */
+/** The program's mode. 'command' covers both a single command and the interactive prompt. */
 export type Mode =
   | 'command'
   | 'pipe'
