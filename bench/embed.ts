@@ -3,7 +3,7 @@
  *
  * - the time until a server's first reply, or until a replicated setup or cluster is ready;
  * - the operations that tests use (`fork`, `reset` and `restore`), on 100,000 keys;
- * - the real time that a failover takes when the servers' clock is advanced without waiting.
+ * - the real time that a failover takes when the servers' clock is fast-forwarded.
  *
  * CPU time is that of the whole process. It is less sensitive to machine load than wall time.
  */

@@ -278,8 +278,8 @@ export class Keyspace {
 
   /**
    * Hides the keys of these hash slots from traversals, active expiry and eviction. A slot is
-   * hidden while it is being imported, or while its keys are being deleted after it has migrated
-   * away.
+   * hidden while it is being imported, and while its keys are being deleted because the import
+   * failed or another node has taken the slot.
    */
   hideSlots(slots: readonly number[]): void {
     this.#hidden = slots.length === 0 ? undefined : new HiddenSlots(slots);

@@ -6,8 +6,8 @@ import { getSystemErrorMap } from 'node:util';
 import { Failure, failureTexts } from '../platform/failure.ts';
 
 /**
- * Error texts by code. libuv uses the same texts as the C library, except that they start with a
- * lower-case letter.
+ * Error texts by code. A code that is not listed here gets libuv's text. That text starts with a
+ * lower-case letter, so it is capitalized like the C library's texts.
  */
 const textByCode = new Map<string, string>([
   ...Object.entries(failureTexts),

@@ -423,7 +423,7 @@ export class StreamGroups {
 
 /**
  * Drops the last block from a list, and frees the list if it becomes empty. The reference to the
- * list is stored in block `ref`, at offset `word`.
+ * list is stored in block `ref`, in the 32-bit word with the index `word`.
  */
 function dropLast(arena: Arena, ref: number, word: number): void {
   const list = arena.i32(ref, word);
