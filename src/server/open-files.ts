@@ -5,9 +5,9 @@ import { ioThreadsMax } from './clients/io-threads.ts';
 import type { LogLines } from './log-lines.ts';
 
 /**
- * The descriptors reserved for the server itself. Node and the network backend keep 23 open. Up to
- * 15 more are used by the listeners, the log, an RDB save and an AOF rewrite, all at once. The
- * replication link and a client that is being rejected take a few.
+ * The descriptors reserved for the server itself. Node and the network backend keep 23 open. The
+ * listeners, the log, an RDB save and an AOF rewrite together use up to 15 more. The replication
+ * link and a client that is being rejected take a few.
  */
 const ownFiles = 48;
 /**

@@ -36,8 +36,8 @@ type DataMember = Member<Server>;
 type SentinelMember = Member<SentinelNode>;
 
 /**
- * Returns the nodes in the majority partition. A node qualifies if it is awake and is not
- * partitioned from half or more of the nodes.
+ * Returns the nodes in the majority partition. A node qualifies if it is awake and is cut off
+ * from fewer than half of all nodes.
  */
 export function connectedMajority<Node extends Member>(nodes: readonly Node[]): readonly Node[] {
   return nodes.filter((node) => {

@@ -142,8 +142,8 @@ export function gapAfter(
 }
 
 /**
- * Returns true if the change log is unbroken and `second` is at most `idleMsMax` after the log's
- * end. An idle server might not have made its next upload by then.
+ * Returns true if the change log is unbroken and `second`, which lies after the log's end, is
+ * within `idleMsMax` of that end. An idle server might not have made its next upload by then.
  */
 function isIdleTail(files: readonly BackupFile[], plan: RestorePlan, second: number): boolean {
   const endMs = recoveryPointMs(plan);

@@ -62,7 +62,7 @@ export function narrowText(value: number, format: number): string {
   const isWhole = format !== floatFormats.fp32 && Number.isInteger(value);
   if (format === floatFormats.fp64 || isWhole || value === 0) return floatText(value);
   // Start at 6 digits for an FP32 number that is not subnormal. If fewer digits identify the
-  // number, rounding to 6 gives those digits plus trailing zeros, which `floatText` drops.
+  // number, rounding to 6 gives those digits plus trailing zeros, which `Number` drops.
   const digitsMin = format === floatFormats.fp32 && Math.abs(value) >= 2 ** -126 ? 6 : 1;
   for (let digits = digitsMin; digits <= fp32DigitsMax; digits++) {
     const short = Number(value.toPrecision(digits));

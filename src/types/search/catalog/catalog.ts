@@ -2,7 +2,8 @@
  * The definitions, aliases and synonyms of all search indexes. These belong to the data set, so
  * they are saved and replicated. An index's content (its searchable data structures) is derived
  * from the keys by indexer.ts. A tool that only loads and saves the data never builds the content.
- * The same is true of a clone of an embedded server (`server.fork()`) that only loads and saves.
+ * `server.fork()`, which clones an embedded server, also copies this catalog by saving and loading
+ * it. The clone builds its own content.
  *
  * Indexes belong to a database. FLUSHDB drops them, and SWAPDB moves them with their keys.
  */
