@@ -71,8 +71,8 @@ function mayRelease(): boolean {
 
 /**
  * The number of guests created so far. Guests share a PID and can share a directory. To keep the
- * names of their temporary files unique, each guest adds its sequence number to `fileMark`, the ID
- * in those names.
+ * names of their temporary files unique, each guest appends its sequence number to `fileMark`, the
+ * ID in those names.
  */
 let guests = 0;
 

@@ -189,7 +189,11 @@ export class Session implements HeapUser {
     this.#gate(gateBits.unauthenticated, !is);
   }
 
-  /** Undefined for the unrestricted sessions, which run commands from the primary or the AOF. */
+  /**
+   * Undefined for internal sessions, such as those that run commands from the primary, a slot
+   * migration or the AOF. ACL rules do not restrict these sessions. The session that runs a
+   * script's commands has no user either, but each command is checked against the caller's user.
+   */
   get user(): User | undefined {
     return this.#user;
   }

@@ -20,8 +20,8 @@ export type MigrationStep =
   /** For each of the job's slots that this node does not own, deletes the keys in that slot. */
   | { readonly is: 'clean'; readonly job: SlotJob }
   /**
-   * Refreshes the set of slots that are being imported and are not yet owned. Keys in those slots
-   * are hidden from clients.
+   * Refreshes the set of slots that are being imported and that our shard does not own. Keys in
+   * those slots are hidden from clients.
    */
   | { readonly is: 'hide' };
 

@@ -57,8 +57,8 @@ export const chunkWords = {
   lastDelta: 12,
   /**
    * In a compressed chunk, each value is XORed with the previous one, and only a range of the
-   * result's bits is stored. That range is the window. It is encoded as (number of leading zeros)
-   * + 256 * (number of trailing zeros).
+   * result's bits is stored. That range is the window. It is encoded as
+   * (number of leading zeros) + 256 * (number of trailing zeros).
    */
   window: 14,
   // The next three fields hold the state that the encoder had before it wrote the last value. They
