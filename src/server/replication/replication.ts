@@ -77,8 +77,8 @@ export class Replication {
   /** Set on a replica that only makes backups, so that it does not acknowledge any write. */
   withholdsAcks = false;
   /**
-   * True once the server has synced with a primary since start-up. Until then, an empty data set
-   * might not match the primary's, because it might have been loaded from an earlier run's file.
+   * True once the server has synced with a primary since start-up. Until then, the server has
+   * only what it loaded from disk, so an empty data set does not mean that the primary is empty.
    */
   #hasSynced = false;
 

@@ -8,9 +8,12 @@ import { missing, RdbInput, tooLong } from '../../persistence/rdb/rdb-input.ts';
 import type { Input } from '../file-input.ts';
 
 /**
- * An error in the file. `isEnd` is true for a structural error and for the generic "Unexpected EOF"
- * error. It is false if a value is corrupt, or if the file ends at a point for which Redis has a
- * specific message (see `read`).
+ * An error in the file. `isEnd` selects how the error is reported:
+ *
+ * - If true, `reason` is printed unchanged. This applies to errors in the file's structure and to
+ *   the generic "Unexpected EOF" error.
+ * - If false, the report also includes Redis's "Terminating server" warning. This applies if a
+ *   value is corrupt, or if the file ends where Redis has a specific message (see `read`).
  */
 export class Fault {
   readonly reason: string;
