@@ -25,7 +25,10 @@ export interface Site {
   /** The names of the two operands. For a call, `first` is the name of the called function. */
   readonly first: Name | undefined;
   readonly second: Name | undefined;
-  /** True for an explicit call, where the function may have a name. False for a metamethod call. */
+  /**
+   * True if the site is an explicit function call, and false for a metamethod call. A "bad
+   * argument" error can name the called function only if the call is explicit.
+   */
   readonly isCall: boolean;
 }
 

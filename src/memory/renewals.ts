@@ -3,10 +3,10 @@
  * single pages. A chunk is therefore renewed: its allocated pages are copied to new memory
  * (new-memory.ts), and its old memory is released. One chunk is renewed at a time.
  *
- * By default the pages are copied in one step of up to 6 ms, so a chunk that is too full is
- * skipped. With `isIncremental` they are copied in slices, which are short steps between commands.
- * A write barrier then marks the pages that must be copied again. The barrier slows every write
- * slightly during the renewal.
+ * By default the pages are copied in one step of up to 6 ms. A chunk is skipped if it has too many
+ * allocated pages to copy in that time. With `isIncremental` the pages are copied in slices, which
+ * are short steps between commands. A write barrier then marks the pages that must be copied again.
+ * The barrier slows every write slightly during the renewal.
  */
 import type { Arena, WriteBarrier } from './arena.ts';
 import { NewMemory } from './new-memory.ts';
@@ -23,9 +23,9 @@ const idlePagesFew = 256;
 /** Maximum pages to copy in one step: 48 MiB, which takes a few milliseconds. */
 const copiedPagesMax = 12_288;
 /**
- * Maximum pages to copy in one step if the new memory is not pre-faulted (written to in advance, so
- * that the copy causes no page faults). Copying these 16 MiB takes about as long as copying 48 MiB
- * to pre-faulted memory.
+ * Maximum pages to copy in one step if the new memory is not pre-faulted. To pre-fault memory is to
+ * write to it in advance, so that the copy causes no page faults. Copying 16 MiB without
+ * pre-faulting takes about as long as copying 48 MiB with it.
  */
 const copiedAtOnceMax = 4096;
 /** Maximum pages pre-faulted per slice; this takes 0.2 to 10 ms. */
