@@ -72,18 +72,21 @@ function main(words: readonly string[]): void {
     ({ name }) => names.length === 0 || names.some((word) => name.includes(word)),
   );
   for (const bug of bugs) plant(bug);
-  const copy = mkdtempSync(join(tmpdir(), 'planted-'));
+  const project = mkdtempSync(join(tmpdir(), 'planted-'));
+  const copy = join(project, 'dist', 'src');
   cpSync(compiled, copy, { recursive: true });
-  writeFileSync(join(copy, 'package.json'), '{ "type": "module" }\n');
-  // The tests in the copy need to import npm packages.
-  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'), 'junction');
+  writeFileSync(join(project, 'package.json'), '{ "type": "module" }\n');
+  // The tests in the copy import npm packages, and read scenario files from the source tree.
+  for (const name of ['node_modules', 'src']) {
+    symlinkSync(join(root, name), join(project, name), 'junction');
+  }
   const found: number[] = [];
   for (const bug of bugs) {
     const seed = hunt(bug, copy, seeds);
     if (seed === undefined) console.log(`     -  ${bug.name} (${bug.about}): not found`);
     else found.push(seed);
   }
-  rmSync(copy, { recursive: true });
+  rmSync(project, { recursive: true });
   found.sort((a, b) => a - b);
   const median = found[Math.floor(found.length / 2)] ?? 0;
   console.log(`${found.length} of ${bugs.length} bugs found, median ${median} seeds`);

@@ -230,9 +230,10 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'writes paused by a shutdown run before it ends',
     about: 'found by the simulator',
-    file: 'server/shutdown.js',
-    text: "engine.freeze();\n        engine.unpause('shutdown');",
-    by: "engine.unpause('shutdown');",
+    file: 'engine/engine.js',
+    text: 'this.pause.freeze();',
+    by: '',
+    test: 'sim/replica.test.js',
   },
   {
     name: 'WAIT counts a replica twice that has lost its power',
@@ -334,7 +335,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     about: 'redis #9240, #6194, #5784',
     file: 'sentinel/hello.js',
     text: 'replaceAt(state, primary, host, port);',
-    by: ';',
+    by: '[];',
     world: '--sentinels',
   },
   {

@@ -164,7 +164,7 @@ export class Shutdown {
     if (waiting === undefined) return;
     if (!replication.replicas.areInSync && engine.keyspace.nowMs < waiting.untilMs) return;
     this.#waitForReplicas = undefined;
-    // Freeze first, or the paused writes would run now and never reach a replica.
+    // The paused writes must not run after this point, because they would never reach a replica.
     engine.freeze();
     engine.unpause('shutdown');
     this.#end(waiting.options);

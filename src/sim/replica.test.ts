@@ -254,6 +254,25 @@ test('a client whose SHUTDOWN waits for replicas is blocked, and cannot be unblo
   assert.equal(operator.next(), 'PONG');
 });
 
+test('a write that SHUTDOWN has paused does not run after the replicas have caught up', () => {
+  const pair = new Pair();
+  const { primary, replica } = pair;
+  const writer = pair.connect(primary);
+  // With a delay, the final save runs in the background and the server keeps handling events.
+  primary.client.ask('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
+  pair.world.wire.cut(primary.machine, replica.machine);
+  primary.client.ask('SET', 'k', 'before');
+  primary.client.send(['SHUTDOWN', 'SAVE']);
+  pair.advance(1);
+  writer.send(['SET', 'k', 'paused']);
+  pair.advance(1);
+  pair.world.wire.heal(primary.machine, replica.machine);
+  pair.until(() => writer.isClosed);
+  assert.ok(!writer.hasReply);
+  assert.equal(replica.client.ask('GET', 'k'), 'before');
+  assert.equal(pair.offsets[0], pair.offsets[1]);
+});
+
 test('a client with the redirect capability is sent to the primary, until READONLY', () => {
   const pair = new Pair();
   const { client, server } = pair.replica;
