@@ -1,4 +1,4 @@
-"""Faults and time in a Python test suite, with redis-py."""
+"""Tests that inject faults and advance the server clock from pytest, using redis-py."""
 import pytest
 import redis
 
