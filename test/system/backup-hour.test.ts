@@ -460,10 +460,12 @@ interface Promised {
   readonly seconds: readonly number[];
   /** A second that the backup does not cover, between two seconds that it does cover. */
   readonly gap: number | undefined;
+  /** True if `list` reports change files that cannot be replayed. */
+  readonly hasUnusableFiles: boolean;
 }
 
 async function promised(env: NodeJS.ProcessEnv): Promise<Promised> {
-  const { stdout } = await run(process.execPath, [program, 'list', bucket], { env });
+  const { stderr, stdout } = await run(process.execPath, [program, 'list', bucket], { env });
   const seconds = new Set<number>();
   const starts = new Set<number>();
   for (const [, from, to] of stdout.matchAll(/^ {2}(\S+Z) .*?(?: every second to (\S+Z))?$/gm)) {
@@ -473,7 +475,11 @@ async function promised(env: NodeJS.ProcessEnv): Promise<Promised> {
   }
   const sorted = [...seconds].sort((a, b) => a - b);
   const gap = sorted.slice(0, -1).find((one) => !seconds.has(one + 1) && !starts.has(one + 1));
-  return { seconds: sorted, gap: gap === undefined ? undefined : gap + 1 };
+  return {
+    seconds: sorted,
+    gap: gap === undefined ? undefined : gap + 1,
+    hasUnusableFiles: /^Warning: .* is missing/m.test(stderr),
+  };
 }
 
 /** Describes the missing seconds and the event that preceded each gap. */
@@ -511,7 +517,7 @@ test('points in time across kills and failovers are restored exactly', async (t)
   await Promise.all(group.sentinels.map((sentinel) => sentinel.stop('SIGTERM')));
   await Promise.all(group.servers.map((server) => server.stop('SIGTERM')));
 
-  const { gap, seconds: all } = await promised(env);
+  const { gap, hasUnusableFiles, seconds: all } = await promised(env);
   const seconds = [...all];
   const units = writers.reduce((sum, { history }) => sum + history.last, 0);
   const lived = Math.floor((endMs - startMs) / 1000);
@@ -554,7 +560,10 @@ test('points in time across kills and failovers are restored exactly', async (t)
       return history.unitOf(last, (second + 1) * 1000);
     });
   }
-  if (isFlushPromised) await compare(['--before', 'FLUSHALL'], ({ beforeFlush }) => beforeFlush);
+  // A server that stops before its first snapshot is stored leaves change files that cannot be
+  // replayed. They could hide a later FLUSHALL, so the restore then needs --allow-gaps.
+  const before = ['--before', 'FLUSHALL', ...(hasUnusableFiles ? ['--allow-gaps'] : [])];
+  if (isFlushPromised) await compare(before, ({ beforeFlush }) => beforeFlush);
   // If a fault left a gap, a restore to that time must report it.
   if (gap === undefined) return;
   const output = restore(join(directory, 'gap'), '--to', String(gap));
