@@ -80,17 +80,22 @@ function main(words: readonly string[]): void {
   for (const name of ['node_modules', 'src']) {
     symlinkSync(join(root, name), join(project, name), 'junction');
   }
-  const found: number[] = [];
+  const seedCounts: number[] = [];
+  let found = 0;
   for (const bug of bugs) {
     const seed = hunt(bug, copy, seeds);
     if (seed === undefined) console.log(`     -  ${bug.name} (${bug.about}): not found`);
-    else found.push(seed);
+    else {
+      found++;
+      // For a bug that names a test, `hunt` returns the number of failed tests, not a seed.
+      if (bug.test === undefined) seedCounts.push(seed);
+    }
   }
   rmSync(project, { recursive: true });
-  found.sort((a, b) => a - b);
-  const median = found[Math.floor(found.length / 2)] ?? 0;
-  console.log(`${found.length} of ${bugs.length} bugs found, median ${median} seeds`);
-  process.exitCode = found.length === bugs.length ? 0 : 1;
+  seedCounts.sort((a, b) => a - b);
+  const median = seedCounts[Math.floor(seedCounts.length / 2)] ?? 0;
+  console.log(`${found} of ${bugs.length} bugs found, median ${median} seeds`);
+  process.exitCode = found === bugs.length ? 0 : 1;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) main(process.argv.slice(2));

@@ -65,7 +65,7 @@ const backups: Field[] = [
   ['backup_changes_unsent_bytes', 'Bytes of the change log that are not yet uploaded'],
   [
     'backup_changes_kept_bytes',
-    'Bytes of recent changes that this server buffers while another server uploads the change log, so that this server can take over if the other one fails',
+    'Size of the buffer of recent changes. After a failure or failover, the server uses this buffer to upload the changes that the backup lacks',
   ],
 ];
 

@@ -173,9 +173,9 @@ build_tree() { # ROOT
 #  2. With --durable, report an error outside a test once and continue after the server block.
 #     Unpatched, the harness pops its server stack twice and exits.
 #  3. Report an exception at file level as an error instead of exiting the harness client.
-#  4. Make the start-up timeout configurable, and stop waiting when the server has exited.
-#     Unpatched, a cluster or Sentinel file aborts if a restart takes 5 seconds, which happens
-#     when 40 servers share two cores.
+#  4. Make the start-up timeout configurable. Unpatched, a cluster or Sentinel file aborts if a
+#     restart takes 5 seconds, which can happen on a busy machine. In the other files, also stop
+#     waiting when the server has exited.
 #  5. For cluster and Sentinel files, take ports from the environment, print machine-readable
 #     results and retry a failed start 3 times.
 write_edits() { # DIR
