@@ -87,7 +87,8 @@ testApart(name, { limitMs: 800_000, skip }, async ({ daemons, network }) => {
   await until('HAProxy', async () => (await ask(proxy, 'SET', 'ready', '1')) === 'OK');
   const url = `redis://${proxy.address}`;
   const listUsers = await startListUsers(url);
-  const [bullmq, celery] = [startBullmq(url), startCelery(url)];
+  const bullmq = startBullmq(url);
+  const celery = startCelery(url, await network.addHost(), await network.addHost());
   const applications = [...listUsers, bullmq, celery];
   process.on('exit', (status) => {
     if (status === 0) return;

@@ -15,6 +15,8 @@
  *     effect and its reply is unknown, the connection is closed.
  * (2) A request runs here only when all earlier requests are answered, so replies stay in order.
  * (3) The route itself replies with an error only to a request that has not run.
+ * (4) After the client has closed its side, its requests are not kept for a later leader. It has
+ *     probably given up, and continued on another member.
  */
 import { assert } from '../../base/assert.ts';
 import { ByteQueue } from '../../base/byte-queue.ts';
@@ -49,6 +51,8 @@ const outputBytesMax = 2 * 1024 * 1024;
 /** A request that blocks each leader for long enough to depose it must not be repeated forever. */
 const repeatsMax = 3;
 const interrupted = 'NOLEADER The command was not run: the leader changed several times during it';
+const unawaited =
+  'NOLEADER The command was not run: a closing connection does not wait for a leader';
 
 export class ClientRoute implements InputRoute {
   readonly session: Session;
@@ -77,6 +81,7 @@ export class ClientRoute implements InputRoute {
   #wasOpen = false;
   /** The deadline of the first request, if it was blocked on the previous leader. */
   #deadlineMs = 0;
+  /** Above `repeatsMax`, the waiting requests are refused. This also implements (4). */
   #repeats = 0;
   #isReadPaused = false;
   #isOutputPaused = false;
@@ -100,6 +105,15 @@ export class ClientRoute implements InputRoute {
     return this.attachment === undefined ? this.#wasOpen : !this.isDirect;
   }
 
+  /** True if the client has a request without a reply. */
+  get isWaiting(): boolean {
+    return this.#input.length > 0 || this.#state.blocked !== undefined;
+  }
+
+  setKeepAlive(seconds: number): void {
+    if (!this.session.isClosed) this.#connection.link.setKeepAlive(seconds);
+  }
+
   // Called by the connection.
 
   takes(bytes: Uint8Array, start: number, end: number): boolean {
@@ -116,6 +130,8 @@ export class ClientRoute implements InputRoute {
   finished(): boolean {
     this.#isFinished = true;
     if (this.isDirect) return false;
+    const hasLeader = this.#router.isAttached || this.#router.isLeading;
+    if (this.attachment === undefined && !hasLeader) this.#repeats = repeatsMax + 1;
     this.resumed();
     return true;
   }
@@ -374,7 +390,7 @@ export class ClientRoute implements InputRoute {
     const { engine } = this.#router.host;
     const { session } = this;
     const state = this.#state;
-    const text = this.#router.refusal ?? interrupted;
+    const text = this.#router.refusal ?? (this.#isFinished ? unawaited : interrupted);
     const name = command?.name;
     const isInTransaction = state.modes.transaction !== 'none';
     assert(this.attachment === undefined, 'route: a refused client has no session on a leader');
@@ -537,7 +553,8 @@ export class ClientRoute implements InputRoute {
     this.session.heldOutput?.discard();
     const hasLostReply = this.writeIndexes.some((index) => isCommitted(index) !== false);
     const { blocked } = state;
-    if (this.#sentBytes > 0 && blocked === undefined) this.#repeats++;
+    if (this.#isFinished) this.#repeats = repeatsMax + 1;
+    else if (this.#sentBytes > 0 && blocked === undefined) this.#repeats++;
     this.attachment = undefined;
     this.writeIndexes = [];
     this.#isInDoubt = false;

@@ -21,6 +21,7 @@ import { changesOf } from '../storage/record.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Message } from '../transport/messages.ts';
 import type { Attachment, Ticket } from './attachment.ts';
+import { ClientProbe } from './client-probe.ts';
 import { firstRoute } from './late-greeting.ts';
 import { Placements } from './placement.ts';
 import { ClientRoute } from './route.ts';
@@ -40,6 +41,7 @@ export class Router implements CommitPolicy {
   abandoned = 0;
   readonly #raft: Raft;
   readonly #routes = new Map<number, ClientRoute>();
+  readonly #probe: ClientProbe;
   /** The routes that are in doubt, and since when. */
   readonly #inDoubt = new Map<ClientRoute, number>();
   readonly #unsent = new Set<ClientRoute>();
@@ -59,6 +61,7 @@ export class Router implements CommitPolicy {
   constructor(raft: Raft) {
     this.#raft = raft;
     this.host = raft.host;
+    this.#probe = new ClientProbe(raft, this.#routes);
     this.placements = new Placements(raft.host.engine);
     raft.host.engine.pubsub.changed = (session, kind, name, isOn) => {
       const { recorder } =
@@ -158,7 +161,9 @@ export class Router implements CommitPolicy {
     }
     if (this.#fenceIndex !== undefined && consensus.commitIndex >= this.#fenceIndex)
       this.#resolve();
-    if (this.attachment !== undefined || this.#asking !== undefined) return;
+    this.#probe.update();
+    if (this.attachment !== undefined || this.#asking !== undefined || this.#probe.isRunning)
+      return;
     const channel = consensus.leader === undefined ? undefined : peers.inbound(consensus.leader);
     if (channel === undefined) return;
     this.#asking = { channel, term, number: ++this.#requests };

@@ -1,6 +1,7 @@
 /** Clients of a Raft follower, and what becomes of clients in a failover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SimConnection } from '../connection.ts';
 import { Group } from './group.ts';
 
 /** Each way to lose the leader, with the member on which a client survives it. */
@@ -207,4 +208,26 @@ test('a slow script is abandoned when its leader is replaced, and its writes are
   group.settle();
   assert.equal(group.ask(old, 'GET', 'k'), null);
   assert.equal(group.ask(old, 'DEBUG', 'DIGEST'), '0'.repeat(40));
+});
+
+test('the requests of a client that has closed its side are not kept for the next leader', () => {
+  const group = new Group(9);
+  const [follower] = group.followers;
+  const [early, blocked, late] = [0, 1, 2].map(() => group.connect(follower));
+  blocked.send(['BRPOP', 'jobs', 0]);
+  group.advance(100);
+  group.isolate(follower);
+  early.send(['SET', 'k', 'stale']);
+  (early.connection as SimConnection).halfClose();
+  group.advance(3000);
+  late.send(['SET', 'k', 'stale']);
+  for (const { connection } of [blocked, late]) (connection as SimConnection).halfClose();
+  group.ask(group.leader, 'SET', 'k', 'new');
+  group.ask(group.leader, 'LPUSH', 'jobs', 'job');
+  group.world.wire.healAll();
+  group.until('all are closed', () => [early, blocked, late].every(({ isLost }) => isLost));
+  group.settle();
+  for (const client of [early, late]) assert.match(String(client.take()), /^-NOLEADER .* closing/);
+  assert.equal(group.ask(follower, 'GET', 'k'), 'new');
+  assert.equal(group.ask(follower, 'LLEN', 'jobs'), 1);
 });

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
+import { type Host, loopback } from '../../system/raft/network.ts';
 
 export const python = '/usr/bin/python3';
 const program = fileURLToPath(
@@ -70,8 +71,9 @@ export class Application {
   }
 
   /** Starts a role of jobs.py. Returns a function that stops its producer. */
-  runPython(url: string, role: string): () => Promise<unknown> {
-    const child = spawn(python, ['-B', program, url, role]);
+  runPython(url: string, role: string, host = loopback): () => Promise<unknown> {
+    const [command, ...args] = [...host.prefix, python, '-B', program, url, role];
+    const child = spawn(command, args);
     createInterface(child.stderr).on('line', this.failed);
     const stopped = new Promise<void>((resolve) => {
       createInterface(child.stdout).on('line', (line) => {
@@ -121,9 +123,10 @@ export function startBullmq(url: string): Application {
   return bullmq;
 }
 
-export function startCelery(url: string): Application {
+/** The load balancer keeps each host on one member, so separate hosts put all members to use. */
+export function startCelery(url: string, worker: Host, producer: Host): Application {
   const celery = new Application('Celery');
-  celery.runPython(url, 'live');
-  celery.stop = celery.runPython(url, 'celery-producer');
+  celery.runPython(url, 'live', worker);
+  celery.stop = celery.runPython(url, 'celery-producer', producer);
   return celery;
 }

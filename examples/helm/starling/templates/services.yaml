@@ -5,6 +5,8 @@ metadata:
 spec:
   selector: {{- include "starling.labels" . | nindent 4 }}
   ports: [{ name: redis, port: 6379 }]
+  # A client's connections then fail together, as they do with one server. Celery relies on that.
+  sessionAffinity: ClientIP
 ---
 apiVersion: v1
 kind: Service
