@@ -6,7 +6,8 @@
  *
  * A *round* proves that this member still led at some moment: reads that ran before the round began
  * are current if a quorum acknowledges it. No clock is involved. One round is in flight at a time,
- * and all reads that run meanwhile share the next one.
+ * and all reads that run meanwhile share the next one. A round goes to the members that confirmed
+ * the previous one, and to the others only if it is still unconfirmed at the next tick.
  *
  * (1) An entry is committed when a quorum has fsynced it or a later entry of this term.
  * (2) A member that is not sound is verified by an entry that was created after it said so and that
@@ -27,6 +28,8 @@ export interface Progress {
   /** The member has fsynced this log up to here. */
   durableIndex: number;
   round: number;
+  /** True if the member was in the quorum that confirmed the latest round. */
+  hasConfirmed: boolean;
   standing: Standing;
   /** The entry that verifies the member, or 0; see (2). */
   verifyingIndex: number;
@@ -62,6 +65,7 @@ export class Leadership {
   committedMs: number;
   readonly #state: LeaderState;
   #round = 0;
+  #roundBeganMs = 0;
   #wantedRound = 0;
 
   constructor(state: LeaderState) {
@@ -102,6 +106,7 @@ export class Leadership {
       nextIndex: log.lastIndex + 1,
       durableIndex: 0,
       round: 0,
+      hasConfirmed: true,
       standing: 'sound',
       verifyingIndex: 0,
       heardMs: undefined,
@@ -189,6 +194,7 @@ export class Leadership {
     const wanted = this.#round;
     if (this.confirmedRound < wanted && this.#isQuorum(true, ({ round }) => round >= wanted)) {
       this.confirmedRound = wanted;
+      for (const progress of this.peers.values()) progress.hasConfirmed = progress.round >= wanted;
     }
   }
 
@@ -215,12 +221,15 @@ export class Leadership {
     const { heartbeatMs, nowMs } = this.#state;
     if (this.#wantedRound > this.#round && this.confirmedRound === this.#round) {
       this.#round++;
+      this.#roundBeganMs = nowMs;
       this.advance();
     }
+    const isLate = this.confirmedRound < this.#round && nowMs > this.#roundBeganMs;
     for (const [to, progress] of this.peers) {
       this.#stream(to, progress, effects);
       const isDue = isForced || nowMs - progress.sentMs >= heartbeatMs;
-      if (!isDue && progress.sentRound >= this.#round) continue;
+      const needsRound = progress.sentRound < this.#round && (progress.hasConfirmed || isLate);
+      if (!isDue && !needsRound) continue;
       if (!this.#state.log.continuesFrom(progress.nextIndex - 1)) progress.mode = 'snapshot';
       if (progress.mode === 'snapshot' && isDue) effects.push({ do: 'sendSnapshot', to });
       this.#send(to, progress, [], effects);

@@ -96,3 +96,16 @@ test('RAFT CANSTOP and RAFT STATUS say whether a member may be stopped', () => {
   assert.match(status, new RegExp(`${other.address} .* follower +down +- +yes`));
   assert.match(status, /\(this one\) .* leader +up +0 bytes +NO/);
 });
+
+test('reads do not wait for a heartbeat when the follower that confirmed them stalls', () => {
+  const group = new Group(8, { args: ['--raft-election-timeout', '5000'] });
+  const client = group.connect(group.leader);
+  for (const { machine } of [...group.followers, ...group.followers]) {
+    group.ask(client, 'GET', 'k');
+    machine.pause();
+    const startUs = group.world.nowUs;
+    assert.equal(group.ask(client, 'GET', 'k'), null);
+    assert.ok(group.world.nowUs - startUs < 50_000);
+    machine.resume();
+  }
+});
