@@ -83,41 +83,54 @@ async function serverProgram(parts: EmbeddedParts): Promise<Buffer> {
  * gets either the program or the path of its file, and frees the intermediate buffers by
  * transferring them to a closed port. It does so only after compiling, because once glibc has freed
  * a large buffer it keeps smaller ones, such as the parser's.
+ *
+ * The thread pool decompresses the program and its cache while this thread loads Node's modules.
  */
 const bootstrap = `
   const { readFileSync, writeFileSync } = require('node:fs');
   const { MessageChannel, workerData } = require('node:worker_threads');
-  const { deflateRawSync, inflateRawSync } = require('node:zlib');
+  const { deflateRawSync, inflateRaw } = require('node:zlib');
   const { arch, env, platform, version } = process;
   const { path } = workerData;
   const cachePath = path && [path, '.', version, '-', platform, '-', arch, '.cache'].join('');
   const used = [];
-  const using = (bytes, use) => {
-    if (bytes?.length > 65536) used.push(bytes.buffer);
-    return use(bytes);
+  const temporary = (bytes) => {
+    if (bytes.length > 65536) used.push(bytes.buffer);
+    return bytes;
   };
-  const inflate = (packed) => inflateRawSync(packed, { chunkSize: 8 << 20 });
-  const compile = () => {
-    const text = workerData.program ?? using(readFileSync(path), (file) =>
-      file.toString('latin1', file.indexOf("'") + 1, file.lastIndexOf("'")));
+  const inflate = (read) => new Promise((resolve, reject) => {
+    inflateRaw(temporary(read()), { chunkSize: 8 << 20 }, (error, bytes) => {
+      if (error) reject(error);
+      else resolve(temporary(bytes));
+    });
+  });
+  const packedProgram = () => {
+    const { program } = workerData;
     workerData.program = undefined;
-    const inflated = using(Buffer.from(text, 'base64'), inflate);
-    const source = using(inflated, (bytes) => bytes.toString('latin1'));
-    let cache;
-    try {
-      cache = using(readFileSync(cachePath), inflate);
-    } catch {}
-    const { Script } = require('node:vm');
-    return using(cache, (cachedData) => new Script(source, { filename: 'starling', cachedData }));
+    if (program) return Buffer.from(program, 'base64');
+    const file = readFileSync(path);
+    const text = file.subarray(file.indexOf("'") + 1, file.lastIndexOf("'"));
+    // Decodes in place and in pieces, because one long string would stay until a full collection.
+    let length = 0;
+    for (let at = 0; at < text.length; at += 32768) {
+      length += file.write(text.toString('latin1', at, at + 32768), length, 'base64');
+    }
+    return file.subarray(0, length);
   };
-  const script = compile();
-  const { port1 } = new MessageChannel();
-  port1.close();
-  port1.postMessage(null, used);
-  if (path && env.STARLING_SAVE_CACHE === 'embedded') {
-    process.on('exit', () => writeFileSync(cachePath, deflateRawSync(script.createCachedData())));
-  }
-  script.runInThisContext()(require);`;
+  const run = (source, cachedData) => {
+    const { Script } = require('node:vm');
+    const script = new Script(source.toString('latin1'), { filename: 'starling', cachedData });
+    const { port1 } = new MessageChannel();
+    port1.close();
+    port1.postMessage(null, used);
+    if (path && env.STARLING_SAVE_CACHE === 'embedded') {
+      process.on('exit', () => writeFileSync(cachePath, deflateRawSync(script.createCachedData())));
+    }
+    script.runInThisContext()(require);
+  };
+  const inputs = [inflate(packedProgram), inflate(() => readFileSync(cachePath)).catch(() => {})];
+  for (const name of ['crypto', 'dns', 'net', 'os', 'perf_hooks', 'v8']) require('node:' + name);
+  Promise.all(inputs).then((both) => setImmediate(run, ...both));`;
 
 /**
  * How each form of the API finds the program. The thread reads the file itself if it can, which

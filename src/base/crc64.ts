@@ -35,9 +35,8 @@ function fillFirstTable(): void {
   }
 }
 
-function fillTables(): void {
-  fillFirstTable();
-  for (let i = 256; i < slices * 256; i++) {
+function fillNextTable(slice: number): void {
+  for (let i = slice * 256; i < (slice + 1) * 256; i++) {
     const lo = tableLo[i - 256];
     const hi = tableHi[i - 256];
     const byte = lo & 0xff;
@@ -46,7 +45,9 @@ function fillTables(): void {
   }
 }
 
-fillTables();
+// One long loop would start V8's optimizing compiler, which makes 5 MB of Node.js resident.
+fillFirstTable();
+for (let slice = 1; slice < slices; slice++) fillNextTable(slice);
 
 /** An incrementally computed CRC. */
 export class Crc64 {

@@ -30,9 +30,12 @@ export const classCount = sizes.length;
 
 function classesBy(unit: number): Uint8Array {
   const classes = new Uint8Array(smallBlockBytesMax / unit + 1);
-  for (let units = 0, sizeClass = 0; units < classes.length; units++) {
-    while (sizes[sizeClass] < units * unit || sizes[sizeClass] % unit !== 0) sizeClass++;
-    classes[units] = sizeClass;
+  // A loop over the units would be hot enough to start V8's optimizing compiler during start-up.
+  let from = 0;
+  for (const [sizeClass, size] of sizes.entries()) {
+    if (size % unit !== 0) continue;
+    classes.fill(sizeClass, from, size / unit + 1);
+    from = size / unit + 1;
   }
   return classes;
 }

@@ -8,11 +8,13 @@
 import { createRequire } from 'node:module';
 
 interface Builtins {
+  'node:child_process': typeof import('node:child_process');
   'node:crypto': typeof import('node:crypto');
   'node:http': typeof import('node:http');
   'node:https': typeof import('node:https');
   'node:inspector': typeof import('node:inspector');
   'node:tls': typeof import('node:tls');
+  'node:zlib': typeof import('node:zlib');
 }
 
 export function builtin<Name extends keyof Builtins>(name: Name): Builtins[Name] {

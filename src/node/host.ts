@@ -1,5 +1,4 @@
 /** Implements `Host`, the interface to the process and the machine, with Node's APIs and /proc. */
-import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import {
   arch,
@@ -25,6 +24,7 @@ import type {
   ProgramEnd,
   RunningProgram,
 } from '../platform/host.ts';
+import { builtin } from './builtin.ts';
 import { collation } from './collation.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
@@ -156,7 +156,11 @@ function runProgram(words: readonly string[], ended: (end: ProgramEnd) => void):
   const [path, ...args] = runnable(words);
   // `spawn` throws some errors instead of emitting them. For example, it refuses to run a Windows
   // batch file, because the arguments could inject commands.
-  const child = attempt(() => spawn(unicodeText(path), args.map(unicodeText), { stdio: 'ignore' }));
+  const child = attempt(() =>
+    builtin('node:child_process').spawn(unicodeText(path), args.map(unicodeText), {
+      stdio: 'ignore',
+    }),
+  );
   if (child instanceof Failure) {
     setImmediate(() => ended(child));
     return { pid: 0, kill: () => {} };
@@ -175,7 +179,7 @@ function daemonizer(directory: string): Host['daemonize'] {
     const [words, asName] = isStandaloneExecutable()
       ? [args, { argv0: name }]
       : [[...process.execArgv, name, ...args], {}];
-    const child = spawn(process.execPath, words, {
+    const child = builtin('node:child_process').spawn(process.execPath, words, {
       ...asName,
       cwd: directory,
       detached: true,

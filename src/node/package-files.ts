@@ -4,9 +4,9 @@
  */
 import { readFile } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { failure } from '../platform/failure.ts';
 import type { PackageFiles } from '../platform/package-files.ts';
+import { builtin } from './builtin.ts';
 import { assetOf } from './standalone-executable.ts';
 import { setImmediate } from './timers.ts';
 
@@ -36,5 +36,5 @@ function bundled(path: string): Uint8Array | undefined {
   const packed = path.endsWith('.gz') ? path : `${path}.gz`;
   if (!Object.hasOwn(files, packed)) return undefined;
   const bytes = Buffer.from(files[packed], 'base64');
-  return packed === path ? bytes : gunzipSync(bytes);
+  return packed === path ? bytes : builtin('node:zlib').gunzipSync(bytes);
 }

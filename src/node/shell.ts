@@ -1,8 +1,9 @@
 /** Implements `Shell` on `node:child_process`. */
-import { type ExecException, exec } from 'node:child_process';
+import type { ExecException } from 'node:child_process';
 import { unicodeText } from '../base/byte-text.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Shell } from '../platform/shell.ts';
+import { builtin } from './builtin.ts';
 import { attempt, failureOf } from './failures.ts';
 
 const outputBytesMax = 64 * 1024;
@@ -18,7 +19,7 @@ export const nodeShell: Shell = {
       windowsHide: true,
     } as const;
     const child = attempt(() =>
-      exec(unicodeText(command), options, (error, output) =>
+      builtin('node:child_process').exec(unicodeText(command), options, (error, output) =>
         done(error === null ? output : commandFailure(error)),
       ),
     );

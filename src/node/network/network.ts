@@ -55,7 +55,8 @@ import {
   socketOf,
 } from './socket-internals.ts';
 import { whenProbed } from './socket-internals-probe.ts';
-import { readTls, reasonOf, type Tls, tlsServer } from './tls.ts';
+import type { Tls } from './tls.ts';
+import * as deferredTls from './tls.ts';
 import { TlsConnection } from './tls-connection.ts';
 
 export interface NetworkOptions {
@@ -221,7 +222,7 @@ class NodeNetwork implements Network {
   }
 
   secure(settings: TlsSettings): string | undefined {
-    const read = readTls(settings, this.#directory);
+    const read = deferredTls.readTls(settings, this.#directory);
     if (typeof read === 'string') return read;
     this.#tls = read;
     this.#secured?.(read);
@@ -240,7 +241,11 @@ class NodeNetwork implements Network {
         server =
           tls === undefined
             ? undefined
-            : tlsServer(tls.serverParts, (socket) => this.#startTls(socket, accepted), refuse);
+            : deferredTls.tlsServer(
+                tls.serverParts,
+                (socket) => this.#startTls(socket, accepted),
+                refuse,
+              );
       }
       if (server === undefined) socket.destroy();
       else server.emit('connection', socket);
@@ -394,7 +399,7 @@ class NodeNetwork implements Network {
 /** Converts a system or handshake error to a `Failure`. */
 function tlsFailure(error: Error): Failure {
   const { code, message } = failureOf(error);
-  return new Failure(code, message === error.message ? reasonOf(error) : message);
+  return new Failure(code, message === error.message ? deferredTls.reasonOf(error) : message);
 }
 
 function connectOptions(to: ConnectTo, directory: WorkingDirectory): SocketConnectOpts | Failure {
