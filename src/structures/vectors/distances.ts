@@ -19,6 +19,10 @@ import { NodeImage } from './node-image.ts';
 import { scalarDistance } from './scalar.ts';
 
 const chunkShift = 22;
+/**
+ * The vectors of a graph up to this size stay in the CPU's cache, so prefetching only costs time.
+ */
+const cachedBytesMax = 2 * 1024 * 1024;
 /** Marks a chunk that kernels cannot read in place. */
 const unbound = {};
 
@@ -38,6 +42,8 @@ export class Distances {
   #format = 0;
   #dimension = 0;
   #bytes = 0;
+  /** 1 if the kernels should prefetch the nodes, otherwise 0. */
+  #prefetches = 0;
   #query = 0;
   /** The node that is the query, or 0 if the query is `#image`. */
   #node = 0;
@@ -54,6 +60,7 @@ export class Distances {
     this.#format = this.#arena.i32(root, graphWords.format);
     this.#dimension = this.#arena.i32(root, graphWords.dimension);
     this.#bytes = paddedBytes(vectorBytes(formats[this.#format].element, this.#dimension));
+    this.#prefetches = +(this.#bytes * this.#arena.i32(root, graphWords.count) > cachedBytesMax);
   }
 
   from(image: NodeImage): void {
@@ -108,7 +115,7 @@ export class Distances {
       const { count, distances, places } = kernels;
       kernels.count = 0;
       if (kernels.query !== this.#query) this.#load(kernels);
-      kernels.kernels[this.#format](count, this.#bytes);
+      kernels.kernels[this.#format](count, this.#bytes, this.#prefetches);
       for (let j = 0; j < count; j++) results[places[j]] = distances[j];
     }
   }
@@ -140,7 +147,7 @@ export class Distances {
     if (kernels.query !== this.#query) this.#load(kernels);
     kernels.bytes.set(this.#bytesOf(node), 0);
     kernels.refs[0] = 0;
-    kernels.kernels[this.#format](1, this.#bytes);
+    kernels.kernels[this.#format](1, this.#bytes, 0);
     return kernels.distances[0];
   }
 

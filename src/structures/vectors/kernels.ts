@@ -10,7 +10,7 @@ import { type KernelMemory, kernelMemoryOf, newKernelMemory } from '../../memory
 import { type ElementKind, formats } from './formats.ts';
 import { moduleBytes } from './kernels-module.ts';
 
-type Export = (first: number, bytes: number) => void;
+type Export = (first: number, bytes: number, prefetches?: number) => void;
 
 /** The part of the WebAssembly API used here. The global is missing if Node runs without a JIT. */
 declare const WebAssembly: {

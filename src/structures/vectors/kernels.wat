@@ -138,11 +138,11 @@
   ;; an addition need not wait for the result of the previous one. NaN becomes infinity, so that
   ;; distances can be ordered.
   (macro kernel (%name %step %widen %term %shape %finish)
-    (func (export %name) (param $count i32) (param $bytes i32)
+    (func (export %name) (param $count i32) (param $bytes i32) (param $prefetches i32)
       (local $n i32) (local $node i32) (local $from i32) (local $i i32) (local $blocksEnd i32)
       (local $a v128) (local $b v128) (local $c v128) (local $d v128) (local $difference v128)
       (local $halfMask v128) (local $halfBias v128) (local $scale f32) (local $distance f64)
-      (call $prefetch (local.get $count) (local.get $bytes))
+      (if (local.get $prefetches) (then (call $prefetch (local.get $count) (local.get $bytes))))
       (half-constants)
       (local.set $scale (f32.load (i32.const 0x4000c00)))
       (local.set $blocksEnd (i32.and (local.get $bytes) (i32.const -64)))

@@ -120,7 +120,8 @@ export class Vector {
     const scale = greatest === 0 ? 0 : fround(integerMax / greatest);
     for (let i = 0; i < dimension; i++) {
       const scaled = fround(floats[i] * scale);
-      integers[i] = scaled < 0 ? -Math.floor(0.5 - scaled) : Math.floor(0.5 + scaled);
+      // Rounds half away from zero without a branch, because the signs are unpredictable.
+      integers[i] = scaled + (0.5 - +(scaled < 0));
     }
   }
 
