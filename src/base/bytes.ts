@@ -37,6 +37,14 @@ export function sourceView(bytes: Uint8Array): DataView {
   return latestSourceView;
 }
 
+/**
+ * Returns the view of `bytes` only if that needs no lookup, which is the case after `sourceView`.
+ * Hashing and comparing keys use this, because most keys are in the buffer of the current request.
+ */
+export function readyView(bytes: Uint8Array): DataView | undefined {
+  return bytes === latestSource ? latestSourceView : undefined;
+}
+
 function targetView(bytes: Uint8Array): DataView {
   if (bytes !== latestTarget) {
     latestTargetView = viewOf(bytes);
@@ -59,6 +67,9 @@ export function copyBytes(
   const length = end - start;
   if (length < wordBytesMin) {
     for (let i = 0; i < length; i++) target[at + i] = source[start + i];
+  } else if (length === source.length) {
+    // A whole array is often a temporary one, for which a view would cost more than the copy.
+    target.set(source, at);
   } else if (length < blockBytes) {
     copyWords(sourceView(source), start, end, targetView(target), at);
   } else if (length <= blockCopyBytesMax) {

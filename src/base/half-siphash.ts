@@ -4,6 +4,7 @@
  * It uses only 32-bit words, so it needs no BigInt. SipHash is by Aumasson and Bernstein; Linux
  * uses the 1-3 variant for its own tables.
  */
+import { readyView } from './bytes.ts';
 
 /**
  * Returns the int32 hash of the range. `key0` and `key1` are the key's little-endian words. @hot
@@ -21,10 +22,14 @@ export function halfSipHash(
   let v3 = 0x74656462 ^ key1;
   const length = end - start;
   const wordsEnd = end - (length & 3);
+  const view = readyView(bytes);
   let at = start;
   // The rounds are inlined, because a function call would cost more than a round.
   for (; at < wordsEnd; at += 4) {
-    const word = bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24);
+    const word =
+      view !== undefined
+        ? view.getInt32(at, true)
+        : bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24);
     v3 ^= word;
     v0 = (v0 + v1) | 0;
     v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;

@@ -76,6 +76,7 @@ const noBytes = new Uint8Array(0);
 const noWords = new Int32Array(0);
 const noDoubles = new Float64Array(0);
 const noView = new DataView(noBytes.buffer);
+const recentSourcesMax = 6;
 
 export class Arena implements View {
   /** The memory of each chunk, for readers in other threads. Undefined for a released chunk. */
@@ -105,12 +106,13 @@ export class Arena implements View {
   #hasSnapshot = false;
   /** Receives prefetched values, so that the compiler cannot eliminate the loads. */
   #loaded = 0;
-  // Cached views of the last two copy sources. Two sources often alternate: a key is in the read
-  // buffer and its value is in the decompression buffer.
+  // Cached views of the last copy sources. A few sources often alternate, such as the read buffer,
+  // the decompression buffer and a chunk of the arena itself.
   #source: Uint8Array = noBytes;
   #sourceView: DataView = noView;
-  #otherSource: Uint8Array = noBytes;
-  #otherView: DataView = noView;
+  readonly #recentSources: Uint8Array[] = new Array(recentSourcesMax).fill(noBytes);
+  readonly #recentViews: DataView[] = new Array(recentSourcesMax).fill(noView);
+  #newestSource = 0;
 
   /** Reuses chunk memory from the pool `spares`. `end` returns the chunks to that pool. */
   constructor(spares?: SpareChunks) {
@@ -575,18 +577,19 @@ export class Arena implements View {
   forgetSources(): void {
     this.#source = noBytes;
     this.#sourceView = noView;
-    this.#otherSource = noBytes;
-    this.#otherView = noView;
+    this.#recentSources.fill(noBytes);
+    this.#recentViews.fill(noView);
   }
 
   #adoptSource(source: Uint8Array): void {
-    const view =
-      source === this.#otherSource
-        ? this.#otherView
-        : new DataView(source.buffer, source.byteOffset, source.byteLength);
-    this.#otherSource = this.#source;
-    this.#otherView = this.#sourceView;
+    let i = this.#recentSources.indexOf(source);
+    if (i < 0) {
+      i = (this.#newestSource + 1) % recentSourcesMax;
+      this.#newestSource = i;
+      this.#recentSources[i] = source;
+      this.#recentViews[i] = new DataView(source.buffer, source.byteOffset, source.byteLength);
+    }
     this.#source = source;
-    this.#sourceView = view;
+    this.#sourceView = this.#recentViews[i];
   }
 }

@@ -9,7 +9,7 @@ import { assert } from '../base/assert.ts';
 import { blockBytes, blockCopyBytesMax, copyBlocks, writeLatin1 } from '../base/bytes.ts';
 import { doubleBytesMax, integerLength, writeDouble, writeInteger } from '../base/number.ts';
 import { copyFromShared, copySlackBytes } from '../base/shared-copy.ts';
-import { replyBufferBytes, replyPooledBytesMax } from './limits.ts';
+import { replyBufferBytes, replyPooledBytesMax, viewedSourceBytesMin } from './limits.ts';
 import { ReplyChunks } from './reply-chunks.ts';
 
 const carriageReturn = 13;
@@ -47,6 +47,8 @@ const longSlackBytes = headerBytesMax + copySlackBytes;
 
 /** Shorter ranges are always copied byte by byte, instead of several bytes at a time. */
 const wordCopyBytesMin = 8;
+/** Longer ranges are faster to copy natively than byte by byte. */
+const byteCopyBytesMax = 64;
 /** The header of a deferred array, before it is copied into its gap. */
 const gapHeader = new Uint8Array(gapBytes);
 
@@ -273,7 +275,8 @@ export class ReplyWriter extends ReplyChunks {
       this.room(length + copySlackBytes);
     }
     const at = this.at;
-    if (length <= blockCopyBytesMax) {
+    // A small source has no DataView, so `#copyShort` would copy it byte by byte.
+    if (length <= (bytes.length < viewedSourceBytesMin ? byteCopyBytesMax : blockCopyBytesMax)) {
       this.at = this.#copyShort(bytes, start, end, at);
     } else {
       copyFromShared(bytes, start, end, this.bytes, at);

@@ -1,5 +1,5 @@
 /** Encodes the arguments of `redis.call` as a request. All calls share one buffer. */
-import { writeLatin1 } from '../base/bytes.ts';
+import { sourceView, writeLatin1 } from '../base/bytes.ts';
 import { formatDouble, integerBytesMax, writeInteger } from '../base/number.ts';
 import type { InnerRequest } from '../engine/frame.ts';
 import { Stop } from '../lua/stop.ts';
@@ -33,6 +33,8 @@ export class ScriptRequest implements InnerRequest {
       this.bounds[2 * i + 1] = at;
     }
     this.count = args.length;
+    // Lets the command hash and compare its keys by words; see `readyView`.
+    sourceView(this.bytes);
     return true;
   }
 

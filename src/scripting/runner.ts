@@ -57,21 +57,8 @@ export class ScriptRunner {
   constructor(engine: Engine, machine: ScriptMachine) {
     this.#engine = engine;
     this.machine = machine;
-    const { journal } = this;
     this.calls = new ScriptCalls(engine);
-    const { calls } = this;
-    const current = (): ScriptRun => this.#run as ScriptRun;
-    this.#host = {
-      engine,
-      calls,
-      journal,
-      get run() {
-        return current();
-      },
-      restartPausable: () => {
-        throw new Stop('time');
-      },
-    };
+    this.#host = new RunnerHost(engine, this);
     engine.config.watch(['busy-reply-threshold'], () => {
       this.#thresholdUs = engine.config.integer('busy-reply-threshold') * 1000;
     });
@@ -272,6 +259,29 @@ export class ScriptRunner {
 
   replyFailure(lua: Lua, error: unknown): void {
     replyScriptFailure(this.#engine, this.#run as ScriptRun, lua, error);
+  }
+}
+
+/** A class, because V8 stores an object literal with a getter as a slow dictionary. */
+class RunnerHost implements ScriptHost {
+  readonly engine: Engine;
+  readonly calls: ScriptCalls;
+  readonly journal: Journal;
+  readonly #runner: ScriptRunner;
+
+  constructor(engine: Engine, runner: ScriptRunner) {
+    this.engine = engine;
+    this.calls = runner.calls;
+    this.journal = runner.journal;
+    this.#runner = runner;
+  }
+
+  get run(): ScriptRun {
+    return this.#runner.run as ScriptRun;
+  }
+
+  restartPausable(): never {
+    throw new Stop('time');
   }
 }
 

@@ -12,6 +12,7 @@
  * A key of 255 bytes or more has the marker `longKey` in the length bits. Its real length is stored
  * in the last header word.
  */
+import { readyView } from '../base/bytes.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { View } from '../memory/view.ts';
 import type { Element } from './element.ts';
@@ -92,9 +93,13 @@ export function recordHasKey(
   // A record's key is word-aligned.
   const words = arena.words(ref);
   let word = (arena.base(ref) >>> 2) + 1 + (head & 7);
+  const view = readyView(bytes);
   let i = start;
   for (; i + 4 <= end; i += 4, word++) {
-    const wanted = bytes[i] | (bytes[i + 1] << 8) | (bytes[i + 2] << 16) | (bytes[i + 3] << 24);
+    const wanted =
+      view !== undefined
+        ? view.getInt32(i, true)
+        : bytes[i] | (bytes[i + 1] << 8) | (bytes[i + 2] << 16) | (bytes[i + 3] << 24);
     if (words[word] !== wanted) return false;
   }
   const stored = arena.bytes(ref);
