@@ -28,6 +28,7 @@ export const raftFields: Field[] = [
   ['raft_log_bytes', "The size of the log's files"],
   ['raft_snapshot_index', 'The last entry that the current snapshot includes'],
   ['raft_snapshot_bytes', 'The size of the current snapshot'],
+  ['raft_snapshot_in_progress', '1 while this member takes a snapshot'],
   ['raft_snapshots_taken', 'Snapshots that this member has taken'],
   ['raft_snapshots_received', 'Snapshots that this member has received from a leader'],
   ['raft_leader_changes', 'Changes of leader that this member has seen'],

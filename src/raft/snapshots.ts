@@ -39,6 +39,10 @@ export class Snapshots {
     return Math.max(configured, this.store.current?.bytes ?? 0);
   }
 
+  get isTaking(): boolean {
+    return this.#isTaking;
+  }
+
   /** True while a requested snapshot does not exist yet. */
   get isWanted(): boolean {
     return this.#wantedIndex > 0;

@@ -198,6 +198,7 @@ export function infoFields(raft: Raft): InfoField[] {
     ['raft_log_bytes', log.files.bytes],
     ['raft_snapshot_index', snapshots.store.current?.index ?? 0],
     ['raft_snapshot_bytes', snapshots.store.current?.bytes ?? 0],
+    ['raft_snapshot_in_progress', Number(snapshots.isTaking)],
     ['raft_snapshots_taken', snapshots.taken],
     ['raft_snapshots_received', raft.transfers.received],
     ['raft_leader_changes', elections.count],
