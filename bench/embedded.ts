@@ -5,13 +5,15 @@
  *   node dist/bench/embedded.js [REDIS-SERVER]       default: $STARLING_REDIS_LATEST, redis-server
  */
 import { execFileSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { record, sized } from './figures/measurement.ts';
+import { amountText, summaryOf, summaryText } from './figures/summary.ts';
 import { type Address, JobQueue } from './harness/job-queue.ts';
 import { table } from './harness/report.ts';
 import { peerVersion, Server, temporaryDirectory } from './harness/server.ts';
@@ -21,31 +23,46 @@ const peer = [process.argv[2] ?? process.env.STARLING_REDIS_LATEST ?? 'redis-ser
 const roundMs = sized(400, 10);
 const jobsPerStep = sized(500, 20);
 const keys = sized(500_000, 1000);
+const delayRounds = sized(5, 1);
 const value = 'x'.repeat(64);
 
 const firstOpen = `
   const [rssBytes, startMs] = [process.memoryUsage.rss(), performance.now()];
-  const db = await (await import('starling/embedded')).open(process.argv[1]);
+  const db = await (await import(process.argv[2])).open(process.argv[1]);
   console.log(JSON.stringify([performance.now() - startMs, process.memoryUsage.rss() - rssBytes]));
   await db.close();`;
 
 /** Times the import and `open` in new processes. */
-function openRows(): string[][] {
+function openRows(entry: string, suffix = ''): string[][] {
   const cwd = fileURLToPath(new URL('../..', import.meta.url));
-  const samples = Array.from({ length: 7 }, (): number[] => {
+  const samples = Array.from({ length: 9 }, (): number[] => {
     const directory = temporaryDirectory();
-    const args = ['--input-type=module', '-e', firstOpen, directory];
+    const args = ['--input-type=module', '-e', firstOpen, directory, entry];
     const output = execFileSync(process.execPath, args, { cwd, encoding: 'utf8' });
     rmSync(directory, { recursive: true });
     return JSON.parse(output);
   });
-  record({ name: 'open', unit: 'ms', better: 'lower', own: samples.map(([ms]) => ms) });
-  record({ name: 'memory', unit: 'MB', better: 'lower', own: samples.map(([, b]) => b / 1e6) });
+  record({ name: `open${suffix}`, unit: 'ms', better: 'lower', own: samples.map(([ms]) => ms) });
+  record({
+    name: `memory${suffix}`,
+    unit: 'MB',
+    better: 'lower',
+    own: samples.map(([, b]) => b / 1e6),
+  });
   const [ms, bytes] = [0, 1].map((i) => median(samples.map((sample) => sample[i])));
   return [
-    ['import and open(), empty directory', `${ms.toFixed(0)} ms`, '', '', 'under 200 ms'],
-    ['Resident memory added', `${(bytes / 1e6).toFixed(1)} MB`, '', '', 'under 50 MB'],
+    [`import and open()${suffix}`, `${ms.toFixed(0)} ms`, '', '', 'under 200 ms'],
+    [`Resident memory added${suffix}`, `${(bytes / 1e6).toFixed(1)} MB`, '', '', 'under 50 MB'],
   ];
+}
+
+function uncachedRows(): string[][] {
+  const copy = temporaryDirectory();
+  const filter = (path: string): boolean => !path.endsWith('.cache');
+  cpSync(new URL('../package', import.meta.url), copy, { filter, recursive: true });
+  const rows = openRows(join(copy, 'embedded.js'), ', no cache');
+  rmSync(copy, { recursive: true });
+  return rows;
 }
 
 /** Repeats `step`, which does `count` operations, for `ms`. Returns operations per second. */
@@ -106,20 +123,23 @@ async function delayRows(at: Address): Promise<string[][]> {
   const slow =
     "local stop = redis.call('TIME')[1] + 2 while redis.call('TIME')[1] + 0 < stop do end";
   const works = {
-    'no work': () => sleep(1000),
     'a slow script': () => redis.eval(slow, 0),
     'a snapshot': () => redis.bgsave().then(idle),
     'an AOF rewrite': () => redis.bgrewriteaof().then(idle),
   };
   const rows: string[][] = [];
   for (const [name, work] of Object.entries(works)) {
-    await idle();
-    const delays = monitorEventLoopDelay({ resolution: 1 });
-    delays.enable();
-    await work();
-    delays.disable();
-    record({ name, unit: 'ms', better: 'lower', own: [delays.max / 1e6] });
-    const longest = `${(delays.max / 1e6).toFixed(1)} ms`;
+    const own: number[] = [];
+    while (own.length < delayRounds) {
+      await idle();
+      const delays = monitorEventLoopDelay({ resolution: 1 });
+      delays.enable();
+      await work();
+      delays.disable();
+      own.push(delays.max / 1e6);
+    }
+    record({ name, unit: 'ms', better: 'lower', own });
+    const longest = summaryText(summaryOf(own), amountText, 'ms');
     rows.push([`Longest event-loop delay during ${name}`, longest, '', '', 'under 10 ms']);
   }
   redis.disconnect();
@@ -127,8 +147,8 @@ async function delayRows(at: Address): Promise<string[][]> {
 }
 
 await bundleIfOld();
-const rows = openRows();
 const entry: string = 'starling/embedded';
+const rows = [...openRows(entry), ...uncachedRows()];
 const { open } = (await import(entry)) as typeof import('../src/embedded/index.ts');
 const directory = temporaryDirectory();
 const db = await open(directory);

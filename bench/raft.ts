@@ -42,12 +42,13 @@ const { values: options } = parseArgs({
   options: {
     rows: { type: 'string' },
     runs: { type: 'string', default: '3' },
-    keys: { type: 'string', default: '5000000' },
+    keys: { type: 'string', default: sized('5000000', '5000') },
     other: { type: 'string' },
   },
 });
 const runs = Number(options.runs);
-const runMs = sized(1000, 300);
+const turnMs = sized(600, 300);
+const warmUpTurns = sized(4, 1);
 const get = ['GET', 'key:__rand_int__'];
 /** The number of different keys that `__rand_int__` gives. */
 const randomKeys = 1_000_000;
@@ -133,13 +134,13 @@ interface Contender {
   readonly target?: string;
 }
 
-/** The contenders take turns, after one turn as a warm-up. */
+/** The contenders take turns. Turns are short, so each run consists of two. */
 async function compare(row: string, pipeline: number, all: readonly Contender[]) {
   const samples = all.map((): number[] => []);
-  for (let run = 0; run <= runs; run++) {
+  for (let turn = -warmUpTurns; turn < 2 * runs; turn++) {
     for (const [i, { at, speaker }] of all.entries()) {
-      const rate = pipeline * (await rateOf(at, speaker, runMs));
-      if (run > 0) samples[i].push(rate);
+      const rate = pipeline * (await rateOf(at, speaker, turnMs));
+      if (turn >= 0) samples[i].push(rate);
     }
   }
   for (const [i, { name, target }] of all.entries()) {
@@ -151,6 +152,7 @@ async function compare(row: string, pipeline: number, all: readonly Contender[])
     print(row, `${name}: ${summary(samples[i], '/s')}${i === 0 ? '' : relation}`, target);
     if (name !== 'leader' && name !== 'follower') continue;
     const peers = Object.fromEntries(all.map((one, j) => [one.name, samples[j]]).slice(2));
+    if (name === 'follower') peers.leader = samples[0];
     record({ name: `${row} ${name}`, unit: '/s', better: 'higher', own: samples[i], peers });
   }
 }
@@ -180,6 +182,10 @@ async function reads(): Promise<void> {
   const group = await raftContenders(() => speaker, 16);
   const alone = await startStandalone(starling);
   for (const server of [group[0].at, alone]) await fill(server, randomKeys, value);
+  for (const server of running) {
+    const isIdle = async () => (await infoOf(server)).raft_snapshot_in_progress !== '1';
+    await until('the snapshot of the new keys', isIdle);
+  }
   await compare('read@16', 16, [
     ...group,
     { name: 'standalone', at: alone, speaker, target: '0.7' },

@@ -2,15 +2,7 @@
 import type { Measurement } from './measurement.ts';
 import type { Result, Run, Setting } from './results.ts';
 import { type Section, sections } from './sections.ts';
-import {
-  amountText,
-  ownText,
-  ratiosOf,
-  ratioText,
-  summaryOf,
-  summaryText,
-  withUnit,
-} from './summary.ts';
+import { ownText, ratiosOf, ratioText, summaryText } from './summary.ts';
 
 export function performancePage(run: Run): string {
   const { setting } = resultOf(run, sections[0].id);
@@ -79,6 +71,7 @@ const headlines: readonly (readonly [title: string, section: string, names: RegE
   ['Connect, GET, close', 'traffic', /^Connect/],
   ['VADD and VSIM, by kind and number of vectors', 'vectors', /^V.*vectors$/],
   ['The first requests after a start', 'cold', /first/],
+  ['The first 1,500 VADDs after a start', 'vectors', /first/],
   ['Memory per key, by data type', 'memory', /^(?!Empty|CPU)/],
 ];
 
@@ -88,10 +81,7 @@ export function readmeFigures(run: Run): string {
     if (found.length === 0) throw new Error(`the section ${id} has no measurement ${names}`);
     return found;
   };
-  const own = (id: string, names: RegExp): string => {
-    const [{ own, unit }] = find(id, names);
-    return withUnit(amountText(summaryOf(own).median), unit);
-  };
+  const own = (id: string, names: RegExp): string => ownText(find(id, names)[0]);
   const peers = ['Redis', 'Valkey'];
   const rows = headlines.map(([title, id, names]) => [
     title,

@@ -12,7 +12,7 @@ export interface Section {
   readonly titles?: Readonly<Record<string, string>>;
 }
 
-const raftRows = 'kill,pause,partition,handover,write@1,write@16,read@16';
+const raftRows = 'kill,pause,partition,handover,write@1,write@16,read@16,snapshot,rolling';
 
 export const sections: readonly Section[] = [
   {
@@ -44,7 +44,7 @@ CPU time per operation directly after a start, including the compiler's. Each ro
     program: ['cpu', 'vectors'],
     text: `CPU time per command, with 768 dimensions and the default options. Clustered vectors
 resemble text embeddings. Uniform vectors have no structure, which is the worst case for an HNSW
-index. Valkey has no vector sets.`,
+index. The server is warm unless the row says otherwise. Valkey has no vector sets.`,
   },
   {
     id: 'time-series',
@@ -75,14 +75,16 @@ several times as long.`,
     program: ['embedded'],
     text: `A database from [\`open()\`](../operations/embedding.md), compared with Redis over
 loopback. Both write an AOF with \`appendfsync everysec\`, and no process is pinned to a core. The
-delays are single observations with 500,000 keys.`,
+delays are measured with 500,000 keys. The package has a code cache only for the Node.js version
+that built it.`,
     titles: {
       open: 'Import and `open()` of an empty directory',
       memory: 'Resident memory that `open()` adds',
+      'open, no cache': 'Import and `open()` without a code cache',
+      'memory, no cache': 'Resident memory without a code cache',
       'SET, round trips/s': 'SET, one at a time',
       'GET, round trips/s': 'GET, one at a time',
       'BullMQ, jobs/s': 'BullMQ jobs',
-      'no work': 'Longest event-loop delay, idle',
       'a slow script': 'Longest event-loop delay during a slow script',
       'a snapshot': 'Longest event-loop delay during a snapshot',
       'an AOF rewrite': 'Longest event-loop delay during an AOF rewrite',
@@ -91,11 +93,11 @@ delays are single observations with 500,000 keys.`,
   {
     id: 'raft',
     title: 'Raft mode',
-    program: ['raft', '--rows', raftRows, '--runs', sized('3', '1')],
+    program: ['raft', '--rows', raftRows, '--runs', sized('5', '1')],
     text: `A [group](../operations/raft.md) of three with default settings. All servers and clients
 share the machine. An outage is the longest time without an acknowledged write, for a client of a
 follower. Redis has two replicas, \`appendfsync always\` and one WAITAOF after each batch.
-\`standalone\` is a Starling server outside a group.`,
+\`standalone\` is a Starling server outside a group, and \`leader\` is the row above.`,
     titles: {
       kill: 'Outage after `kill -9` of the leader',
       pause: 'Outage after SIGSTOP of the leader',
@@ -107,6 +109,8 @@ follower. Redis has two replicas, \`appendfsync always\` and one WAITAOF after e
       'write@16 follower': 'SET through a follower, pipeline of 16',
       'read@16 leader': 'GET on the leader, pipeline of 16',
       'read@16 follower': 'GET through a follower, pipeline of 16',
+      snapshot: 'Elections during snapshots of 5 million keys under load',
+      rolling: 'Errors on running members during rolling restarts',
     },
   },
 ];

@@ -123,7 +123,7 @@ async function reconnecting({ port }: Server): Promise<Clients> {
 const jobs: CpuRow = {
   name: 'BullMQ job',
   pipeline: 1,
-  operations: 50_000,
+  operations: 80_000,
   open: (server) => JobQueue.open(server),
 };
 

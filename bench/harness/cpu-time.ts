@@ -36,9 +36,9 @@ export type Rounds = readonly (readonly number[])[];
 
 const roundMs = sized(40, 5);
 const rounds = sized(21, 3);
-const coldStarts = sized(3, 1);
+const coldStarts = sized(5, 1);
 const warmUpStepsMin = 5;
-const warmUpMsMax = sized(4000, 0);
+const warmUpMsMax = sized(8000, 0);
 const quietSteps = 3;
 /** A warm-up step is quiet if the main thread used at least this share of Starling's CPU time. */
 const quietMainShare = 0.97;

@@ -25,6 +25,7 @@ const sizes = sized([1500, 10_000], [40, 80]);
 /** VADD is measured on the last insertions before each size. */
 const insertions = sized({ rounds: 15, operations: 20 }, { rounds: 3, operations: 5 });
 const searches = sized({ rounds: 15, operations: 40 }, { rounds: 3, operations: 5 });
+const warmUpBuilds = 4;
 const queries = sized(500, 20);
 const recalls = sized({ rounds: 5, operations: 10 }, { rounds: 2, operations: 2 });
 
@@ -92,6 +93,20 @@ async function recall({ port }: Server, { vsim }: Requests): Promise<number[]> {
   return found.map((count) => (10 * count) / recalls.operations);
 }
 
+/** Building the smaller set once is too little work for V8 to finish compiling. */
+async function warmUp(server: Server, { vadd, vsim }: Requests): Promise<void> {
+  const connection = await Connection.open(server.port);
+  for (let build = 0; build < warmUpBuilds; build++) {
+    for (const command of [vadd, vsim]) {
+      const client = await clientOf(server, command);
+      await client.run(sizes[0]);
+      await client.close();
+    }
+    await connection.run(['FLUSHALL', 'SYNC']);
+  }
+  connection.close();
+}
+
 export async function* measureVectors(kind: Kind, peers: Peers): AsyncGenerator<Measurement> {
   const requests = requestsOf(kind);
   const open = (server: Server): Promise<Clients> => clientOf(server, requests.vadd);
@@ -101,6 +116,7 @@ export async function* measureVectors(kind: Kind, peers: Peers): AsyncGenerator<
   yield cpuMeasurement(name, cold, peers);
 
   const servers = await startAll(peers);
+  await warmUp(servers[0], requests);
   const adders = await Promise.all(servers.map(open));
   const searchers = await Promise.all(servers.map((server) => clientOf(server, requests.vsim)));
   for (const [step, size] of sizes.entries()) {
