@@ -84,7 +84,11 @@ export class Handover {
       host.engine.beginPause('failover', 'all', Number.MAX_SAFE_INTEGER);
     }
     if (lag > 0 || !leader.isSettled) return;
-    attempt.final ??= { round: leader.leadership.requestRound(), sinceMs: nowMs };
+    if (attempt.final === undefined) {
+      attempt.final = { round: leader.leadership.requestRound(), sinceMs: nowMs };
+      // Unlike a round for reads, this one must reach every member.
+      this.#raft.perform(consensus.replicate(true));
+    }
     const { round, sinceMs } = attempt.final;
     const isAwaited = [...peers].some(
       ([id, one]) => one.round < round && contacts.isResponsive(id),

@@ -109,3 +109,16 @@ test('reads do not wait for a heartbeat when the follower that confirmed them st
     machine.resume();
   }
 });
+
+test('a handover in a healthy group waits for no timeout', () => {
+  const group = new Group(9, { args: ['--raft-election-timeout', '5000'] });
+  const { leader } = group;
+  group.advance(2000);
+  const client = group.connect(leader);
+  group.ask(client, 'GET', 'k');
+  client.send(['RAFT', 'TRANSFER']);
+  group.until('the handover begins', () => leader.raft?.handover.isRunning === true);
+  const startUs = group.world.nowUs;
+  group.until('the leader steps down', () => leader.raft?.leader === undefined);
+  assert.ok(group.world.nowUs - startUs < 20_000);
+});
