@@ -51,7 +51,7 @@ export function nodeDisk(
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
     mkdir: (path, done) => fs.mkdir(at(path), answerVoid(done)),
-    mkdirNow: (path) => attemptVoid(() => fs.mkdirSync(at(path))),
+    mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(at(path), mode)),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
     syncDirectoryNow: (path) => syncDirectoryNow(at(path)),
     stat(path, done) {

@@ -34,7 +34,8 @@ export interface Disk {
 
   /** The directory must not exist, but its parent must. */
   mkdir(path: string, done: Done<undefined>): void;
-  mkdirNow(path: string): Failure | undefined;
+  /** `mode` gives the Unix permissions. Windows and the simulator ignore it. */
+  mkdirNow(path: string, mode?: number): Failure | undefined;
 
   syncDirectory(path: string, done: Done<undefined>): void;
   syncDirectoryNow(path: string): Failure | undefined;

@@ -82,8 +82,8 @@ export class FaultyDisk implements Disk {
     this.#void('mkdir', path, done, (then) => this.#disk.mkdir(path, then));
   }
 
-  mkdirNow(path: string): Failure | undefined {
-    return this.#faultOf('mkdir', path)?.failure ?? this.#disk.mkdirNow(path);
+  mkdirNow(path: string, mode?: number): Failure | undefined {
+    return this.#faultOf('mkdir', path)?.failure ?? this.#disk.mkdirNow(path, mode);
   }
 
   syncDirectory(path: string, done: Done<undefined>): void {

@@ -20,6 +20,8 @@ export interface OpenDirectory {
   readonly commitIndex: number;
 }
 
+/** A user who can read the group's key can act as a member. */
+const privateMode = 0o700;
 const abstains = 'This member will not vote until it has caught up.';
 
 export function openDirectory(host: DirectoryHost): OpenDirectory | Failure {
@@ -56,7 +58,7 @@ export function openDirectory(host: DirectoryHost): OpenDirectory | Failure {
 }
 
 function create(disk: Disk, directory: string): Failure | undefined {
-  const failed = disk.mkdirNow(directory);
+  const failed = disk.mkdirNow(directory, privateMode);
   if (failed === undefined) return disk.syncDirectoryNow(`${directory}/..`);
   return failed.code === 'EEXIST' ? undefined : failed;
 }

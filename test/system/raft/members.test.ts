@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -56,6 +56,7 @@ testApart('a group with TLS and a password fails over, and refuses strangers', {
   const [follower, other] = members.filter((member) => member !== leader);
   assert.match(String(await ask({ ...follower, access: { tls } }, 'GET', 'n')), /^-NOAUTH/);
   assert.equal(await ask(follower, 'INCR', 'n'), 1);
+  assert.equal(statSync(join(follower.directory, 'raft')).mode & 0o077, 0, 'the key is private');
 
   const guesser = start(7004, { password: 'guess' });
   const untrusted = start(7005, { identity: 'stranger' });
