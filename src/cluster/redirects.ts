@@ -131,7 +131,8 @@ export class Redirects {
       this.#add(summary, command, request);
     } else if (transaction !== undefined) {
       if (request.count > 1) this.#add(summary, command, request);
-      for (const queued of transaction.queue) this.#add(summary, queued.command, queued);
+      const { queue } = transaction;
+      for (const [i, queued] of queue.commands.entries()) this.#add(summary, queued, queue.at(i));
       transaction.slot = summary.slot;
     }
     return summary;
@@ -281,7 +282,7 @@ function forgetAsking(session: Session, { name }: Command): void {
 /** Returns true for a sharded Pub/Sub command, or an EXEC whose transaction contains one. */
 function publishesToShard({ transaction }: Session, command: Command): boolean {
   if (command.name !== 'exec') return isShardPubSub(command);
-  return transaction?.queue.some((queued) => isShardPubSub(queued.command)) === true;
+  return transaction?.queue.commands.some(isShardPubSub) === true;
 }
 
 function isShardPubSub({ name }: Command): boolean {

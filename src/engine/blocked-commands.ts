@@ -3,10 +3,10 @@
  * `blocking.ts` keeps the waiting sessions and serves them when their keys are ready.
  */
 import type { KeylessBlockOptions } from './blocking.ts';
+import { keepArgs, type QueuedCommand } from './command-queue.ts';
 import type { Engine } from './engine.ts';
 import { replyError } from './execute.ts';
 import type { Session } from './session.ts';
-import { keepArgs, type QueuedCommand } from './transaction.ts';
 
 /** Asks the server to wake the engine at the deadlines of a session that has just blocked. */
 export function setDeadlines(engine: Engine, session: Session): void {

@@ -29,8 +29,8 @@ import { keyAt, keyLength } from '../structures/record.ts';
 import { typeOf, type ValueType } from '../values/value.ts';
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';
+import { keepArgs, type QueuedCommand } from './command-queue.ts';
 import type { Session } from './session.ts';
-import { keepArgs, type QueuedCommand } from './transaction.ts';
 
 export interface BlockedState {
   readonly command: QueuedCommand;

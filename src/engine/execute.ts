@@ -11,13 +11,13 @@ import { indexOfByte, latin1 } from '../base/bytes.ts';
 import { runHandler } from './allocation-guard.ts';
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';
+import type { QueuedCommand } from './command-queue.ts';
 import type { Engine } from './engine.ts';
 import { kept } from './gates/gate.ts';
 import { stopAt } from './gates/gates.ts';
 import { argumentIs, type Request } from './registry/key-specs.ts';
 import { ReplyError, wrongArity } from './reply-error.ts';
 import type { Session } from './session.ts';
-import type { QueuedCommand } from './transaction.ts';
 import { logUnexpectedError } from './unexpected-error.ts';
 import { mayWrite } from './watches.ts';
 

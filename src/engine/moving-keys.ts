@@ -39,7 +39,8 @@ export class MovingKeys {
   concerns({ database, transaction }: Session, command: Command, args: Args): boolean {
     if (transaction === undefined) return this.#isChanged(database, command, args);
     if (command.name !== 'exec') return false;
-    return transaction.queue.some((queued) => this.#isChanged(database, queued.command, queued));
+    const { queue } = transaction;
+    return queue.commands.some((queued, i) => this.#isChanged(database, queued, queue.at(i)));
   }
 
   #isChanged(database: number, command: Command, request: Request): boolean {

@@ -1,20 +1,10 @@
-/**
- * The commands that a session has queued after MULTI. Their bytes are copied because the receive
- * buffer is reused.
- */
-import { copyBytes } from '../base/bytes.ts';
+/** The commands that a session has queued after MULTI, and what the gates need to know of them. */
 import type { Args } from './args.ts';
 import type { Command } from './command.ts';
-
-export interface QueuedCommand {
-  readonly command: Command;
-  readonly bytes: Uint8Array;
-  readonly bounds: Int32Array;
-  readonly count: number;
-}
+import { CommandQueue } from './command-queue.ts';
 
 export class Transaction {
-  readonly queue: QueuedCommand[] = [];
+  readonly queue = new CommandQueue();
   /** A command was rejected while queueing, so EXEC will fail. */
   isAborted = false;
   /**
@@ -36,29 +26,9 @@ export class Transaction {
    * that the script declares, such as `no-writes`.
    */
   add(command: Command, args: Args, flags: number): void {
-    const queued = keepArgs(command, args);
-    this.queue.push(queued);
-    this.bytesUsed += queued.bytes.length + queued.bounds.byteLength;
+    this.bytesUsed +=
+      this.queue.push(command, args) + args.count * 2 * Int32Array.BYTES_PER_ELEMENT;
     this.flags |= flags;
     this.lacking |= ~flags;
   }
-}
-
-/** Copies a command and its arguments for later execution. */
-export function keepArgs(command: Command, args: Args): QueuedCommand {
-  const { bounds, bytes, count } = args;
-  const kept = new Int32Array(count * 2);
-  let length = 0;
-  for (let i = 0; i < count; i++) length += bounds[2 * i + 1] - bounds[2 * i];
-  const copy = new Uint8Array(length);
-  let at = 0;
-  for (let i = 0; i < count; i++) {
-    const start = bounds[2 * i];
-    const end = bounds[2 * i + 1];
-    copyBytes(bytes, start, end, copy, at);
-    kept[2 * i] = at;
-    at += end - start;
-    kept[2 * i + 1] = at;
-  }
-  return { command, bytes: copy, bounds: kept, count };
 }

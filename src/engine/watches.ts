@@ -22,5 +22,5 @@ export function mayWrite(engine: Engine, session: Session, command: Command): bo
   // A script that declares no flags has only `may_replicate`, like PUBLISH and PFCOUNT.
   if ((flags & commandFlags.mayReplicate) === 0) return false;
   if (!isExec(command)) return scriptNames.has(command.name);
-  return session.transaction?.queue.some((queued) => scriptNames.has(queued.command.name)) === true;
+  return session.transaction?.queue.commands.some(({ name }) => scriptNames.has(name)) === true;
 }

@@ -3,10 +3,10 @@
 import { latin1Bytes } from '../base/bytes.ts';
 import { globMatch } from '../base/glob.ts';
 import { type CommandDefinition, family, type Handler } from '../engine/command.ts';
+import type { QueuedCommand } from '../engine/command-queue.ts';
 import { untilNul } from '../engine/config/c-text.ts';
 import type { Context } from '../engine/context.ts';
 import { fail } from '../engine/reply-error.ts';
-import type { QueuedCommand } from '../engine/transaction.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { functionHelp } from './function-help.ts';
 import { type FunctionLibrary, type LibraryFunction, readMetadata } from './function-library.ts';

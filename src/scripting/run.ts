@@ -1,8 +1,8 @@
 /** The state of the running script, as seen by the commands that it calls and by SCRIPT KILL. */
 import type { Command } from '../engine/command.ts';
+import { keepArgs, type QueuedCommand } from '../engine/command-queue.ts';
 import type { Context } from '../engine/context.ts';
 import type { Session } from '../engine/session.ts';
-import { keepArgs, type QueuedCommand } from '../engine/transaction.ts';
 import { compatible, scriptFlags } from './shebang.ts';
 
 /** Propagation targets: REPL_AOF and REPL_REPLICA of `redis.set_repl`. */

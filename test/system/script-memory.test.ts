@@ -8,10 +8,10 @@ import { Client, freePort, Program } from './program.ts';
 
 const noMemory = /^-ERR not enough memory/;
 
-async function connectToSmallHeap(t: TestContext): Promise<Client> {
+async function connectToSmallHeap(t: TestContext, more: readonly string[] = []): Promise<Client> {
   const port = await freePort();
   const environment = { NODE_OPTIONS: '--max-old-space-size=64' };
-  const args = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
+  const args = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...more];
   await new Program(t, args, { environment }).line('Ready to accept connections');
   return Client.connect(t, port);
 }
@@ -104,4 +104,15 @@ test('a library that has filled the heap can be deleted', async (t) => {
   assert.match(await client.run('FCALL', 'hoard', '0'), noMemory);
   assert.equal(await client.run('FUNCTION', 'DELETE', 'hoard'), 'OK');
   assert.equal(await client.run('EVAL', 'return 1', '0'), '1');
+});
+
+test("a script's writes fit the heap of a replica, which queues them as a transaction", async (t) => {
+  const primary = await connectToSmallHeap(t, ['--repl-diskless-sync-delay', '0']);
+  const port = /tcp_port:(\d+)/.exec(await primary.run('INFO', 'server'))![1];
+  const replica = await connectToSmallHeap(t, ['--replicaof', '127.0.0.1', port]);
+  await primary.run('SET', 'n', '0');
+  assert.equal(await primary.run('WAIT', '1', '60000'), '1');
+  await primary.run('EVAL', "for i = 1, 4e5 do redis.call('INCR', 'n') end", '0');
+  assert.equal(await primary.run('WAIT', '1', '60000'), '1');
+  assert.equal(await replica.run('GET', 'n'), '400000');
 });

@@ -1,12 +1,13 @@
 /** MULTI, EXEC, DISCARD, WATCH, UNWATCH. */
 import { type CommandDefinition, family } from '../../engine/command.ts';
+import type { QueuedCommand } from '../../engine/command-queue.ts';
 import type { Context } from '../../engine/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { replyError } from '../../engine/execute.ts';
 import { callInside, frame } from '../../engine/frame.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
-import { type QueuedCommand, Transaction } from '../../engine/transaction.ts';
+import { Transaction } from '../../engine/transaction.ts';
 import { conditionsHold } from './exec-conditions.ts';
 import { transactionRows } from './rows.ts';
 
@@ -51,9 +52,10 @@ function exec(ctx: Context): void {
   }
   // CLIENT LIST shows the transaction until its last command has run.
   session.transaction = transaction;
-  reply.array(transaction.queue.length);
+  const { queue } = transaction;
+  reply.array(queue.length);
   frame(engine, session, () => {
-    for (const queued of transaction.queue) runQueued(engine, session, queued);
+    for (let i = 0; i < queue.length; i++) runQueued(engine, session, queue.at(i));
   });
   session.transaction = undefined;
 }

@@ -22,9 +22,9 @@ export const aclGate: Gate = {
 
 /** Returns the database in which the command will run, taking a queued SELECT into account. */
 function databaseOf({ database, transaction }: Session): number {
-  const chosen = transaction?.queue.findLast(({ command }) => command.name === 'select');
-  if (chosen === undefined) return database;
-  const { bounds, bytes } = chosen;
+  const index = transaction?.queue.commands.findLastIndex(({ name }) => name === 'select') ?? -1;
+  if (transaction === undefined || index < 0) return database;
+  const { bounds, bytes } = transaction.queue.at(index);
   const number = parseSafeInteger(bytes, bounds[2], bounds[3]);
   return number >= 0 ? number : database;
 }

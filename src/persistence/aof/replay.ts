@@ -170,8 +170,9 @@ export class Replay {
       else this.#execute(command);
     } else if (command.name === 'exec') {
       this.#transaction = undefined;
-      for (const queued of transaction.queue) {
-        if (this.error === undefined) args.during(queued, () => this.#execute(queued.command));
+      for (let i = 0; i < transaction.queue.length && this.error === undefined; i++) {
+        const queued = transaction.queue.at(i);
+        args.during(queued, () => this.#execute(queued.command));
       }
     } else {
       transaction.add(command, args, command.flags);

@@ -102,8 +102,9 @@ export class SessionRecorder {
       this.#transaction = transaction;
       this.#queued = 0;
     }
-    const queue = transaction?.queue ?? [];
-    for (; this.#queued < queue.length; this.#queued++) writer.queue(wordsOf(queue[this.#queued]));
+    if (transaction === undefined) return;
+    const { queue } = transaction;
+    while (this.#queued < queue.length) writer.queue(wordsOf(queue.at(this.#queued++)));
   }
 }
 

@@ -7,11 +7,12 @@
  */
 import { readOnlyRefusal } from '../../engine/acl/read-only-token.ts';
 import { Args } from '../../engine/args.ts';
+import type { QueuedCommand } from '../../engine/command-queue.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { SubscriptionKind } from '../../engine/pubsub.ts';
 import type { ReplyMode, Session } from '../../engine/session.ts';
 import type { TrackingOptions } from '../../engine/tracking.ts';
-import { type QueuedCommand, Transaction } from '../../engine/transaction.ts';
+import { Transaction } from '../../engine/transaction.ts';
 import { FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
 
 /** The part of a session that any member can hold. */

@@ -4,9 +4,9 @@
  * the remaining steps. With WITHCURSOR, the coordinator also stores the cursor's rows.
  */
 import { Args } from '../../../engine/args.ts';
+import { keepArgs } from '../../../engine/command-queue.ts';
 import { Context } from '../../../engine/context.ts';
 import { fail } from '../../../engine/reply-error.ts';
-import { keepArgs } from '../../../engine/transaction.ts';
 import { Budget } from '../aggregate/budget.ts';
 import { ColumnLoader } from '../aggregate/columns.ts';
 import { prepare, replyPage, requestOf } from '../aggregate/command.ts';

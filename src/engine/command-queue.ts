@@ -1,0 +1,112 @@
+/**
+ * Copies of commands for later execution. The receive buffer that they came in is reused.
+ *
+ * A script's writes reach a replica or the AOF as one transaction, which may have millions of
+ * commands. Objects for each of them would fill the JavaScript heap, so a queue packs its commands
+ * into blocks outside the heap:
+ *
+ *   count  length  bytes  length  bytes …          numbers have 4 bytes, little-endian
+ */
+import { copyBytes } from '../base/bytes.ts';
+import type { KeptRequest } from './args.ts';
+import type { Command } from './command.ts';
+
+export interface QueuedCommand extends KeptRequest {
+  readonly command: Command;
+}
+
+const numberBytes = 4;
+const blockBytesMin = 512;
+/** Blocks double up to this size. A longer command gets a block of its own. */
+const blockBytesMax = 1024 * 1024;
+const noBytes = new Uint8Array(0);
+
+export class CommandQueue {
+  readonly commands: Command[] = [];
+  /** For each command, its block and its position there. */
+  readonly #blocks: Uint8Array[] = [];
+  readonly #starts: number[] = [];
+  #block = noBytes;
+  #end = 0;
+
+  get length(): number {
+    return this.commands.length;
+  }
+
+  /** Returns the size of the arguments. */
+  push(command: Command, request: KeptRequest): number {
+    const { bounds, bytes, count } = request;
+    const length = argumentBytes(request);
+    const block = this.#blockFor(length + numberBytes * (count + 1));
+    this.commands.push(command);
+    this.#blocks.push(block);
+    this.#starts.push(this.#end);
+    let at = writeNumber(count, block, this.#end);
+    for (let i = 0; i < count; i++) {
+      const start = bounds[2 * i];
+      const end = bounds[2 * i + 1];
+      at = writeNumber(end - start, block, at);
+      copyBytes(bytes, start, end, block, at);
+      at += end - start;
+    }
+    this.#end = at;
+    return length;
+  }
+
+  #blockFor(size: number): Uint8Array {
+    const { length } = this.#block;
+    if (this.#end + size > length) {
+      const usual = Math.min(blockBytesMax, Math.max(blockBytesMin, 2 * length));
+      this.#block = new Uint8Array(Math.max(size, usual));
+      this.#end = 0;
+    }
+    return this.#block;
+  }
+
+  /** The result's `bytes` also hold other commands. */
+  at(index: number): QueuedCommand {
+    const bytes = this.#blocks[index];
+    let at = this.#starts[index];
+    const count = readNumber(bytes, at);
+    const bounds = new Int32Array(2 * count);
+    at += numberBytes;
+    for (let i = 0; i < count; i++) {
+      bounds[2 * i] = at + numberBytes;
+      at += numberBytes + readNumber(bytes, at);
+      bounds[2 * i + 1] = at;
+    }
+    return { command: this.commands[index], bytes, bounds, count };
+  }
+}
+
+/** Copies one command. */
+export function keepArgs(command: Command, request: KeptRequest): QueuedCommand {
+  const { bounds, bytes, count } = request;
+  const kept = new Int32Array(count * 2);
+  const copy = new Uint8Array(argumentBytes(request));
+  let at = 0;
+  for (let i = 0; i < count; i++) {
+    const start = bounds[2 * i];
+    const end = bounds[2 * i + 1];
+    copyBytes(bytes, start, end, copy, at);
+    kept[2 * i] = at;
+    at += end - start;
+    kept[2 * i + 1] = at;
+  }
+  return { command, bytes: copy, bounds: kept, count };
+}
+
+function argumentBytes({ bounds, count }: KeptRequest): number {
+  let length = 0;
+  for (let i = 0; i < count; i++) length += bounds[2 * i + 1] - bounds[2 * i];
+  return length;
+}
+
+function writeNumber(value: number, bytes: Uint8Array, at: number): number {
+  for (let i = 0; i < numberBytes; i++) bytes[at + i] = value >>> (8 * i);
+  return at + numberBytes;
+}
+
+function readNumber(bytes: Uint8Array, at: number): number {
+  return bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24);
+}
