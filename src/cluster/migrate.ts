@@ -9,6 +9,9 @@
  * (2) A key is deleted only after the target has confirmed it, and only on a primary. If this
  *     server has become a replica in the meantime, only its primary may delete the key.
  * (3) Connections are cached for a while, because migrating a slot takes many calls.
+ * (4) A Raft leader first commits an entry in the client's name. The target therefore receives only
+ *     committed values, and the next leader does not repeat the command. If the leader steps down,
+ *     it leaves the keys and the client to its successor.
  */
 import { latin1 } from '../base/bytes.ts';
 import type { Args } from '../engine/args.ts';
@@ -38,7 +41,15 @@ export interface MigrationHost {
    * 'never' on a replica.
    */
   readonly mayDeleteKeys: 'yes' | 'later' | 'never';
+  /** Set while the server leads a Raft group. */
+  readonly leader: MigrationLeader | undefined;
   event(work: () => void): void;
+}
+
+interface MigrationLeader {
+  readonly hasEnded: boolean;
+  /** Calls `done` when this turn's changes are committed, or when the leader has ended. */
+  afterCommit(done: () => void): void;
 }
 
 interface Order {
@@ -102,7 +113,13 @@ export class Migration {
       ignoresClientUnblock: true,
       ended: () => reply.ok(),
     });
-    new Move(this, { db, keys, order, session }).send();
+    const { leader } = this.#host;
+    const move = new Move(this, { db, keys, leader, order, session });
+    if (leader === undefined) move.send();
+    else {
+      ctx.propagateAs('PING');
+      leader.afterCommit(() => move.send());
+    }
   }
 
   /** Number of cached connections. */
@@ -180,6 +197,7 @@ export class Migration {
 interface MovePlan {
   readonly db: Database;
   readonly keys: readonly MovedKey[];
+  readonly leader: MigrationLeader | undefined;
   readonly order: Order;
   readonly session: Session;
 }
@@ -202,6 +220,7 @@ class Move {
   }
 
   send(): void {
+    if (this.#abandons()) return;
     const { keys, order } = this.#plan;
     const { isNew, way: cached } = this.#migration.connectionTo(order);
     const { link } = cached;
@@ -249,6 +268,7 @@ class Move {
   #settle(cached: CachedConnection): void {
     const { engine, event, mayDeleteKeys, platform } = this.#migration.host;
     const { db, order, session } = this.#plan;
+    if (this.#abandons()) return;
     if (mayDeleteKeys === 'later') {
       platform.clock.after(retryMs, () => event(() => this.#settle(cached)));
       return;
@@ -263,6 +283,18 @@ class Move {
       this.#error === undefined ? lost : `ERR Target instance replied with error: ${this.#error}`;
     if (!session.isClosed) engine.unblock(session, refused);
     if (!order.copies) engine.blocking.resumePaused();
+  }
+
+  /** Gives up if the Raft leader has stepped down; see (4). Returns true if it has. */
+  #abandons(): boolean {
+    const { engine, event, platform } = this.#migration.host;
+    const { db, leader, order } = this.#plan;
+    if (leader?.hasEnded !== true) return false;
+    if (!order.copies) {
+      engine.moving.end(db.index, this.#names);
+      platform.clock.soon(() => event(() => engine.blocking.resumePaused()));
+    }
+    return true;
   }
 
   #remove(key: Uint8Array): void {

@@ -33,6 +33,7 @@ export class Leader {
   readonly remote: RemoteClients;
   readonly leadership: Leadership;
   isServing = false;
+  hasEnded = false;
   readonly #raft: Raft;
   readonly #attachment: Attachment;
   readonly #sinceMs: number;
@@ -46,6 +47,8 @@ export class Leader {
   #loggedOffset: number;
   /** Restored sessions whose client-side caches must be flushed. */
   readonly #tracking: Session[] = [];
+  /** Callbacks of `afterCommit`. `index` is infinite until the turn's entry exists. */
+  readonly #awaiting: { index: number; readonly done: () => void }[] = [];
 
   constructor(raft: Raft, leadership: Leadership) {
     const { consensus, host, log } = raft;
@@ -104,6 +107,11 @@ export class Leader {
     this.#writers.add(session);
   }
 
+  /** Calls `done` when this turn's changes are committed, or when this leader has ended. */
+  afterCommit(done: () => void): void {
+    this.#awaiting.push({ index: Number.POSITIVE_INFINITY, done });
+  }
+
   get hasChanges(): boolean {
     const { host, settings } = this.#raft;
     return host.replication.offset !== this.#loggedOffset || settings.hasChanges;
@@ -132,6 +140,7 @@ export class Leader {
       const at = { index, term: consensus.ballot.term, offset: history.offset };
       log.append(dataEntry(at, piecesOf(history.backlog as Backlog, this.#loggedOffset), changes));
       applier.executed(index);
+      for (const waiter of this.#awaiting) waiter.index = Math.min(waiter.index, index);
       this.#loggedOffset = history.offset;
       history.retainedFrom = history.offset;
       this.#issue(true, changes.settings.length > 0);
@@ -178,6 +187,7 @@ export class Leader {
       hasSettings ||= tickets[count].hasSettings;
     }
     if (count === 0) return;
+    while (this.#awaiting[0]?.index <= consensus.commitIndex) this.#awaiting.shift()?.done();
     this.#attachment.releasedTicket = tickets[count - 1].ticket;
     tickets.splice(0, count);
     host.barrier.advance();
@@ -227,6 +237,8 @@ export class Leader {
   /** Called when this member has stopped leading. */
   end(): void {
     const { applier, host, router, settings } = this.#raft;
+    this.hasEnded = true;
+    for (const { done } of this.#awaiting.splice(0)) done();
     host.scripting.runner.abort();
     const hasUnlogged = host.replication.offset !== this.#loggedOffset;
     for (const [id, { channel }] of [...this.remote.gateways]) {

@@ -12,6 +12,9 @@ export function migrationOf(server: Server): Migration {
     get isTls() {
       return config.bool('tls-cluster');
     },
+    get leader() {
+      return server.raft?.leader;
+    },
     get mayDeleteKeys() {
       if (server.replication.isReplica) return 'never';
       // A failover pauses writes to compare replication offsets. Deleting a key would change our

@@ -187,7 +187,9 @@ function drop(ctx: Context, form: Form): void {
   if (deletes) {
     const content = contentOf(ctx, entry);
     if (content === undefined) return;
-    if (!ctx.session.deniesBlocking && indexer.mayPurge(entry) && purge(ctx, entry)) return;
+    // In Raft mode a command is atomic, also across a failover.
+    const mayBlock = !ctx.session.deniesBlocking && ctx.engine.gates.raft === undefined;
+    if (mayBlock && indexer.mayPurge(entry) && purge(ctx, entry)) return;
     keys = keysOf(content);
     checkMayWrite(ctx, keys);
   }
