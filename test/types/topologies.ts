@@ -1,4 +1,4 @@
-/** Type conformance: replication, MIGRATE and atomic slot migration. */
+/** Type conformance: replication, Raft mode, MIGRATE and atomic slot migration. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { api } from './build.ts';
@@ -26,6 +26,30 @@ export function topologyTests(fixture: Fixture): void {
     await assert.rejects(client.run('PSYNC', '?', -1), ({ message }: Error) =>
       message.includes(`(type ${fixture.type.name})`),
     );
+  });
+
+  test('a Raft group keeps the values in its log and its snapshots', async (t) => {
+    // A busy machine must not cause elections.
+    const directives = { ...debugging, 'raft-election-timeout': 5000, 'raft-log-size': 4096 };
+    const group = await api.startRaft({ directives });
+    t.after(() => group.close());
+    const [follower, emptied] = group.followers;
+    const client = new Client(t, follower);
+    await fixture.fill(client);
+    await until(t, async () => (await client.info('raft_snapshots_taken')) !== '0');
+    await emptied.restart({ disk: false });
+    await group.waitForReplicas();
+    const old = group.leader;
+    await client.runAll(keys.map((key) => fixture.samples.change(key, 1)));
+    const digest = await new Client(t, old).digest();
+    await old.kill();
+    await group.waitForLeader();
+    await old.restart();
+    await group.waitForReplicas();
+    for (const member of [old, follower, emptied]) {
+      const other = new Client(t, member);
+      await until(t, async () => (await other.digest()) === digest);
+    }
   });
 
   test('MIGRATE', async (t) => {

@@ -1,8 +1,8 @@
 /**
  * Sends the commands of the differential test to a primary, and checks that their effects reach
  * every copy of its data. The copies are a replica, that replica's AOF, sub-replica and backup, and
- * a server that loads the primary's own files. Replies are not compared here, so commands whose
- * replies are known to differ are sent too.
+ * a server that loads the primary's own files; or the members of a Raft group. Replies are not
+ * compared here, so commands whose replies are known to differ are sent too.
  *
  * Set `COMPAT_COMMANDS` and `COMPAT_SEED` to change the number of commands and the seed.
  */
@@ -10,7 +10,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
-import { scratchDirectory } from '../../system/program.ts';
+import { freePort, scratchDirectory } from '../../system/program.ts';
 import { fromLog, fromSnapshot, rewritten, withLog } from '../copies.ts';
 import { info, linked, type Node, nodeOf, replicateFrom, until } from '../nodes.ts';
 import { Peer, starling } from '../peer.ts';
@@ -155,6 +155,49 @@ test('all writes of Valkey 9 reach replicas, AOFs and backups', { skip: skipWith
 
 test('the commands of newer servers reach replicas, AOFs and backups', (t) =>
   checkPropagation(t, starling));
+
+test('all writes through a Raft member reach every member, while the leader changes', async (t) => {
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const raft = ['--raft-election-timeout', '5000', '--raft-members'];
+  raft.push(...ports.map((port) => `127.0.0.1:${port}`));
+  const members = await Promise.all(
+    ports.map(async (port): Promise<Node> => {
+      const args = ['--port', `${port}`, '--bind', '127.0.0.1', ...raft];
+      return {
+        kind: starling,
+        port,
+        peer: await Peer.start(t, starling, scratchDirectory(t), args),
+      };
+    }),
+  );
+  const [entrance, operator] = members;
+  const transfer = (port: number): Promise<void> =>
+    until('a handover', async () => {
+      return (await operator.peer.run(['RAFT', 'TRANSFER', `127.0.0.1:${port}`]))[0] === '+OK\r\n';
+    });
+  await until('the group serves', async () => (await info(entrance, 'raft_state')) === 'ok');
+  let isLoading = true;
+  const loaded = load(entrance, ownCommandTable).finally(() => {
+    isLoading = false;
+  });
+  for (let i = 0; isLoading; i++) {
+    const offset = Number(await info(operator, 'master_repl_offset'));
+    await transfer(ports[i % 3]);
+    await until('more writes', async () => {
+      return !isLoading || Number(await info(operator, 'master_repl_offset')) > offset + 10_000;
+    });
+  }
+  await loaded;
+  assert(Number(await info(entrance, 'raft_term')) > 3, 'the leader has changed');
+  const expected = await contentOf(entrance.peer);
+  assert(Object.keys(expected).length > 30, 'the load leaves data');
+  for (const { peer, port } of members) {
+    await transfer(port);
+    await assertSame(expected, peer, 'a member');
+    // A member that cannot apply an entry would repair itself with a snapshot.
+    assert.match(await peer.text('INFO', 'raft'), /raft_snapshots_received:[01]\r/);
+  }
+});
 
 test('everything that Starling writes reaches Starling and Redis 8.8', {
   skip: skipWithoutLatest,
