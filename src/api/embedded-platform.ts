@@ -109,6 +109,7 @@ export class Guest {
     this.disk = new GuestDisk(real.disk, this.scratch, clock.soon);
     this.platform = {
       ...real,
+      beacon: undefined,
       clock,
       disk: this.disk.disk,
       locks: this.#guardedLocks(real.locks),

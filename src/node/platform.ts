@@ -2,6 +2,7 @@
 import { stat } from 'node:fs';
 import type { Platform } from '../platform/platform.ts';
 import { nodeEncryption } from './age.ts';
+import { NodeBeacon } from './beacon/beacon.ts';
 import { nodeClock } from './clock.ts';
 import { nodeDisk } from './disk.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
@@ -44,9 +45,11 @@ export function nodePlatform(
   }
   const turn = new Turn();
   const clock = nodeClock(turn, keepsProcess);
+  const beacon = new NodeBeacon();
   let tls: Tls | undefined;
   const secured = (settings: Tls): void => {
     tls = settings;
+    beacon.secure(settings);
   };
   return {
     clock,
@@ -58,6 +61,7 @@ export function nodePlatform(
     threads: nodeThreads(keepsProcess),
     log: nodeLog(directory),
     host: nodeHost(directory),
+    beacon,
     web: nodeWeb,
     shell: nodeShell,
     encryption: nodeEncryption,

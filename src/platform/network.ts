@@ -154,15 +154,15 @@ export type ListenAt =
       readonly refused?: (why: Failure) => void;
     };
 
-export type ConnectTo =
-  | {
-      readonly host: string;
-      readonly port: number;
-      readonly isTls?: boolean;
-      /** The source address. By default the system chooses it. */
-      readonly from?: string;
-    }
-  | { readonly path: string };
+export interface TcpEndpoint {
+  readonly host: string;
+  readonly port: number;
+  readonly isTls?: boolean;
+  /** The source address. By default the system chooses it. */
+  readonly from?: string;
+}
+
+export type ConnectTo = TcpEndpoint | { readonly path: string };
 
 export interface Listening {
   /** The actual port, even if the system chose it. It is 0 for a Unix socket. */

@@ -7,6 +7,7 @@
  * call that started the operation. There are no promises, so no other code can run between checking
  * a condition and acting on it.
  */
+import type { Beacon } from './beacon.ts';
 import type { Clock } from './clock.ts';
 import type { Disk } from './disk.ts';
 import type { Encryption } from './encryption.ts';
@@ -30,6 +31,8 @@ export interface Platform {
   readonly threads: Threads;
   readonly log: Log;
   readonly host: Host;
+  /** Absent if the other servers share this one's event loop, as in the test kit. */
+  readonly beacon?: Beacon | undefined;
   /** `web` and `encryption` are used only for backups. Simulator tests supply their own. */
   readonly web?: Web;
   readonly encryption?: Encryption;

@@ -1,7 +1,7 @@
 /** The `host:port` addresses of members. An IPv6 address is written in brackets. */
 import type { Config } from '../engine/config/config.ts';
 import { parseMemberAddress } from '../engine/config/directives/raft.ts';
-import type { ConnectTo } from '../platform/network.ts';
+import type { TcpEndpoint } from '../platform/network.ts';
 
 /** The addresses in the `raft-members` directive. */
 export function listedAddresses(config: Config): string[] {
@@ -12,7 +12,7 @@ export function hostAndPort(address: string): { readonly host: string; readonly 
   return parseMemberAddress(address) ?? { host: address, port: 0 };
 }
 
-export function endpointOf(config: Config, address: string): ConnectTo {
+export function endpointOf(config: Config, address: string): TcpEndpoint {
   const from = config.text('bind-source-addr');
   const endpoint = { ...hostAndPort(address), isTls: usesTls(config) };
   return from === '' ? endpoint : { ...endpoint, from };

@@ -7,7 +7,7 @@
  *     that before it is asked for a vote.
  */
 import { parseMemberAddress } from '../engine/config/directives/raft.ts';
-import type { ConnectTo, Network } from '../platform/network.ts';
+import type { Network, TcpEndpoint } from '../platform/network.ts';
 import { endpointOf, listedAddresses } from './address.ts';
 import { type MemberId, memberOf, votersOf } from './core/membership.ts';
 import type { Raft } from './raft.ts';
@@ -18,6 +18,8 @@ import type { PeersHost } from './transport/peers.ts';
 
 const passwordsMax = 8;
 const pingsPerTimeout = 5;
+/** A member whose event loop is busy for this many election timeouts counts as failed. */
+const busyTimeoutsMax = 50;
 /** A larger difference between two members' clocks is reported. */
 const skewMsMax = 2000;
 
@@ -96,16 +98,12 @@ export class Contacts implements PeersHost {
     if (!isDue && announced === this.#announced) return;
     this.#announced = announced;
     this.#pingedMs = consensus.nowMs;
-    this.pingAll();
+    for (const channel of peers.channels) this.#ping(channel);
     for (const id of this.#contacts.keys()) {
       if (memberOf(log.membership, id) !== undefined || peers.inbound(id) !== undefined) continue;
       this.#contacts.delete(id);
       this.#seenIndexes.delete(id);
     }
-  }
-
-  pingAll(): void {
-    for (const channel of this.#raft.peers.channels) this.#ping(channel);
   }
 
   #ping(channel: Channel): void {
@@ -133,10 +131,14 @@ export class Contacts implements PeersHost {
   pinged({ id }: Channel, ping: MessageOf<'ping'>): void {
     const { consensus, host, log, state } = this.#raft;
     const skewMs = ping.wallMs - host.platform.clock.nowMs();
-    const skewedPings = Math.abs(skewMs) > skewMsMax ? (this.of(id)?.skewedPings ?? 0) + 1 : 0;
+    const previous = this.of(id);
+    // The pings that queued up during a stall of this member are all late, and count as one.
+    const isNew = previous?.atMs !== consensus.nowMs;
+    const skewedPings =
+      Math.abs(skewMs) > skewMsMax ? (previous?.skewedPings ?? 0) + Number(isNew) : 0;
     this.#contacts.set(id, { ping, skewMs, skewedPings, atMs: consensus.nowMs });
     this.#saw(id, ping.ownIndex);
-    if (skewedPings === 20 * pingsPerTimeout) {
+    if (isNew && skewedPings === 20 * pingsPerTimeout) {
       const how = `${Math.abs(skewMs)} ms ${skewMs > 0 ? 'ahead of' : 'behind'}`;
       this.log('warning', `The clock of ${this.#raft.nameOf(id)} is ${how} this server's clock`);
     }
@@ -149,6 +151,17 @@ export class Contacts implements PeersHost {
     );
     this.#raft.perform(consensus.distrust());
     this.#raft.peers.reconnect();
+  }
+
+  /** Call when the outbound channels, the role or the election timeout have changed. */
+  aimBeacon(): void {
+    const { consensus, host, peers } = this.#raft;
+    const busyMsMax = busyTimeoutsMax * consensus.electionTimeoutMs;
+    const targets = peers.beaconTargets(consensus.leadership ? consensus.ballot.term : 0);
+    const plan = { periodMs: consensus.heartbeatMs, busyMsMax, targets };
+    host.platform.beacon?.follow(plan, ({ message }) => {
+      this.log('warning', `Long commands will cause Raft elections. No beacon thread: ${message}`);
+    });
   }
 
   // What the connections need.
@@ -201,7 +214,7 @@ export class Contacts implements PeersHost {
     ]);
   }
 
-  endpointOf(address: string): ConnectTo {
+  endpointOf(address: string): TcpEndpoint {
     return endpointOf(this.#raft.host.config, address);
   }
 
@@ -213,7 +226,9 @@ export class Contacts implements PeersHost {
     const { consensus } = this.#raft;
     const { dialed, id } = channel;
     this.#ping(channel);
-    if (dialed !== undefined) this.#raft.event(() => consensus.leadership?.reconnected(id));
+    if (dialed === undefined) return;
+    this.aimBeacon();
+    this.#raft.event(() => consensus.leadership?.reconnected(id));
   }
 
   disconnected(channel: Channel): void {
@@ -227,6 +242,7 @@ export class Contacts implements PeersHost {
         raft.perform(consensus.disconnected(id));
         return;
       }
+      this.aimBeacon();
       const acknowledged = consensus.leadership?.peers.get(id)?.durableIndex ?? 0;
       this.#saw(id, Math.min(acknowledged, consensus.commitIndex));
       consensus.leadership?.reconnected(id);
@@ -246,6 +262,12 @@ export class Contacts implements PeersHost {
 
   receiving({ id }: Channel): void {
     this.#raft.event(() => this.#raft.perform(this.#raft.consensus.receiving(id)));
+  }
+
+  /** A member that has stepped down must not delay the election of its successor. */
+  busy(channel: Channel, term: number): void {
+    const { ballot, leadership } = this.#raft.consensus;
+    if (leadership !== undefined || term === ballot.term) this.receiving(channel);
   }
 
   wake(): void {

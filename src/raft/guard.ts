@@ -8,6 +8,8 @@ import type { Session } from '../engine/session.ts';
 import type { Raft } from './raft.ts';
 import { isSharedDirective } from './shared-directives.ts';
 
+const unloggedDebugCommands = ['change-repl-id', 'loadaof', 'replicate'];
+
 const refused = (why: string): string => `ERR Not allowed in Raft mode: ${why}`;
 
 export class RaftGuard implements RaftHooks {
@@ -18,13 +20,15 @@ export class RaftGuard implements RaftHooks {
   }
 
   refusal(session: Session, { name }: Command, args: Args): string | undefined {
-    if (name === 'save') return refused('SAVE would block heartbeats. Use BGSAVE');
+    if (name === 'save') return refused('SAVE could store uncommitted writes. Use BGSAVE');
     if (name === 'bgrewriteaof') return refused('the Raft log replaces the AOF');
     if (name === 'script|debug') {
       return args.is(2, 'no') ? undefined : refused('scripts cannot be debugged');
     }
     if (name === 'debug') {
-      const isUnlogged = args.is(1, 'loadaof') || (args.is(1, 'reload') && args.count > 2);
+      const isUnlogged =
+        unloggedDebugCommands.some((word) => args.is(1, word)) ||
+        (args.is(1, 'reload') && args.count > 2);
       return isUnlogged ? refused("it would change only this member's data") : undefined;
     }
     if (name === 'config|set') return this.#configRefusal(session, args);
@@ -48,10 +52,6 @@ export class RaftGuard implements RaftHooks {
     const isForwarded = this.#raft.router.routeOf(session) === undefined;
     if (!isForwarded || !shared.has(false)) return undefined;
     return refused('a follower sets local directives only in a CONFIG SET of their own');
-  }
-
-  keepAlive(): void {
-    this.#raft.keepAlive();
   }
 
   membersAt(offset: number): number {

@@ -84,7 +84,6 @@ export class Raft {
   /** The members' requests to attach that arrived before this leader was ready. */
   readonly #attaching = new Map<Channel, number>();
   #isInEvent = false;
-  #keptAliveUs = 0;
   #tickedUs = 0;
   #slowTickMs = 0;
   #isSnapshotDue = false;
@@ -145,6 +144,7 @@ export class Raft {
     };
     config.watch(['raft-election-timeout'], () => {
       this.consensus.electionTimeoutMs = config.integer('raft-election-timeout');
+      this.contacts.aimBeacon();
     });
     log.onUnreadable = (index, why) => {
       host.log.write('warning', `Can't read entry ${index} of the Raft log: ${why}`);
@@ -333,6 +333,7 @@ export class Raft {
   #roleChanged(change: RoleChange): void {
     const { consensus, leader } = this;
     this.elections.roleChanged(change);
+    this.contacts.aimBeacon();
     this.#attaching.clear();
     this.transfers.cancel();
     if (leader === undefined || leader.leadership === consensus.leadership) return;
@@ -398,18 +399,6 @@ export class Raft {
     this.peers.flush();
     log.files.flush();
   };
-
-  /** Called during a long command, so that the other members do not consider this one failed. */
-  keepAlive(): void {
-    const { consensus, host } = this;
-    const nowUs = host.engine.monotonicUs();
-    if (nowUs - this.#keptAliveUs < 1000 * consensus.heartbeatMs) return;
-    if (nowUs - this.#tickedUs < 1000 * consensus.heartbeatMs) return;
-    this.#keptAliveUs = nowUs;
-    this.perform(consensus.keepAlive());
-    this.contacts.pingAll();
-    this.peers.flush();
-  }
 
   // The tick.
 

@@ -247,7 +247,6 @@ export class ScriptRunner {
   }
 
   #shouldStop(): boolean {
-    this.#engine.gates.raft?.keepAlive();
     return this.#sliceEndUs !== Infinity && this.machine.monotonicUs() >= this.#sliceEndUs;
   }
 

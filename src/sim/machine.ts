@@ -8,6 +8,7 @@
 import { assert } from '../base/assert.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Platform } from '../platform/platform.ts';
+import { SimBeacon } from './beacon.ts';
 import { simClock } from './clock.ts';
 import { SimDisk } from './disk.ts';
 import type { SimEvent } from './event-queue.ts';
@@ -99,6 +100,7 @@ export class Machine {
   readonly #random: Prng;
   #simProcess: SimProcess | undefined;
   #host: SimHost | undefined;
+  #beacon = new SimBeacon();
   #boots = 0;
   #isPowered = true;
 
@@ -132,6 +134,7 @@ export class Machine {
     const host = new SimHost(simProcess, ++this.#boots);
     this.#simProcess = simProcess;
     this.#host = host;
+    this.#beacon = new SimBeacon();
     this.world.note(this.name, 'boot', this.#boots);
     const disk = this.disk.driveOf(simProcess, host);
     return {
@@ -143,6 +146,7 @@ export class Machine {
       threads: simThreads(simProcess, this.#random.fork(), disk),
       log: new SimLog(simProcess),
       host,
+      beacon: this.#beacon,
     };
   }
 
@@ -166,6 +170,21 @@ export class Machine {
   resume(): void {
     this.world.note(this.name, 'resume', 0);
     this.#simProcess?.resume();
+  }
+
+  /** Keeps the program's event loop busy, as a long command does. Only its beacon continues. */
+  compute(forMs: number): void {
+    const main = this.#simProcess;
+    if (main === undefined || main.isOver || main.isPaused) return;
+    const thread = new SimProcess(this);
+    main.pause();
+    main.atEnd(() => thread.end());
+    this.#beacon.run(thread);
+    this.world.note(this.name, 'compute', forMs);
+    this.world.after(1000 * forMs, () => {
+      thread.end();
+      main.resume();
+    });
   }
 
   /** Kills the program (kill -9): the disk keeps all that was written. */

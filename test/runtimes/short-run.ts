@@ -72,6 +72,12 @@ export async function until(what: string, isTrue: () => Promise<boolean>): Promi
   }
 }
 
+interface ServerOptions {
+  readonly args?: readonly string[];
+  readonly files?: readonly string[];
+  readonly port?: number;
+}
+
 class Server {
   readonly directory: string;
   readonly port: number;
@@ -95,9 +101,9 @@ class Server {
   /** `files` are copied into the server's directory first. */
   static async start(
     run: Run,
-    { args = [], files = [] }: { args?: readonly string[]; files?: readonly string[] } = {},
+    { args = [], files = [], port }: ServerOptions = {},
   ): Promise<Server> {
-    const server = new Server(run, await freePort(), args);
+    const server = new Server(run, port ?? (await freePort()), args);
     for (const path of files)
       copyFileSync(path, join(server.directory, path.replace(/.*[\\/]/, '')));
     await server.start();
@@ -349,9 +355,41 @@ async function useCluster(run: Run): Promise<void> {
   for (const node of nodes.slice(1)) await node.shutDown();
 }
 
+const electionTimeoutMs = 1500 * slowness;
+const spin = 'local stop = os.clock() + ARGV[1] / 1e3 while os.clock() < stop do end';
+
+async function useRaft(run: Run): Promise<void> {
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const args = ['--raft-election-timeout', `${electionTimeoutMs}`, '--raft-log-size', '1mb'];
+  args.push('--raft-wait-timeout', `${limit.timeout}`, '--raft-members');
+  args.push(...ports.map((port) => `127.0.0.1:${port}`));
+  const members = await Promise.all(ports.map((port) => Server.start(run, { args, port })));
+  await fill(members[0].client);
+  const roles = await Promise.all(members.map((member) => member.info('raft_role')));
+  const leader = members[roles.indexOf('leader')];
+  const follower = members[roles.indexOf('follower')];
+  await until('a snapshot', async () => (await leader.info('raft_snapshots_taken')) !== '0');
+
+  const term = await leader.info('raft_term');
+  await leader.client.eval(spin, 0, 2 * electionTimeoutMs);
+  assert.equal(await follower.client.incr('count'), 1);
+  assert.equal(await follower.info('raft_term'), term, 'a long command causes no election');
+
+  await leader.kill();
+  await assertFilled(follower.client);
+  await leader.start();
+  await until('the member to catch up', async () => (await leader.info('raft_state')) === 'ok');
+  const address = `127.0.0.1:${leader.port}`;
+  const transfer = () => follower.client.call('RAFT', 'TRANSFER', address).catch(() => {});
+  await until('a handover', async () => (await transfer()) === 'OK');
+  await assertFilled(leader.client);
+  assert.equal(await leader.client.incr('count'), 2);
+}
+
 const cases: readonly (readonly [what: string, use: (run: Run) => Promise<void>])[] = [
   ['a client, TLS, scripts, restarts, saves, a replica', useServer],
   ['a cluster survives the death of a primary', useCluster],
+  ['a Raft group survives a long command and the death of its leader', useRaft],
 ];
 
 /** Runs each case as a subtest. */

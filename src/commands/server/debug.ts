@@ -171,7 +171,6 @@ function error({ args, reply }: Context): void {
 /** DEBUG POPULATE count [prefix] [size]. It is not propagated. */
 function populate(ctx: Context): void {
   const { args, db, engine, keyspace, reply } = ctx;
-  const { raft } = engine.gates;
   const outOfRange = 'ERR value is out of range, must be positive';
   const most = Number.MAX_SAFE_INTEGER;
   const count = args.integerIn(2, 0, most, outOfRange);
@@ -189,10 +188,9 @@ function populate(ctx: Context): void {
     const value = text.value(`value:${i}`);
     db.addString(key, 0, text.keyLength, value, 0, text.valueLength);
     engine.changed(db.index, key, 0, text.keyLength);
-    if (i % 1024 === 0) raft?.keepAlive();
   }
   // Redis does not propagate this command, but the members of a Raft group must not differ.
-  if (raft !== undefined) ctx.dirty(1);
+  if (engine.gates.raft !== undefined) ctx.dirty(1);
   reply.ok();
 }
 

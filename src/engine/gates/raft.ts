@@ -8,8 +8,6 @@ import type { Gate } from './gate.ts';
 export interface RaftHooks {
   /** Returns an error reply for one of the commands that `raftGate` applies to, if any. */
   refusal(session: Session, command: Command, args: Args): string | undefined;
-  /** Must be called often during a long command, so that heartbeats continue. */
-  keepAlive(): void;
   /** Returns the number of other members that have fsynced the stream up to `offset`. */
   membersAt(offset: number): number;
   /** Returns true if this member has fsynced the stream up to `offset`. */

@@ -30,6 +30,7 @@ import type { TlsIdentity, TlsSettings } from '../../platform/network.ts';
 import { attempt } from '../failures.ts';
 import type { WorkingDirectory } from '../working-directory.ts';
 import { connectDefaults } from './addresses.ts';
+import { clientChecks } from './tls-client.ts';
 
 /** The time limit for a client's handshake. */
 const handshakeMsMax = 60_000;
@@ -56,6 +57,7 @@ export interface TlsServerParts {
 /** Validated TLS settings. */
 export class Tls {
   readonly serverParts: TlsServerParts;
+  readonly clientOptions: SecureContextOptions;
   readonly namesClients: boolean;
   readonly #client: SecureContext;
 
@@ -76,7 +78,8 @@ export class Tls {
     const { client } = settings;
     const hasOwn = client.certificateFile !== '' && client.keyFile !== '';
     const identity = reader.identity(hasOwn ? client : settings.own);
-    this.#client = createSecureContext({ ...common, ...identity });
+    this.clientOptions = { ...common, ...identity };
+    this.#client = createSecureContext(this.clientOptions);
   }
 
   /**
@@ -94,9 +97,7 @@ export class Tls {
         ...connectDefaults,
         ...(from === undefined ? {} : { localAddress: from }),
         secureContext: this.#client,
-        rejectUnauthorized: true,
-        servername: '',
-        checkServerIdentity: () => undefined,
+        ...clientChecks,
       },
       done,
     );

@@ -139,12 +139,6 @@ export class Consensus implements LeaderState {
     return this.#take();
   }
 
-  /** Call during a long command, when no time passes for this class and no message is read. */
-  keepAlive(): Effect[] {
-    if (this.role.is === 'follower') this.#reply(this.role);
-    return this.replicate(true);
-  }
-
   /** Call when `log.durableIndex` has advanced. */
   synced(): Effect[] {
     const { log, role } = this;
@@ -155,7 +149,7 @@ export class Consensus implements LeaderState {
     return this.#take();
   }
 
-  /** Call while a long message is arriving from a member, which delays its heartbeats. */
+  /** Call while a member is alive, but a long message or a long command delays its heartbeats. */
   receiving(from: MemberId): Effect[] {
     const { role } = this;
     if (role.is === 'follower' && role.leader === from && role.heardMs < this.nowMs) {

@@ -34,6 +34,8 @@ export class Channel implements ConnectionHandler {
   peer: Identity | undefined;
   /** True if the peer has the group's key. With only the password, it can do nothing but join. */
   isMember = false;
+  /** Proves that a beacon's signal is from the member that dialed this channel. */
+  token = '';
   isClosed = false;
   /** For how long nothing has arrived. */
   silentMs = 0;

@@ -80,6 +80,11 @@ export class Handshake {
     return Array.from(pad, (_, at) => (digit(pad, at) ^ digit(key, at)).toString(16)).join('');
   }
 
+  /** A secret that only the two ends of this connection know. */
+  get token(): string {
+    return this.#sign(this.#secret, 'token');
+  }
+
   #hello({ group, nonce }: MessageOf<'challenge'>): HandshakeStep {
     const { identity } = this.#own;
     const reason = this.#chooseSecrets(nonce, group);

@@ -7,7 +7,7 @@
  */
 import { type Standing, standings } from '../core/membership.ts';
 import type { Entry } from '../core/protocol.ts';
-import { type FieldReader, type FieldWriter, Malformed } from '../storage/fields.ts';
+import { type FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
 import { decodeRecord } from '../storage/record.ts';
 
 interface FieldTypes {
@@ -108,6 +108,9 @@ const schemas = {
   released: { ticket: 'number', index: 'number' },
   /** `isAbrupt`: the client was killed or exceeded a limit, so its unsent output is dropped. */
   closed: { client: 'number', isAbrupt: 'flag' },
+  // The beacon's signal (peers.ts).
+  /** `term` is the one that the sender leads, or 0. */
+  busy: { token: 'text', term: 'number' },
 } as const satisfies Record<string, Record<string, keyof FieldTypes>>;
 
 type Schemas = typeof schemas;
@@ -144,6 +147,12 @@ export function writeMessage(writer: FieldWriter, message: Message): void {
     else writeEntries(writer, value as readonly Entry[]);
   }
   writer.setCount(start, writer.length - start - lengthBytes);
+}
+
+export function frameOf(message: Message): Uint8Array {
+  const writer = new FieldWriter();
+  writeMessage(writer, message);
+  return writer.bytes.slice(0, writer.length);
 }
 
 function writeEntries(writer: FieldWriter, entries: readonly Entry[]): void {

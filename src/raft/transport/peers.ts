@@ -7,14 +7,18 @@
  * reply returns on the same one. Everything between a leader and a follower therefore shares one
  * ordered connection.
  *
+ * While a member's event loop is busy, its beacon opens a third connection. Instead of a handshake
+ * it sends the token of the member's own connection, which counts as hearing from that member.
+ *
  * (1) There is at most one outbound and one inbound channel for each member ID.
  */
+import type { BeaconTarget } from '../../platform/beacon.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Connecting, Connection, ConnectTo, Network } from '../../platform/network.ts';
+import type { Connecting, Connection, Network, TcpEndpoint } from '../../platform/network.ts';
 import type { MemberId } from '../core/membership.ts';
 import { Channel, type ChannelOwner } from './channel.ts';
 import { type Credentials, greeting, Handshake } from './handshake.ts';
-import type { Message } from './messages.ts';
+import { frameOf, type Message, type MessageOf } from './messages.ts';
 
 const redialMs = 200;
 /** An address that led to this server is checked again, because its DNS record may be stale. */
@@ -30,10 +34,12 @@ export interface PeersHost extends Omit<ChannelOwner, 'closed'> {
   nonce(): string;
   /** All addresses at which members are or may be. */
   addresses(): ReadonlySet<string>;
-  endpointOf(address: string): ConnectTo;
+  endpointOf(address: string): TcpEndpoint;
   log(level: 'notice' | 'warning', text: string): void;
   connected(channel: Channel): void;
   disconnected(channel: Channel): void;
+  /** The member's event loop is busy. `term` is the one that it leads, or 0. */
+  busy(channel: Channel, term: number): void;
 }
 
 interface Dial {
@@ -56,6 +62,7 @@ export class Peers implements ChannelOwner {
   readonly #guests = new Map<Channel, Handshake>();
   readonly #outbound = new Map<MemberId, Channel>();
   readonly #inbound = new Map<MemberId, Channel>();
+  readonly #inboundByToken = new Map<string, Channel>();
   readonly #reported = new Set<string>();
 
   constructor(host: PeersHost) {
@@ -75,6 +82,15 @@ export class Peers implements ChannelOwner {
   /** All authenticated channels. */
   get channels(): Channel[] {
     return [...this.#channels].filter(({ peer }) => peer !== undefined);
+  }
+
+  /** The beacon uses IP addresses, so that it does not wait for DNS. */
+  beaconTargets(term: number): BeaconTarget[] {
+    return [...this.#outbound.values()].map(({ connection, dialed = '', token }) => {
+      const to = this.#host.endpointOf(dialed);
+      const host = connection?.remote.kind === 'tcp' ? connection.remote.host : to.host;
+      return { to: { ...to, host }, greeting, signal: frameOf({ type: 'busy', token, term }) };
+    });
   }
 
   /** Returns the authenticated channel to the server at the address. */
@@ -170,6 +186,10 @@ export class Peers implements ChannelOwner {
       if (channel.isMember || isForGuests) this.#host.message(channel, message);
       return;
     }
+    if (message.type === 'busy') {
+      this.#busy(channel, message);
+      return;
+    }
     const handshake = this.#handshakes.get(channel) as Handshake;
     const step = handshake.take(message);
     if (step.send !== undefined) channel.send(step.send);
@@ -186,8 +206,19 @@ export class Peers implements ChannelOwner {
     if (dial !== undefined) dial.problem = '';
     channel.peer = step.peer;
     channel.isMember = step.isMember;
+    channel.token = handshake.token;
     if (step.isMember) this.#register(channel);
     else this.#guests.set(channel, handshake);
+  }
+
+  #busy(beacon: Channel, { term, token }: MessageOf<'busy'>): void {
+    const inbound = this.#inboundByToken.get(token);
+    if (inbound === undefined) {
+      beacon.close('');
+      return;
+    }
+    for (const channel of [inbound, this.outbound(inbound.id) ?? inbound]) channel.silentMs = 0;
+    this.#host.busy(inbound, term);
   }
 
   #refused(channel: Channel, reason: string): void {
@@ -215,6 +246,7 @@ export class Peers implements ChannelOwner {
     }
     other?.close('the member connected again');
     known.set(id, channel);
+    if (dialed === undefined) this.#inboundByToken.set(channel.token, channel);
     if (dialed === undefined && !this.#outbound.has(id)) {
       for (const dial of this.#dials.values()) if (!dial.isSelf) dial.waitMs = 0;
     }
@@ -254,6 +286,7 @@ export class Peers implements ChannelOwner {
     const known = dialed === undefined ? this.#inbound : this.#outbound;
     if (known.get(id) !== channel) return;
     known.delete(id);
+    if (dialed === undefined) this.#inboundByToken.delete(channel.token);
     this.#host.disconnected(channel);
   }
 }

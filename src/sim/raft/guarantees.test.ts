@@ -257,12 +257,29 @@ test('commands for other kinds of persistence and replication work or are refuse
       'BGREWRITEAOF',
       'FAILOVER',
       'DEBUG LOADAOF',
+      'DEBUG REPLICATE PING',
+      'DEBUG CHANGE-REPL-ID',
       'CONFIG SET appendonly yes',
     ];
     for (const line of refused) {
       assert.match(String(group.ask(client, ...line.split(' '))), /^-ERR .*Raft/, line);
     }
   }
+});
+
+test('no client sees some of the deletions of FT.DROPINDEX without the others', () => {
+  const group = new Group(14);
+  const [dropper, reader] = [group.connect(group.leader), group.connect(group.leader)];
+  group.ask(dropper, 'FT.CREATE', 'index', 'SCHEMA', 'n', 'NUMERIC');
+  group.ask(dropper, 'EVAL', "for i = 1, 3000 do redis.call('HSET', i, 'n', i) end", 0);
+  dropper.send(['FT.DROPINDEX', 'index', 'DD']);
+  const sizes = new Set([3000]);
+  group.until('the index is dropped', () => {
+    sizes.add(group.leader.server?.engine.keyspace.databases[0].size ?? -1);
+    return dropper.replies.length > 0;
+  });
+  assert.deepEqual([...sizes], [3000, 0]);
+  assert.equal(group.ask(reader, 'DBSIZE'), 0);
 });
 
 test('random scenarios violate no invariant, and a seed always gives the same run', () => {

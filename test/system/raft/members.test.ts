@@ -44,7 +44,7 @@ testApart('a group with TLS and a password fails over, and refuses strangers', {
     const listed = [...new Set([7001, 7002, 7003, port])].map((one) => `127.0.0.1:${one}`);
     const daemon = new Daemon({ host: loopback, port, access: { password, tls } }, [
       ...[...starling, '--port', '0', '--tls-port', `${port}`, '--requirepass', password],
-      ...longTimeouts,
+      ...[...longTimeouts, '--enable-debug-command', 'yes'],
       ...['--tls-cert-file', `${certificates}${identity}.crt`, '--tls-ca-cert-file', tls.caFile],
       ...['--tls-key-file', `${certificates}${identity}.key`, '--raft-members', ...listed],
     ]);
@@ -69,6 +69,14 @@ testApart('a group with TLS and a password fails over, and refuses strangers', {
   assert.equal((await infoOf(guesser)).raft_group_id, '');
   assert.doesNotMatch(untrusted.output, /Joining/);
   assert.equal((await infoOf(leader)).raft_members, '3');
+
+  // The beacon uses TLS too. It vouches for a leader that computes, but not for one that sleeps.
+  const { raft_term: term } = await infoOf(follower);
+  const spin = 'local stop = os.clock() + 4 while os.clock() < stop do end';
+  assert.equal(await ask(leader, 'EVAL', spin, '0'), null);
+  assert.equal((await infoOf(follower)).raft_term, term);
+  void ask(leader, 'DEBUG', 'SLEEP', '55');
+  await until('an election', async () => (await infoOf(follower)).raft_term !== term);
 
   await leader.stop();
   assert.equal(await ask(other, 'INCR', 'n'), 2);

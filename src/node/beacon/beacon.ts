@@ -1,0 +1,64 @@
+/**
+ * Implements `Beacon` with a worker thread (`beacon-job.ts`), which starts with the first plan that
+ * has a target. A timer of the main thread increments a shared counter, and the worker notices when
+ * that counter stands still.
+ */
+import type { Worker } from 'node:worker_threads';
+import type { Beacon, BeaconPlan } from '../../platform/beacon.ts';
+import { Failure } from '../../platform/failure.ts';
+import { attempt } from '../failures.ts';
+import { startWorker } from '../job-code.ts';
+import type { Tls } from '../network/tls.ts';
+import { threadLimits } from '../thread-limits.ts';
+import type { FromWorker } from '../threads.ts';
+import { clearInterval, setImmediate, setInterval } from '../timers.ts';
+import type { BeaconOrder } from './beacon-job.ts';
+
+export class NodeBeacon implements Beacon {
+  readonly #turns = new Int32Array(new SharedArrayBuffer(4));
+  #plan: BeaconPlan | undefined;
+  #tls: Tls | undefined;
+  #worker: Worker | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #hasFailed = false;
+
+  follow(plan: BeaconPlan, failed: (why: Failure) => void): void {
+    if (this.#hasFailed || (this.#worker === undefined && plan.targets.length === 0)) return;
+    this.#worker ??= this.#start(failed);
+    if (plan.periodMs !== this.#plan?.periodMs) {
+      clearInterval(this.#timer);
+      this.#timer = setInterval(() => Atomics.add(this.#turns, 0, 1), plan.periodMs / 2).unref();
+    }
+    this.#plan = plan;
+    this.#post();
+  }
+
+  /** Sets the TLS settings of later connections. */
+  secure(tls: Tls): void {
+    this.#tls = tls;
+    this.#post();
+  }
+
+  #post(): void {
+    if (this.#plan === undefined) return;
+    const order: BeaconOrder = { plan: this.#plan, tls: this.#tls?.clientOptions };
+    this.#worker?.postMessage(order);
+  }
+
+  #start(failed: (why: Failure) => void): Worker | undefined {
+    const fail = (message: string): void => {
+      if (!this.#hasFailed) setImmediate(() => failed(new Failure('EJOB', message)));
+      this.#hasFailed = true;
+    };
+    const workerData = { module: 'node/beacon/beacon-job', name: 'runBeacon', data: this.#turns };
+    const worker = attempt(() => startWorker({ ...threadLimits(), workerData }));
+    if (worker instanceof Failure) {
+      fail(worker.message);
+      return undefined;
+    }
+    worker.on('error', ({ message }) => fail(message));
+    worker.on('message', (message: FromWorker) => message.says === 'failed' && fail(message.why));
+    worker.unref();
+    return worker;
+  }
+}
