@@ -92,7 +92,7 @@ export class Formation {
   }
 
   #found(): void {
-    const { applier, contacts, host, log, settings, snapshots, state } = this.#raft;
+    const { applier, contacts, configuration, host, log, snapshots, state } = this.#raft;
     const address = contacts.ownAddress;
     const membership = {
       members: [{ id: state.id, address, isVoter: true }],
@@ -108,7 +108,7 @@ export class Formation {
     (this.#initial as InitialData).load(() => {
       // The offset starts at 1, because a partial resync from offset 0 is impossible.
       const at = { index: 1, term: 1, offset: 1, database: 0 };
-      snapshots.write({ ...at, membership, settings: [...settings.configured] }, (written) => {
+      snapshots.write({ ...at, membership, settings: [...configuration.settings] }, (written) => {
         if (typeof written !== 'object') {
           failed(written);
           return;
@@ -147,8 +147,8 @@ export class Formation {
 
   /** Saves the group's ID and key. Returns false if that failed. */
   #enter(group: string, key: string): boolean {
-    const { peers, settings, state } = this.#raft;
-    Object.assign(state, { group, key, configured: settings.configuredDigests });
+    const { configuration, peers, state } = this.#raft;
+    Object.assign(state, { group, key, configured: configuration.digests });
     if (!this.#raft.saveState()) {
       Object.assign(state, { group: '', key: '', standing: 'sound' });
       return false;

@@ -20,7 +20,7 @@ import { Applier } from './applier.ts';
 import { Router } from './clients/router.ts';
 import { Contacts } from './contacts.ts';
 import { Consensus } from './core/consensus.ts';
-import { isVoter, type MemberId, memberOf } from './core/membership.ts';
+import { type MemberId, memberOf } from './core/membership.ts';
 import type { Effect, RoleChange } from './core/protocol.ts';
 import { Discovery } from './discovery.ts';
 import { Elections } from './elections.ts';
@@ -35,14 +35,15 @@ import { Lag } from './lag.ts';
 import { Leader } from './leader.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { Orders } from './orders.ts';
+import { OwnConfiguration } from './own-configuration.ts';
 import { SharedSettings } from './shared-settings.ts';
 import { SnapshotTransfers } from './snapshot-transfer.ts';
 import { Snapshots } from './snapshots.ts';
 import { type GroupStatus, infoFields, statusOf, whyUnavailable, whyUnready } from './status.ts';
 import { type OpenDirectory, openDirectory } from './storage/directory.ts';
-import { FieldReader, FieldWriter } from './storage/fields.ts';
+import { FieldReader } from './storage/fields.ts';
 import type { RaftLog } from './storage/log.ts';
-import { readSettings, writeSettings } from './storage/record.ts';
+import { readSettings } from './storage/record.ts';
 import { SnapshotStore } from './storage/snapshot-store.ts';
 import { type MemberState, saveState } from './storage/state-file.ts';
 import type { Channel } from './transport/channel.ts';
@@ -63,6 +64,7 @@ export class Raft {
   readonly peers: Peers;
   readonly contacts: Contacts;
   readonly settings: SharedSettings;
+  readonly configuration: OwnConfiguration;
   readonly applier: Applier;
   readonly snapshots: Snapshots;
   readonly transfers: SnapshotTransfers;
@@ -88,7 +90,6 @@ export class Raft {
   #slowTickMs = 0;
   #isSnapshotDue = false;
   #announcedMembership = 0;
-  #hasEdits = true;
 
   /** Opens the member's directory, which the caller has locked. */
   static open(host: RaftHost, directory: string): Raft | Failure {
@@ -124,6 +125,7 @@ export class Raft {
     this.contacts = new Contacts(this);
     this.peers = new Peers(this.contacts);
     this.settings = new SharedSettings(this);
+    this.configuration = new OwnConfiguration(this);
     this.applier = new Applier(this);
     this.snapshots = new Snapshots(this, store);
     this.transfers = new SnapshotTransfers(this);
@@ -436,27 +438,6 @@ export class Raft {
     if (applier.state === 'broken' && !this.transfers.isReceiving) {
       channel?.send({ type: 'wantSnapshot', index: applier.neededIndex });
     }
-    if (this.#hasEdits && isVoter(log.membership, state.id)) this.#sendEdits(channel);
-  }
-
-  /** Passes on the shared settings that were edited in this member's configuration. */
-  #sendEdits(channel: Channel | undefined): void {
-    const { applier, consensus, router, settings, state } = this;
-    const isCurrent = applier.isReadable && applier.appliedIndex >= consensus.commitIndex;
-    if (!isCurrent || !(router.isLeading || router.isCurrent) || this.hasChanges) return;
-    const edits = settings.editsSince(state.configured);
-    if (edits.length === 0) {
-      const configured = settings.configuredDigests;
-      const isSame = JSON.stringify(configured) === JSON.stringify(state.configured);
-      this.#hasEdits = false;
-      state.configured = configured;
-      if (!isSame) this.saveState();
-      settings.reportOverrides();
-    } else if (router.isLeading) settings.change(edits);
-    else {
-      const writer = new FieldWriter();
-      writeSettings(writer, edits);
-      channel?.send({ type: 'configure', settings: writer.bytes.subarray(0, writer.length) });
-    }
+    this.configuration.tick();
   }
 }

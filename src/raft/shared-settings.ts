@@ -9,11 +9,8 @@
  *
  * (1) The map follows the applied entries. The server follows the map only once it has caught up,
  *     so replaying old entries does not disconnect a user that they delete and create again.
- * (2) The group's settings override a member's configuration. If an operator edits that
- *     configuration and restarts the member, the edited settings are sent to the leader.
+ * (2) The group's settings override a member's configuration; but see own-configuration.ts.
  */
-import { latin1Bytes } from '../base/bytes.ts';
-import { sha256Hex } from '../base/sha256.ts';
 import type { DirectiveName } from '../engine/config/directives/table.ts';
 import { ReplyError } from '../engine/reply-error.ts';
 import type { Raft } from './raft.ts';
@@ -23,12 +20,10 @@ import type { SettingChange } from './storage/record.ts';
 /** Stands for all lines of the ACL among the names that may have changed. */
 const acl = 'acl';
 const scriptPrefix = 'script ';
-const configPrefix = 'config ';
+export const configPrefix = 'config ';
 const source = 'source';
 
 export class SharedSettings {
-  /** The settings of this member's own configuration. */
-  readonly configured: ReadonlyMap<string, string>;
   readonly #raft: Raft;
   #values = new Map<string, string>();
   /** The names for which the server may differ from the map. */
@@ -40,18 +35,26 @@ export class SharedSettings {
     this.#raft = raft;
     engine.acl.changed = () => this.#changed(acl);
     scripting.scripts.cache.changed = (sha) => this.#changed(scriptPrefix + sha);
-    const directives = sharedDirectives(config);
-    for (const name of directives) {
+    for (const name of sharedDirectives(config)) {
       config.onApply([name as DirectiveName], () => {
         this.#changed(configPrefix + name);
         if (name === 'requirepass') this.#changed(acl);
         return undefined;
       });
     }
-    this.configured = new Map([
-      ...directives.map((name) => [configPrefix + name, config.textOf(name)] as const),
+  }
+
+  /** The directives and users as the server has them now. */
+  get configuration(): Map<string, string> {
+    const { config } = this.#raft.host;
+    return new Map([
+      ...sharedDirectives(config).map((name) => [configPrefix + name, config.textOf(name)] as const),
       ...this.#aclLines(),
     ]);
+  }
+
+  get(name: string): string | undefined {
+    return this.#values.get(name);
   }
 
   get isEmpty(): boolean {
@@ -202,41 +205,8 @@ export class SharedSettings {
       log.write('warning', `Can't load the group's ${name}: ${error.text}`);
     }
   }
-
-  // Edited configurations; see (2).
-
-  /** A digest of each setting of this member's configuration. */
-  get configuredDigests(): Record<string, string> {
-    const digests = [...this.configured].map(([name, value]) => [name, digestOf(value)]);
-    return Object.fromEntries(digests);
-  }
-
-  /** Logs the settings of this member's configuration that the group overrides. */
-  reportOverrides(): void {
-    const names = [...this.configured].filter(([name, value]) => this.#values.get(name) !== value);
-    if (names.length === 0) return;
-    const list = names.map(([name]) => name.replace(configPrefix, '')).join(', ');
-    this.#raft.host.log.write('notice', `The Raft group overrides this server's settings: ${list}`);
-  }
-
-  /** Returns the settings that were edited since `digests` was taken and that the group lacks. */
-  editsSince(digests: Readonly<Record<string, string>>): SettingChange[] {
-    const edits: SettingChange[] = [];
-    for (const name of new Set([...Object.keys(digests), ...this.configured.keys()])) {
-      const value = this.configured.get(name);
-      // A directive that only one of two releases has was not edited.
-      if (!isAcl(name) && (value === undefined || digests[name] === undefined)) continue;
-      const isEdited = digests[name] !== (value === undefined ? undefined : digestOf(value));
-      if (isEdited && this.#values.get(name) !== value) edits.push([name, value]);
-    }
-    return edits;
-  }
 }
 
-function isAcl(name: string): boolean {
+export function isAcl(name: string): boolean {
   return name !== source && !name.startsWith(scriptPrefix) && !name.startsWith(configPrefix);
-}
-
-function digestOf(value: string): string {
-  return sha256Hex(latin1Bytes(value)).slice(0, 16);
 }

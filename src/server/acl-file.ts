@@ -36,9 +36,12 @@ export class ServerAcl implements AclMachine {
   }
 
   save(): boolean {
-    const { config, engine, log, platform } = this.#server();
+    const { config, engine, log, platform, raft } = this.#server();
     const failed = platform.disk.replaceTextNow(config.text('aclfile'), engine.acl.users.text);
-    if (failed === undefined) return true;
+    if (failed === undefined) {
+      raft?.configuration.written({ directives: false, users: true });
+      return true;
+    }
     log.write('warning', `Writing ACL file for ACL SAVE: ${failed.message}`);
     return false;
   }

@@ -42,7 +42,7 @@ export class ServerConfig implements ConfigMachine {
   }
 
   rewrite(): string | undefined {
-    const { config, configFile, engine, log, platform } = this.#server();
+    const { config, configFile, engine, log, platform, raft } = this.#server();
     if (configFile === '') return 'ERR The server is running without a config file';
     const { disk } = platform;
     const old = oldConfiguration(disk, configFile);
@@ -53,6 +53,7 @@ export class ServerConfig implements ConfigMachine {
         ? old
         : disk.replaceTextNow(configFile, rewriteConfig(old, config, options));
     if (failure === undefined) {
+      raft?.configuration.written({ directives: true, users: users.length > 0 });
       log.write('notice', 'CONFIG REWRITE executed with success.');
       return undefined;
     }

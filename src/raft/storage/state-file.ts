@@ -23,6 +23,8 @@ export interface MemberState extends Ballot {
   directory: string;
   /** A digest of each shared setting as the member's own configuration last gave it. */
   configured: Readonly<Record<string, string>>;
+  /** The same for the settings that CONFIG REWRITE or ACL SAVE has written since. */
+  written?: Readonly<Record<string, string>>;
 }
 
 export function saveState(disk: Disk, directory: string, state: MemberState): Failure | undefined {
