@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Disk, File, FileStat, OpenHow } from '../platform/disk.ts';
-import { type Done, Failure } from '../platform/failure.ts';
+import { type Done, Failure, failure } from '../platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { NodeFile } from './file.ts';
 import { type HeldFiles, noHeldFiles, type Retries } from './held-files.ts';
@@ -51,7 +51,7 @@ export function nodeDisk(
     },
     unlinkNow: (path) => replacing.retryNow(() => attemptVoid(() => fs.unlinkSync(at(path)))),
     mkdir: (path, done) => fs.mkdir(at(path), answerVoid(done)),
-    mkdirNow: (path, mode) => attemptVoid(() => fs.mkdirSync(at(path), mode)),
+    mkdirNow: (path, mode) => makeDirectoryNow(at(path), mode),
     syncDirectory: (path, done) => syncDirectory(at(path), done),
     syncDirectoryNow: (path) => syncDirectoryNow(at(path)),
     stat(path, done) {
@@ -68,6 +68,12 @@ export function nodeDisk(
       opening.retryNow(() => attempt(() => fs.readFileSync(at(path), 'latin1'))),
     replaceTextNow: (path, text) => replaceTextNow({ at, replacing }, path, text),
   };
+}
+
+function makeDirectoryNow(path: Buffer, mode: number | undefined): Failure | undefined {
+  const failed = attemptVoid(() => fs.mkdirSync(path, mode));
+  // Deno throws a TypeError instead of the system's error if the path is a Buffer.
+  return failed?.code === 'EUNKNOWN' && fs.existsSync(path) ? failure('EEXIST') : failed;
 }
 
 function openFile(path: Buffer, how: OpenHow, done: Done<File>): void {
