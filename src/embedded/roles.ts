@@ -6,6 +6,8 @@
  * (1) Only the lock decides who is the owner. A paused owner keeps it.
  * (2) The lock is held by the application's thread, from before the server thread starts until
  *     after it has exited. Nothing that an old server does can therefore overlap with a new one.
+ * (3) A process follows only while the lock is held. On Windows any user can create a pipe under a
+ *     free name, so a listener alone proves nothing.
  */
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -37,14 +39,14 @@ export async function takeRole(candidate: Candidate): Promise<Role> {
   const deadlineMs = monotonicMs() + timeoutMs;
   while (true) {
     closing.throwIfAborted();
-    const follower = await follow(candidate);
-    if (follower !== undefined) return follower;
     const lock = await new Promise<Lock | Failure>((done) => {
       nodeLocks().take(path, 'embedded database', done);
     });
     if (!(lock instanceof Failure)) return own(candidate, lock);
     const why = unicodeText(lock.message);
     if (lock.code !== lockedCode) throw new Error(`${directory} cannot be locked: ${why}`);
+    const follower = await follow(candidate);
+    if (follower !== undefined) return follower;
     if (monotonicMs() >= deadlineMs) {
       throw new Error(
         `${directory} is owned by ${why}, which has not accepted connections for ${timeoutMs} ` +

@@ -1,6 +1,6 @@
 /**
- * The shared settings in this member's own configuration. The group's settings override them, except
- * that a setting which an operator has edited since the last start becomes the group's.
+ * The shared settings in this member's own configuration. The group's settings override them,
+ * except that a setting which an operator has edited since the last start becomes the group's.
  *
  * (1) What CONFIG REWRITE or ACL SAVE wrote is not an edit. Otherwise a restart would undo the
  *     group's later changes, and could bring back a deleted user.

@@ -48,7 +48,9 @@ export class SharedSettings {
   get configuration(): Map<string, string> {
     const { config } = this.#raft.host;
     return new Map([
-      ...sharedDirectives(config).map((name) => [configPrefix + name, config.textOf(name)] as const),
+      ...sharedDirectives(config).map(
+        (name) => [configPrefix + name, config.textOf(name)] as const,
+      ),
       ...this.#aclLines(),
     ]);
   }

@@ -7,22 +7,30 @@
  */
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { embeddedRun } from './embedded-run.ts';
 import { installRuntimes } from './installed.ts';
 import { type Runtime, shortRun, useServices } from './short-run.ts';
 
 const program = await shippedProgram('starling-server');
 const { STARLING_RUNTIME: runtime, STARLING_SERVER: server } = process.env;
 
-async function runtimes(): Promise<readonly Runtime[]> {
+/** `words` runs a script. A standalone executable has none. */
+type Tested = Runtime & { readonly words?: readonly string[] };
+
+async function runtimes(): Promise<readonly Tested[]> {
   if (server !== undefined) return [{ name: server, server: server.split(' ') }];
-  if (runtime !== undefined) return [{ name: runtime, server: [...runtime.split(' '), program] }];
-  const installed = await installRuntimes();
-  return installed.map(({ name, words }) => ({ name, server: [...words, program] }));
+  const installed =
+    runtime === undefined
+      ? await installRuntimes()
+      : [{ name: runtime, words: runtime.split(' ') }];
+  return installed.map(({ name, words }) => ({ name, words, server: [...words, program] }));
 }
 
 /** Runs are concurrent because they mostly wait, for example for cluster failure detection. */
 test('runtimes', { concurrency: 3 }, async (t) => {
-  const runAll = async (runtime: Runtime): Promise<void> => {
+  const runAll = async (runtime: Tested): Promise<void> => {
+    const { words } = runtime;
+    if (words !== undefined) await embeddedRun(t, { name: runtime.name, words });
     await shortRun(t, runtime);
     const name = `${runtime.name}: backups in S3, a restore, metrics`;
     await t.test(name, { timeout: 120_000 }, (t) => useServices(t, runtime));

@@ -24,7 +24,11 @@ for (const hasAclFile of [false, true]) {
       return replies;
     };
     await run('is the Raft leader', [
-      ...['ACL SETUSER dismissed on nopass', 'ACL DELUSER returning', 'CONFIG SET maxmemory 1000000000'],
+      ...[
+        'ACL SETUSER dismissed on nopass',
+        'ACL DELUSER returning',
+        'CONFIG SET maxmemory 1000000000',
+      ],
       ...(hasAclFile ? ['CONFIG REWRITE', command] : [command]),
       ...['ACL DELUSER dismissed', 'ACL SETUSER returning on nopass', 'CONFIG SET maxmemory 0'],
     ]);

@@ -1,7 +1,8 @@
-/** Runs the platform tests and the smoke test (`short-run.ts`) under Wine. */
+/** Runs the platform tests and the smoke tests under Wine. */
 import { test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { makeExecutable } from '../../scripts/executables.ts';
+import { embeddedRun } from '../runtimes/embedded-run.ts';
 import { shortRun } from '../runtimes/short-run.ts';
 import { platformTests } from './platform.ts';
 import { findWine } from './wine.ts';
@@ -20,6 +21,7 @@ test('Windows', { concurrency: 2, skip }, async (t) => {
     makeExecutable('win-x64').then((file) =>
       shortRun(t, { name: 'Executable', server: ['wine', file, 'server'], environment }),
     ),
+    embeddedRun(t, { name: 'Windows', ...wine }),
     platformTests(t, wine),
   ]);
 });
