@@ -12,12 +12,13 @@ const length = fc.oneof(
 
 test('a queue returns each command as it was pushed, across blocks of every size', () => {
   const property = fc.property(fc.array(fc.array(length, { minLength: 1 })), (commands) => {
-    const queue = new CommandQueue();
+    const [queue, neighbor] = [new CommandQueue(), new CommandQueue()];
     const model = commands.map((lengths, id) => {
       const words = lengths.map((size, i) => new Uint8Array(size).fill(id * 16 + i));
       const request = joinRequest(words);
       assert.equal(queue.push({ id } as Command, request), request.bytes.length);
       request.bytes.fill(255);
+      neighbor.push({ id } as Command, request);
       return words;
     });
     assert.equal(queue.length, model.length);

@@ -16,18 +16,37 @@ export interface QueuedCommand extends KeptRequest {
 }
 
 const numberBytes = 4;
-const blockBytesMin = 512;
-/** Blocks double up to this size. A longer command gets a block of its own. */
+/** Blocks grow up to this size. A longer command gets a block of its own. */
 const blockBytesMax = 1024 * 1024;
-const noBytes = new Uint8Array(0);
+
+// An allocation outside the heap costs as much as a short transaction, so each queue begins with a
+// part of a shared block. Parts are never reused.
+const partBytes = 512;
+const sharedBytes = 32 * partBytes;
+let shared = new Uint8Array(0);
+let sharedEnd = 0;
 
 export class CommandQueue {
   readonly commands: Command[] = [];
   /** For each command, its block and its position there. */
   readonly #blocks: Uint8Array[] = [];
   readonly #starts: number[] = [];
-  #block = noBytes;
-  #end = 0;
+  /** The free space is #block[#end, #limit). */
+  #block: Uint8Array;
+  #end: number;
+  #limit: number;
+  #blockBytes = partBytes;
+
+  constructor() {
+    if (sharedEnd === shared.length) {
+      shared = new Uint8Array(sharedBytes);
+      sharedEnd = 0;
+    }
+    this.#block = shared;
+    this.#end = sharedEnd;
+    sharedEnd += partBytes;
+    this.#limit = sharedEnd;
+  }
 
   get length(): number {
     return this.commands.length;
@@ -54,11 +73,11 @@ export class CommandQueue {
   }
 
   #blockFor(size: number): Uint8Array {
-    const { length } = this.#block;
-    if (this.#end + size > length) {
-      const usual = Math.min(blockBytesMax, Math.max(blockBytesMin, 2 * length));
-      this.#block = new Uint8Array(Math.max(size, usual));
+    if (this.#end + size > this.#limit) {
+      this.#blockBytes = Math.min(blockBytesMax, 4 * this.#blockBytes);
+      this.#block = new Uint8Array(Math.max(size, this.#blockBytes));
       this.#end = 0;
+      this.#limit = this.#block.length;
     }
     return this.#block;
   }
