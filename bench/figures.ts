@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { compareRuns, verdicts } from './figures/agreement.ts';
 import { sized } from './figures/measurement.ts';
-import { performancePage, readmeFigures, withFigures } from './figures/pages.ts';
+import { performancePage, withReadmeFigures } from './figures/pages.ts';
 import { readRun, type Setting, writeResult } from './figures/results.ts';
 import { type Section, sections } from './figures/sections.ts';
 import { usualPeers } from './harness/peers.ts';
@@ -91,10 +91,7 @@ function measure({ id, program: [name, ...args] }: Section, setting: Setting, re
 function writePages(results: string, out: string | undefined): void {
   const run = readRun(results);
   const page = performancePage(run);
-  const readme = withFigures(
-    readFileSync(join(root, published.readme), 'utf8'),
-    readmeFigures(run),
-  );
+  const readme = withReadmeFigures(readFileSync(join(root, published.readme), 'utf8'), run);
   writeFileSync(out ? join(out, 'performance.md') : join(root, published.page), page);
   writeFileSync(join(out ?? root, published.readme), readme);
 }

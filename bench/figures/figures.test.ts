@@ -51,6 +51,6 @@ test('the page needs every section, and says if one was measured at another comm
 
 test('only the text between the markers is replaced', () => {
   const text = 'above\n\n<!-- figures:begin -->\n\nold\n\n<!-- figures:end -->\n\nbelow\n';
-  assert.equal(withFigures(text, 'new $&'), text.replace('old', 'new $$&'));
-  assert.throws(() => withFigures('no markers', 'new'), /are missing/);
+  assert.equal(withFigures(text, 'figures', '\n\nnew $&\n\n'), text.replace('old', 'new $$&'));
+  assert.throws(() => withFigures('no markers', 'figures', 'new'), /are missing/);
 });

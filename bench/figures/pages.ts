@@ -75,17 +75,30 @@ const headlines: readonly (readonly [title: string, section: string, names: RegE
   ['Memory per key, by data type', 'memory', /^(?!Empty|CPU)/],
 ];
 
-export function readmeFigures(run: Run): string {
-  const find = (id: string, names: RegExp): Measurement[] => {
-    const found = resultOf(run, id).measurements.filter(({ name }) => names.test(name));
-    if (found.length === 0) throw new Error(`the section ${id} has no measurement ${names}`);
-    return found;
-  };
-  const own = (id: string, names: RegExp): string => ownText(find(id, names)[0]);
+/** Returns the README with the figures of this run. */
+export function withReadmeFigures(readme: string, run: Run): string {
+  const withTable = withFigures(readme, 'figures', `\n\n${readmeFigures(run)}\n\n`);
+  const [kill, partition] = [/^kill$/, /^partition$/].map((name) => ownIn(run, 'raft', name));
+  const failover = `Writes resume ${kill} after a crash and ${partition} after a partition.`;
+  return withFigures(withTable, 'failover', failover);
+}
+
+function findIn(run: Run, id: string, names: RegExp): Measurement[] {
+  const found = resultOf(run, id).measurements.filter(({ name }) => names.test(name));
+  if (found.length === 0) throw new Error(`the section ${id} has no measurement ${names}`);
+  return found;
+}
+
+function ownIn(run: Run, id: string, names: RegExp): string {
+  return ownText(findIn(run, id, names)[0]);
+}
+
+function readmeFigures(run: Run): string {
+  const own = (id: string, names: RegExp): string => ownIn(run, id, names);
   const peers = ['Redis', 'Valkey'];
   const rows = headlines.map(([title, id, names]) => [
     title,
-    ...peers.map((peer) => rangeText(find(id, names), peer)),
+    ...peers.map((peer) => rangeText(findIn(run, id, names), peer)),
   ]);
   const { software } = resultOf(run, sections[0].id).setting;
   return unwrapped(`The table compares the server's CPU time per operation, and memory in its last
@@ -98,8 +111,7 @@ ${table(['Workload', ...peers], rows)}
 ${own('memory', /^CPU/)} of CPU time.
 - In a warm test process, \`startServer()\` takes ${own('test-kit', /^`startServer/)}, and a
 Sentinel failover ${own('test-kit', /^Sentinel failover/)}.
-- Importing the package and calling \`open()\` takes ${own('embedded', /^open$/)}.
-- A Raft group accepts writes again ${own('raft', /^kill$/)} after its leader is killed.`);
+- Importing the package and calling \`open()\` takes ${own('embedded', /^open$/)}.`);
 }
 
 function rangeText(measurements: readonly Measurement[], peer: string): string {
@@ -109,10 +121,10 @@ function rangeText(measurements: readonly Measurement[], peer: string): string {
   return `${ratioText(Math.min(...medians))} to ${ratioText(Math.max(...medians))}`;
 }
 
-/** Replaces the text between `<!-- figures:begin -->` and `<!-- figures:end -->`. */
-export function withFigures(text: string, figures: string): string {
-  const [begin, end] = ['<!-- figures:begin -->', '<!-- figures:end -->'];
+/** Replaces the text between `<!-- NAME:begin -->` and `<!-- NAME:end -->`. */
+export function withFigures(text: string, name: string, figures: string): string {
+  const [begin, end] = [`<!-- ${name}:begin -->`, `<!-- ${name}:end -->`];
   const [from, to] = [text.indexOf(begin), text.indexOf(end)];
   if (from < 0 || to < from) throw new Error(`the markers ${begin} and ${end} are missing`);
-  return `${text.slice(0, from)}${begin}\n\n${figures}\n\n${text.slice(to)}`;
+  return `${text.slice(0, from)}${begin}${figures}${text.slice(to)}`;
 }
