@@ -101,7 +101,7 @@ function timeOf(path: string): number {
 }
 
 async function bundle(): Promise<void> {
-  const plugins = [jobCode(await workerCode())];
+  const plugins = [jobCode(await workerCode(), await beaconCode())];
   const api = join(compiled, 'api', 'index.js');
   const labBundle = new LabBundle(compiled, shipped);
   const lab = await labBundle.make('./main.cjs');
@@ -307,17 +307,26 @@ async function workerCode(): Promise<string> {
     .filter((name) => name.endsWith('-job.js'))
     .map((name) => name.split(sep).join('/').replace(/\.js$/, ''));
   const rows = jobs.map((name) => `'${name}': () => import('../${name}.js'),`).join('\n');
+  return threadProgram('worker.js', [
+    replacement(`
+      const jobs = { ${rows} };
+      export const importJob = (module) => jobs[module]();`),
+    withoutTypeCommands,
+  ]);
+}
+
+function beaconCode(): Promise<string> {
+  return threadProgram('beacon/beacon-thread.js', []);
+}
+
+async function threadProgram(entry: string, plugins: Plugin[]): Promise<string> {
+  const entryPoints = [join(compiled, 'node', entry)];
   const { outputFiles } = await build({
     ...common,
     format: 'esm',
     minify: true,
-    entryPoints: [join(compiled, 'node', 'worker.js')],
-    plugins: [
-      replacement(`
-        const jobs = { ${rows} };
-        export const importJob = (module) => jobs[module]();`),
-      withoutTypeCommands,
-    ],
+    entryPoints,
+    plugins,
   });
   // The program is embedded in the main script, which every server keeps in memory. A server must
   // be able to start a worker and save even after its package has been upgraded or removed.
@@ -332,7 +341,7 @@ async function workerCode(): Promise<string> {
  * The compressed program is a string literal inside the generated `startWorker` function. If the
  * literal were at the top level, the code cache would hold a second copy of it.
  */
-function jobCode(compressed: string): Plugin {
+function jobCode(worker: string, beacon: string): Plugin {
   // Import the code, so that it always runs as an ES module. With eval, the flags of the process
   // would determine whether the code is a module.
   const first = [
@@ -344,10 +353,12 @@ function jobCode(compressed: string): Plugin {
   ].join(';');
   return replacement(`
     import { Worker } from 'node:worker_threads';
-    export const startWorker = (options) => new Worker(new URL("data:text/javascript,${first}"), {
+    const start = (options, program) => new Worker(new URL("data:text/javascript,${first}"), {
       ...options,
-      workerData: { ...options.workerData, program: '${compressed}' },
-    });`);
+      workerData: { ...options.workerData, program },
+    });
+    export const startWorker = (options) => start(options, '${worker}');
+    export const startBeacon = (options) => start(options, '${beacon}');`);
 }
 
 /** Substitutes `code` for `src/node/job-code.ts`. The source map still names the original. */

@@ -11,6 +11,11 @@ export function startWorker(options: WorkerOptions): Worker {
   return new Worker(new URL('./worker.js', import.meta.url), options);
 }
 
+/** Starts a thread that runs `beacon/beacon-thread.ts`. */
+export function startBeacon(options: WorkerOptions): Worker {
+  return new Worker(new URL('./beacon/beacon-thread.js', import.meta.url), options);
+}
+
 /** Imports the module that a `JobKind` names. */
 export function importJob(module: string): Promise<Record<string, unknown>> {
   return import(new URL(`../${module}.js`, import.meta.url).href);

@@ -2,8 +2,8 @@
  * The entry point of a worker thread. It imports the job's module and runs the job step by step.
  * Between steps it checks for messages from the job's owner (the code that started the job).
  *
- * I/O threads and the beacon also start here, but are not jobs. Their modules export a function,
- * which starts work on the thread's event loop.
+ * An I/O thread also starts here, but is not a job. Its module exports a function, which starts to
+ * serve sockets on the thread's event loop.
  */
 import {
   type MessagePort,

@@ -1,18 +1,17 @@
 /**
- * Implements `Beacon` with a worker thread (`beacon-job.ts`), which starts with the first plan that
- * has a target. A timer of the main thread increments a shared counter, and the worker notices when
- * that counter stands still.
+ * Implements `Beacon` with a worker thread (`beacon-thread.ts`), which starts with the first plan
+ * that has a target. A timer of the main thread increments a shared counter, and the worker notices
+ * when that counter stands still.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Beacon, BeaconPlan } from '../../platform/beacon.ts';
 import { Failure } from '../../platform/failure.ts';
 import { attempt } from '../failures.ts';
-import { startWorker } from '../job-code.ts';
+import { startBeacon } from '../job-code.ts';
 import type { Tls } from '../network/tls.ts';
 import { threadLimits } from '../thread-limits.ts';
-import type { FromWorker } from '../threads.ts';
 import { clearInterval, setImmediate, setInterval } from '../timers.ts';
-import type { BeaconOrder } from './beacon-job.ts';
+import type { BeaconOrder } from './beacon-thread.ts';
 
 export class NodeBeacon implements Beacon {
   readonly #turns = new Int32Array(new SharedArrayBuffer(4));
@@ -50,14 +49,13 @@ export class NodeBeacon implements Beacon {
       if (!this.#hasFailed) setImmediate(() => failed(new Failure('EJOB', message)));
       this.#hasFailed = true;
     };
-    const workerData = { module: 'node/beacon/beacon-job', name: 'runBeacon', data: this.#turns };
-    const worker = attempt(() => startWorker({ ...threadLimits(), workerData }));
+    const workerData = { turns: this.#turns };
+    const worker = attempt(() => startBeacon({ ...threadLimits(), workerData }));
     if (worker instanceof Failure) {
       fail(worker.message);
       return undefined;
     }
     worker.on('error', ({ message }) => fail(message));
-    worker.on('message', (message: FromWorker) => message.says === 'failed' && fail(message.why));
     worker.unref();
     return worker;
   }

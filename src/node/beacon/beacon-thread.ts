@@ -1,12 +1,13 @@
 /**
- * The beacon's thread; see `beacon.ts`. It is named like a job so that the bundler includes it.
+ * The program of the beacon's thread; see `beacon.ts`. It is separate from that of the jobs, whose
+ * loading would take CPU time from a member that has just started.
  *
  * Node cannot report the CPU time of another thread, so that of the whole process decides whether
  * the main thread is computing.
  */
 import { connect, type Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
-import { parentPort } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
 import type { BeaconPlan, BeaconTarget } from '../../platform/beacon.ts';
 import type { TcpEndpoint } from '../../platform/network.ts';
 import { builtin } from '../builtin.ts';
@@ -24,7 +25,7 @@ const stalledPeriodsMin = 2;
 /** The share of a core that counts as computing. It is low, because the machine may be busy. */
 const computingShare = 0.05;
 
-export function runBeacon(turns: Int32Array): void {
+function runBeacon(turns: Int32Array): void {
   const watch = new StallWatch(turns);
   const signalers = new Map<BeaconTarget, Signaler>();
   let timer: NodeJS.Timeout | undefined;
@@ -118,3 +119,5 @@ function dialer({ plan, tls }: BeaconOrder): Dial {
       : connect(options);
   };
 }
+
+runBeacon(workerData.turns);
