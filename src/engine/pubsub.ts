@@ -18,6 +18,8 @@ export type SubscriptionKind = 'channels' | 'patterns' | 'shardChannels';
 /** What one session is subscribed to. */
 export type Subscriptions = Readonly<Record<SubscriptionKind, Set<string>>>;
 
+export type SubscriberFilter = (session: Session, kind: SubscriptionKind) => boolean;
+
 interface Topic {
   readonly name: Uint8Array;
   readonly sessions: Set<Session>;
@@ -120,7 +122,10 @@ export class PubSub {
     session.subscriptions = undefined;
   }
 
-  /** Sends a message to all subscribers and returns the number of receivers. */
+  /**
+   * Sends a message to all subscribers, or to those that `accepts` selects. Returns the number of
+   * receivers.
+   */
   publish(
     channel: Uint8Array,
     start: number,
@@ -128,16 +133,19 @@ export class PubSub {
     message: Uint8Array,
     from: number,
     to: number,
+    accepts?: SubscriberFilter,
   ): number {
     let receivers = 0;
     const topic = this.#topic('channels', channel, start, end);
     for (const session of topic?.sessions ?? []) {
+      if (accepts?.(session, 'channels') === false) continue;
       receivers++;
       this.#deliver(session, 'channels', undefined, channel, start, end, message, from, to);
     }
     for (const { name, sessions } of this.#topics.patterns.values()) {
       if (!globMatch(name, 0, name.length, channel, start, end, false)) continue;
       for (const session of sessions) {
+        if (accepts?.(session, 'patterns') === false) continue;
         receivers++;
         this.#deliver(session, 'patterns', name, channel, start, end, message, from, to);
       }

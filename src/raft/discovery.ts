@@ -7,13 +7,13 @@
  * (2) A member that cannot reach a leader names none, so that the client asks the next member.
  * (3) The answers are only advice. A client that goes to a former leader is forwarded.
  */
-import { latin1Bytes } from '../base/bytes.ts';
 import type { Context } from '../engine/context.ts';
 import { fail } from '../engine/reply-error.ts';
 import type { Session } from '../engine/session.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { hostAndPort } from './address.ts';
 import { votersOf } from './core/membership.ts';
+import { DiscoveryEvents } from './discovery-events.ts';
 import type { Raft } from './raft.ts';
 import { hasMajority, isServing, type MemberStatus, membersOf } from './status.ts';
 
@@ -30,12 +30,12 @@ interface Question {
 }
 
 export class Discovery {
+  readonly events: DiscoveryEvents;
   readonly #raft: Raft;
   readonly #waiting = new Set<Question>();
-  /** The latest term in which this member was announced as the primary. */
-  #announcedTerm: number | undefined;
 
   constructor(raft: Raft) {
+    this.events = new DiscoveryEvents(raft);
     this.#raft = raft;
   }
 
@@ -162,6 +162,7 @@ export class Discovery {
   }
 
   tick(): void {
+    this.events.tick();
     if (this.#waiting.size === 0) return;
     const { consensus, host } = this.#raft;
     const isElecting = this.#isElecting;
@@ -173,36 +174,6 @@ export class Discovery {
       if (isBlocked) host.engine.unblock(session, this.#errorFor(needsLeader));
     }
   }
-
-  // Events.
-
-  /** Called when this member begins to serve as leader. All subscribers are here by then. */
-  announce(previousAddress: string | undefined): void {
-    const { consensus, log, state } = this.#raft;
-    const previousTerm = log.termAt((consensus.leadership?.firstIndex ?? 1) - 1);
-    // Clients reconnect on this event, so a leader that has succeeded itself publishes nothing.
-    const isSame = previousTerm !== undefined && previousTerm === this.#announcedTerm;
-    this.#announcedTerm = state.term;
-    if (isSame) return;
-    const own = this.#raft.nameOf(state.id);
-    const [from, to] = [previousAddress ?? own, own].map(wordsOf);
-    this.#publish('+switch-master', `${this.#name} ${from} ${to}`);
-    // Sentinel follows a switch with these events, and node-redis listens only to them.
-    for (const { address, id } of log.membership.members) {
-      if (id === state.id) continue;
-      this.#publish('+slave', `slave ${address} ${wordsOf(address)} @ ${this.#name} ${to}`);
-    }
-  }
-
-  #publish(event: string, text: string): void {
-    const [channel, message] = [latin1Bytes(event), latin1Bytes(text)];
-    this.#raft.host.engine.pubsub.publish(channel, 0, channel.length, message, 0, message.length);
-  }
-}
-
-function wordsOf(address: string): string {
-  const { host, port } = hostAndPort(address);
-  return `${host} ${port}`;
 }
 
 function identity(name: string, { address, id }: MemberStatus, flags: string): Fields {

@@ -88,6 +88,6 @@ export class Elections {
 
   /** Called when this member begins to serve as leader. All subscribers are here by then. */
   serving(): void {
-    this.#raft.discovery.announce(this.#previousAddress);
+    this.#raft.discovery.events.announce(this.#previousAddress);
   }
 }

@@ -63,6 +63,19 @@ test('ioredis follows the leader', limit, async (t) => {
   assert.equal(await reader.get('n'), '3');
 });
 
+test('ioredis survives an election that ends during its lookup', limit, async (t) => {
+  const [leader, seed, other] = await startRaftGroup(t);
+  const client = connectIoredis(t, seed, { failoverDetector: true });
+  await once(client, 'failoverSubscribed');
+  assert.equal(await client.incr('n'), 1);
+  other.program.signal('SIGSTOP');
+  const lookup = new Promise((resolve) => client.once('connecting', resolve));
+  await kill(leader);
+  await lookup;
+  other.program.signal('SIGCONT');
+  assert.equal(await client.incr('n'), 2);
+});
+
 test('node-redis follows the leader', limit, async (t) => {
   const members = await startRaftGroup(t);
   const client = createSentinel({ name, sentinelRootNodes: [seedOf(members[1])] });

@@ -110,6 +110,40 @@ test('subscribers on all members get one +switch-master for each change of leade
   assert.equal(clients.length, 2);
 });
 
+test('a subscriber that may be ioredis gets +switch-master after its lookup has ended', () => {
+  const group = new Group(8);
+  const [member] = group.followers;
+  const subscribe = (library: string, command = 'SUBSCRIBE') => {
+    const client = group.connect(member);
+    group.ask(client, 'CLIENT', 'SETINFO', 'LIB-NAME', library);
+    group.ask(client, command, '+switch-master');
+    return client;
+  };
+  const clients = [subscribe('jedis'), subscribe('', 'PSUBSCRIBE')];
+  clients.push(subscribe('ioredis(bullmq)'), subscribe(''));
+  const received = (): number[] => clients.map((client) => client.take().length);
+  group.leader.machine.stop();
+  group.advance(1200);
+  assert.deepEqual(received(), [1, 1, 0, 0]);
+  // A client that has reconnected already knows the new leader.
+  clients.push(subscribe('ioredis'));
+  group.advance(1000);
+  assert.deepEqual(received(), [0, 0, 1, 1, 0]);
+});
+
+test('a late +switch-master is replaced by that of the next leader', () => {
+  const group = new Group(9);
+  const clients = group.members.map((member) => group.connect(member));
+  for (const client of clients) group.ask(client, 'SUBSCRIBE', '+switch-master');
+  const { followers } = group;
+  for (const { address } of followers) group.ask(group.leader, 'RAFT', 'TRANSFER', address);
+  group.advance(4000);
+  const text = ['mymaster', ...followers.flatMap(endpointOf)].join(' ');
+  for (const client of clients) {
+    assert.deepEqual(client.take(), [['message', '+switch-master', text]]);
+  }
+});
+
 test('a leader that succeeds itself publishes nothing', () => {
   const group = new Group(7, { size: 1 });
   const { leader } = group;

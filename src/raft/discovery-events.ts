@@ -1,0 +1,91 @@
+/**
+ * Publishes Sentinel's events when this member becomes the leader.
+ *
+ * (1) ioredis closes for good if `+switch-master` arrives while it is looking up the primary. After
+ *     a crash it does that until the election ends, which is exactly when the event is due. It
+ *     therefore gets the event late. By then, a client that noticed the failure has reconnected
+ *     and dropped its old subscription, so only the clients that are still on the former leader
+ *     receive the event.
+ */
+import { latin1Bytes } from '../base/bytes.ts';
+import type { SubscriberFilter } from '../engine/pubsub.ts';
+import type { Session } from '../engine/session.ts';
+import { hostAndPort } from './address.ts';
+import type { Raft } from './raft.ts';
+
+/** The delay in (1). ioredis waits up to a second between two lookups. */
+const lateEventMs = 1500;
+
+interface LateEvent {
+  readonly text: string;
+  readonly sessions: ReadonlySet<Session>;
+  readonly dueMs: number;
+}
+
+export class DiscoveryEvents {
+  readonly #raft: Raft;
+  /** The latest term in which this member was announced as the primary. */
+  #announcedTerm: number | undefined;
+  #late: LateEvent | undefined;
+
+  constructor(raft: Raft) {
+    this.#raft = raft;
+  }
+
+  /** Called when this member begins to serve as leader. All subscribers are here by then. */
+  announce(previousAddress: string | undefined): void {
+    const { consensus, host, log, state } = this.#raft;
+    const previousTerm = log.termAt((consensus.leadership?.firstIndex ?? 1) - 1);
+    // Clients reconnect on this event, so a leader that has succeeded itself does not repeat it.
+    const isSame = previousTerm !== undefined && previousTerm === this.#announcedTerm;
+    this.#announcedTerm = state.term;
+    if (isSame && this.#late === undefined) return;
+    const name = host.config.text('raft-group-name');
+    const own = this.#raft.nameOf(state.id);
+    const [from, to] = [previousAddress ?? own, own].map(wordsOf);
+    this.#publishSwitch(`${name} ${from} ${to}`);
+    // Sentinel follows a switch with these events, and node-redis listens only to them.
+    for (const { address, id } of log.membership.members) {
+      if (id === state.id) continue;
+      this.#publish('+slave', `slave ${address} ${wordsOf(address)} @ ${name} ${to}`);
+    }
+  }
+
+  tick(): void {
+    const { consensus, router } = this.#raft;
+    if (this.#late === undefined || consensus.nowMs < this.#late.dueMs) return;
+    const { sessions, text } = this.#late;
+    this.#late = undefined;
+    // Without this event the announcement is incomplete, so any next leader must make one.
+    if (!router.isLeading) this.#announcedTerm = undefined;
+    else
+      this.#publish('+switch-master', text, (to, kind) => kind === 'channels' && sessions.has(to));
+  }
+
+  #publishSwitch(text: string): void {
+    const sessions = new Set<Session>();
+    this.#publish('+switch-master', text, (session, kind) => {
+      const isLate = kind === 'channels' && mayBeIoredis(session);
+      if (isLate) sessions.add(session);
+      return !isLate;
+    });
+    const dueMs = this.#raft.consensus.nowMs + lateEventMs;
+    this.#late = sessions.size === 0 ? undefined : { text, sessions, dueMs };
+  }
+
+  #publish(event: string, text: string, accepts?: SubscriberFilter): void {
+    const [channel, message] = [latin1Bytes(event), latin1Bytes(text)];
+    const { pubsub } = this.#raft.host.engine;
+    pubsub.publish(channel, 0, channel.length, message, 0, message.length, accepts);
+  }
+}
+
+/** Older versions do not send their name, and iovalkey is a fork. */
+function mayBeIoredis({ libName }: Session): boolean {
+  return /^($|ioredis|iovalkey)/.test(libName);
+}
+
+function wordsOf(address: string): string {
+  const { host, port } = hostAndPort(address);
+  return `${host} ${port}`;
+}
