@@ -23,7 +23,7 @@ const peer = [process.argv[2] ?? process.env.STARLING_REDIS_LATEST ?? 'redis-ser
 const roundMs = sized(400, 10);
 const jobsPerStep = sized(500, 20);
 const keys = sized(500_000, 1000);
-const delayRounds = sized(5, 1);
+const delayRounds = sized(3, 1);
 const value = 'x'.repeat(64);
 
 const firstOpen = `

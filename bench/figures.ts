@@ -1,6 +1,10 @@
 /**
  * `npm run figures`: measures and writes docs/reference/performance.md and the figures in the
  * README. Each section runs in a process of its own. bench/README.md describes the options.
+ *
+ * (1) The rounds of one process share its compiled code, its heap layout and the machine's speed at
+ *     that time, so they vary less than two runs do. A run therefore makes several passes over the
+ *     sections and pools their rounds.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +13,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { compareRuns, verdicts } from './figures/agreement.ts';
-import { sized } from './figures/measurement.ts';
+import { type Measurement, pooled, sized } from './figures/measurement.ts';
 import { performancePage, withReadmeFigures } from './figures/pages.ts';
 import { readRun, type Setting, writeResult } from './figures/results.ts';
 import { type Section, sections } from './figures/sections.ts';
@@ -24,6 +28,7 @@ const published = {
 };
 const nodeVersionMin = 26;
 const sectionMsMax = 600_000;
+const passes = sized(3, 1);
 
 function main(): boolean {
   const { positionals: ids, values: options } = parseArgs({
@@ -37,10 +42,8 @@ function main(): boolean {
   const known = sections.map(({ id }) => id);
   if (!ids.every((id) => known.includes(id))) throw new Error(`the sections: ${known.join(', ')}`);
   if (!render) {
-    const setting = currentSetting();
     const wanted = sections.filter(({ id }) => ids.length === 0 || ids.includes(id));
-    const failed = wanted.filter((section) => !measure(section, setting, results));
-    if (failed.length > 0) throw new Error(`failed: ${failed.map(({ id }) => id).join(' ')}`);
+    measureAll(wanted, results);
   }
   writePages(results, out);
   return true;
@@ -67,9 +70,27 @@ function currentSetting(): Setting {
   };
 }
 
-/** Returns false if the section's program fails. Its earlier results are then kept. */
-function measure({ id, program: [name, ...args] }: Section, setting: Setting, results: string) {
-  console.log(`\n== ${id}`);
+/** See (1). A section whose program fails keeps its earlier results. */
+function measureAll(wanted: readonly Section[], results: string): void {
+  const setting = currentSetting();
+  const found = new Map(wanted.map((section) => [section, [] as Measurement[]]));
+  for (let pass = 1; pass <= passes; pass++) {
+    for (const [section, all] of found) {
+      console.log(`\n== ${section.id}, pass ${pass} of ${passes}`);
+      const measurements = measure(section);
+      if (measurements === undefined) found.delete(section);
+      else all.push(...measurements);
+    }
+  }
+  for (const [{ id }, all] of found) {
+    writeResult(results, id, { setting, measurements: pooled(all) });
+  }
+  const failed = wanted.filter((section) => !found.has(section));
+  if (failed.length > 0) throw new Error(`failed: ${failed.map(({ id }) => id).join(' ')}`);
+}
+
+/** Returns undefined if the section's program fails. */
+function measure({ id, program: [name, ...args] }: Section): Measurement[] | undefined {
   const directory = temporaryDirectory();
   const samples = join(directory, 'samples');
   const startMs = performance.now();
@@ -78,14 +99,11 @@ function measure({ id, program: [name, ...args] }: Section, setting: Setting, re
     stdio: 'inherit',
     timeout: sectionMsMax,
   });
-  if (status === 0) {
-    const lines = readFileSync(samples, 'utf8').trim().split('\n');
-    writeResult(results, id, { setting, measurements: lines.map((line) => JSON.parse(line)) });
-  }
+  const lines = status === 0 ? readFileSync(samples, 'utf8').trim().split('\n') : undefined;
   rmSync(directory, { recursive: true });
   const seconds = Math.round((performance.now() - startMs) / 1000);
   console.log(`== ${id} ${status === 0 ? 'took' : 'failed after'} ${seconds} s`);
-  return status === 0;
+  return lines?.map((line) => JSON.parse(line));
 }
 
 function writePages(results: string, out: string | undefined): void {

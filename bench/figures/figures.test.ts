@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareRuns } from './agreement.ts';
-import type { Measurement } from './measurement.ts';
+import { type Measurement, pooled } from './measurement.ts';
 import { performancePage, withFigures } from './pages.ts';
 import type { Run } from './results.ts';
 import { sections } from './sections.ts';
@@ -27,6 +27,12 @@ test('a ratio is above 1 if Starling is better, for times and for rates', () => 
 test('the spread of 21 rounds leaves out two at each end', () => {
   const rounds = Array.from({ length: 21 }, (_, i) => 21 - i);
   assert.deepEqual(summaryOf(rounds), { median: 11, low: 3, high: 19 });
+});
+
+test('pooling keeps each round beside that of its peer', () => {
+  const alone = (...own: number[]): Measurement => ({ ...timed(own), name: 'start' });
+  const passes = [timed([1, 2], [10, 20]), alone(7), timed([3], [30]), alone(8)];
+  assert.deepEqual(pooled(passes), [timed([1, 2, 3], [10, 20, 30]), alone(7, 8)]);
 });
 
 test('a second run is checked against the spread of the first', () => {

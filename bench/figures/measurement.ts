@@ -20,6 +20,16 @@ export function record(measurement: Measurement): void {
   if (path !== undefined) appendFileSync(path, `${JSON.stringify(measurement)}\n`);
 }
 
+/** Joins the rounds of the measurements that have the same name. */
+export function pooled(all: readonly Measurement[]): Measurement[] {
+  return [...new Set(all.map(({ name }) => name))].map((name) => {
+    const same = all.filter((one) => one.name === name);
+    const roundsOf = (peer: string) => [peer, same.flatMap((one) => one.peers?.[peer] ?? [])];
+    const peers = same[0].peers && Object.fromEntries(Object.keys(same[0].peers).map(roundsOf));
+    return { ...same[0], own: same.flatMap(({ own }) => own), peers };
+  });
+}
+
 /** Returns `tiny` in a run that only checks that the benchmarks work. */
 export function sized<T>(full: T, tiny: T): T {
   return process.env.BENCH_TINY === undefined ? full : tiny;

@@ -13,8 +13,9 @@ export function performancePage(run: Run): string {
 ${settingText(setting)}
 
 The Starling column gives Starling's own result. Every other column is a ratio to that server, and
-**a ratio above 1 means that Starling is better**. The servers take turns in short rounds. A cell
-gives the median of the rounds and, in parentheses, their spread: the 10th to 90th percentile, or
+**a ratio above 1 means that Starling is better**. The servers take turns in short rounds, and every
+section is measured three times, with new processes. A cell
+gives the median of all rounds and, in parentheses, their spread: the 10th to 90th percentile, or
 the whole range if there are fewer than 10 rounds. The machine is shared, so trust ratios more than
 absolute values.
 

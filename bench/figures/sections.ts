@@ -93,7 +93,7 @@ that built it.`,
   {
     id: 'raft',
     title: 'Raft mode',
-    program: ['raft', '--rows', raftRows, '--runs', sized('5', '1')],
+    program: ['raft', '--rows', raftRows, '--runs', sized('3', '1')],
     text: `A [group](../operations/raft.md) of three with default settings. All servers and clients
 share the machine. An outage is the longest time without an acknowledged write, for a client of a
 follower. Redis has two replicas, \`appendfsync always\` and one WAITAOF after each batch.

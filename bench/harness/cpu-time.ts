@@ -36,7 +36,7 @@ export type Rounds = readonly (readonly number[])[];
 
 const roundMs = sized(40, 5);
 const rounds = sized(21, 3);
-const coldStarts = sized(5, 1);
+const coldStarts = sized(3, 1);
 const warmUpStepsMin = 5;
 const warmUpMsMax = sized(8000, 0);
 const quietSteps = 3;
