@@ -3,8 +3,8 @@
  * README. Each section runs in a process of its own. bench/README.md describes the options.
  *
  * (1) The rounds of one process share its compiled code, its heap layout and the machine's speed at
- *     that time, so they vary less than two runs do. A run therefore makes several passes over the
- *     sections and pools their rounds.
+ *     that time, so they vary less than two runs do. A run therefore measures each section
+ *     several times and pools the rounds.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
