@@ -14,10 +14,11 @@ ${settingText(setting)}
 
 The Starling column gives Starling's own result. Every other column is a ratio to that server, and
 **a ratio above 1 means that Starling is better**. The servers take turns in short rounds, and every
-section is measured three times, with new processes. A cell
-gives the median of all rounds and, in parentheses, their spread: the 10th to 90th percentile, or
-the whole range if there are fewer than 10 rounds. The machine is shared, so trust ratios more than
-absolute values.
+section is measured three times, with new processes. A cell gives the median of all rounds and, in
+parentheses, their spread: the 10th to 90th percentile, or the whole range if there are fewer than
+10 rounds. The machine is shared, so trust ratios more than absolute values. The spread does not
+cover other processors: on a 2 GHz Xeon, the ratios for traffic are up to an eighth lower than on an
+AMD EPYC, those for vector sets are up to a third lower, and absolute times are about twice as long.
 
 CPU time is that of all threads of the server, which runs on one core while the client runs on the
 other, over loopback. Most workloads use 50 connections. To repeat the measurements, run
@@ -101,10 +102,10 @@ function readmeFigures(run: Run): string {
     title,
     ...peers.map((peer) => rangeText(findIn(run, id, names), peer)),
   ]);
-  const { software } = resultOf(run, sections[0].id).setting;
+  const { machine, software } = resultOf(run, sections[0].id).setting;
   return unwrapped(`The table compares the server's CPU time per operation, and memory in its last
 row. **Above 1 means that Starling is better.** A range covers several workloads, and parentheses
-give the spread of one. Measured on Linux with ${software}.
+give the spread of one. Measured with ${software}, on ${machine}. Results vary by processor.
 
 ${table(['Workload', ...peers], rows)}
 
