@@ -28,6 +28,9 @@ export interface ImportOrder {
 
 /** If the slots that we lost have at most this many keys, the keys are deleted synchronously. */
 const keysAtOnceMax = 1000;
+/** How long an import waits for the cluster state to become ok. Exceeds the delays in health.ts. */
+const downMsMax = 10_000;
+const clusterDown = 'The cluster is down';
 
 export class Imports {
   readonly #cluster: Cluster;
@@ -128,8 +131,8 @@ export class Imports {
     if (word === 'ack') {
       if (job.state === 'waiting-for-ack') this.#become(job, 'receiving-snapshot');
     } else if (word === 'snapshot-eof' && job.state === 'receiving-snapshot') {
-      this.#become(job, 'waiting-for-paused');
-      this.#say(job, 'REQUEST-PAUSE');
+      job.deadlineMs = cluster.nowMs + downMsMax;
+      this.#requestPause(job);
     } else if (word === 'paused' && job.state === 'waiting-for-paused') {
       job.decidedMs = cluster.nowMs;
       this.#become(job, 'failover-requested');
@@ -141,13 +144,28 @@ export class Imports {
     }
   }
 
+  /**
+   * Asks the source to pause once we can serve the slots. A node that has just started or joined
+   * cannot, and refusing the grant would block the source's clients until the grant expires.
+   */
+  #requestPause(job: SlotJob): void {
+    const { health, nowMs } = this.#cluster;
+    if (health.isOk) {
+      job.deadlineMs = 0;
+      this.#become(job, 'waiting-for-paused');
+      this.#say(job, 'REQUEST-PAUSE');
+    } else if (nowMs > job.deadlineMs) {
+      this.fail(job, clusterDown);
+    }
+  }
+
   /** Takes ownership of the slots. */
   #take(job: SlotJob): void {
     const cluster = this.#cluster;
     const { gossip, health, members, myself, nowMs, slots } = cluster;
     const source = members.get(job.sourceId);
     if (source === undefined || nowMs - job.decidedMs > grantMsMax || !health.isOk) {
-      this.fail(job, 'The source granted the failover too late');
+      this.fail(job, health.isOk ? 'The source granted the failover too late' : clusterDown);
       return;
     }
     cluster.takeNextEpoch();
@@ -234,6 +252,8 @@ export class Imports {
         this.fail(job, 'Timed out after too long with no interaction');
       } else if (!dataState.replicasKnowMigrations) {
         this.fail(job, 'A replica has come that does not know slot migrations');
+      } else if (job.state === 'receiving-snapshot' && job.deadlineMs > 0) {
+        this.#requestPause(job);
       }
     }
   }

@@ -19,8 +19,11 @@ interface Pair {
   deliver(node: LabNode, ...words: string[]): void;
 }
 
-/** Slots 3 to 5 are migrating from `a` to `b`, and `b` has all of their keys. */
-function pair(): Pair {
+/**
+ * Slots 3 to 5 are migrating from `a` to `b`, and `b` has all of their keys. `prepare` runs before
+ * the migration begins.
+ */
+function pair(prepare?: (lab: Lab, target: LabNode) => void): Pair {
   const lab = new Lab();
   const [source, target] = ['a', 'b'].map((name) => lab.add(name));
   const all = Array.from({ length: 16_384 }, (_, slot) => slot);
@@ -34,6 +37,7 @@ function pair(): Pair {
   const address = { host: '127.0.0.1', port: settings.port, tlsPort: 0, busPort: settings.busPort };
   lab.input(target, () => target.cluster.members.meet(address));
   lab.run(4000);
+  prepare?.(lab, target);
   return begin(lab, source, target);
 }
 
@@ -61,8 +65,12 @@ function begin(lab: Lab, source: LabNode, target: LabNode): Pair {
     exports.copied(sent);
   });
   deliver(target, 'ack', 'snapshot-eof');
-  deliver(source, 'request-pause');
+  if (hasRequestedPause(target)) deliver(source, 'request-pause');
   return { lab, source, target, sent, taken, deliver };
+}
+
+function hasRequestedPause({ steps }: LabNode): boolean {
+  return steps.some((step) => step.is === 'say' && step.words[2] === 'REQUEST-PAUSE');
 }
 
 /**
@@ -124,6 +132,33 @@ test('slots that were just imported can migrate back immediately', () => {
     lab.run(1000);
     assert.deepEqual([ownerOf(source), ownerOf(target)], Array(2).fill(to.name));
   }
+});
+
+test('a target that has just started requests the pause only when it can serve the slots', () => {
+  const { lab, sent, source, taken, target, deliver } = pair((lab, target) => {
+    lab.kill(target);
+    lab.start(target);
+    lab.run(500);
+  });
+  assert.equal(hasRequestedPause(target), false);
+  lab.run(2000);
+  assert.equal(hasRequestedPause(target), true);
+  deliver(source, 'request-pause');
+  lab.input(source, () => source.cluster.slotMigrations.exports.caughtUp(sent));
+  deliver(target, 'paused');
+  deliver(source, 'request-failover');
+  deliver(target, 'failover-granted');
+  lab.deliver();
+  assert.deepEqual([sent.state, taken.state], ['success', 'success']);
+});
+
+test('an import fails without pausing the source if the cluster stays down', () => {
+  const { lab, taken, target } = pair((lab, target) => {
+    lab.input(target, () => target.cluster.operator.assign([9000], false));
+  });
+  lab.run(11_000);
+  assert.equal(hasRequestedPause(target), false);
+  assert.deepEqual([taken.state, taken.message], ['cleaning-up', 'The cluster is down']);
 });
 
 test('a late grant is refused, and the source keeps its slots', () => {
