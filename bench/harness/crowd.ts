@@ -125,6 +125,7 @@ export class Crowd {
         return ageMs();
       },
       isSynced: true,
+      isLinkUp: true,
       isStalled: false,
       keysInSlot: () => 0,
     };

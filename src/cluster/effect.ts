@@ -110,6 +110,8 @@ export interface DataState {
   readonly primaryAgeMs: number;
   /** Whether this replica has ever synchronized with its current primary. */
   readonly isSynced: boolean;
+  /** Whether this replica is receiving its primary's replication stream now. */
+  readonly isLinkUp: boolean;
   /** Whether replication is stalled on data that this server cannot apply or load. */
   readonly isStalled: boolean;
   keysInSlot(slot: number): number;

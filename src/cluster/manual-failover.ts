@@ -13,6 +13,8 @@
  *     which the primary accepted more writes. The replica therefore tracks the highest offset in
  *     all packets that are marked as paused. It waits until it reaches that offset, even if it has
  *     already requested votes.
+ * (4) Equal offsets mean equal data only while the replication link is up. A primary that has never
+ *     had a replica can be at offset 0 with any amount of data, and so is a new, empty replica.
  */
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode, Link } from './node.ts';
@@ -82,6 +84,8 @@ export class ManualFailover {
       this.#start();
     } else {
       cluster.log('notice', 'Manual failover user request accepted.');
+      // The primary and the voters ignore a node that they do not know as a replica yet.
+      cluster.gossip.announceTo(cluster.members.all);
       cluster.send(myself.primary?.link, { is: 'mfstart' });
     }
   }
@@ -123,7 +127,8 @@ export class ManualFailover {
       this.reset();
       return;
     }
-    if (!this.awaitsData || cluster.dataState.offset !== this.#primaryOffset) return;
+    const { isLinkUp, offset } = cluster.dataState;
+    if (!this.awaitsData || !isLinkUp || offset !== this.#primaryOffset) return;
     const words = 'All master replication stream processed, manual failover can start.';
     cluster.log('notice', words);
     this.#start();

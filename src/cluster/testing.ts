@@ -145,6 +145,9 @@ export class Lab {
       get isSynced() {
         return node.heardMs > 0;
       },
+      get isLinkUp() {
+        return lab.nowMs - node.heardMs <= tickMs;
+      },
       get isStalled() {
         return node.isStalled;
       },

@@ -91,6 +91,10 @@ export class ServerDataState implements DataState {
     return link.state === 'connected' || link.downSinceMs > 0 || link.startedWithFile;
   }
 
+  get isLinkUp(): boolean {
+    return this.#server.replication.link?.state === 'connected';
+  }
+
   get isStalled(): boolean {
     const { link } = this.#server.replication;
     if (link === undefined) return false;

@@ -12,16 +12,16 @@ const shards = 3;
 /** A key whose slot belongs to the first shard. */
 export const firstShardKey = 'b';
 
-/** `members` lists the three primaries first, then their replicas round-robin. */
+/** `members` lists the three primaries first, then their replicas round-robin, then empty nodes. */
 export class TestCluster {
   readonly world = new World(1);
   readonly members: readonly ClusterMember[];
   readonly #operator = this.world.addMachine('operator').boot();
 
-  constructor(replicasEach: number) {
+  constructor(replicasEach: number, emptyNodes = 0) {
     const { world } = this;
     const settings = { nodeTimeoutMs: 2000, appendsAlways: true, syncReplicas: 0 };
-    this.members = Array.from({ length: shards * (1 + replicasEach) }, (_, i) => {
+    this.members = Array.from({ length: shards * (1 + replicasEach) + emptyNodes }, (_, i) => {
       return new ClusterMember(world.addMachine(`n${i + 1}`), settings);
     });
     bootCluster(this.members, { shards, replicasEach }, world.forkRandom());
