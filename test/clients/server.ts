@@ -8,7 +8,8 @@
 import type { TestContext } from 'node:test';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { freePort, Program, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { Program, scratchDirectory } from '../system/program.ts';
 
 export const peer = process.env.CLIENTS_PEER;
 

@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Client, freePort, Program, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { Client, Program, scratchDirectory } from '../system/program.ts';
 import { info, type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { skipWithoutValkey, valkey } from './valkey.ts';
 

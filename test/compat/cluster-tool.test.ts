@@ -10,7 +10,8 @@ import { type TestContext, test } from 'node:test';
 import { Cluster } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { freePort, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { until } from './nodes.ts';
 import { Peer } from './peer.ts';
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Cluster } from 'ioredis';
 import { createCluster } from 'redis';
-import { freePort } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
 import { linked, type Node, nodeOf, until } from './nodes.ts';
 import { starling } from './peer.ts';
 

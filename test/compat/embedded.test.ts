@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { open, until } from '../system/embedded/application.ts';
-import { Client, freePort, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { Client, scratchDirectory } from '../system/program.ts';
 import { Peer } from './peer.ts';
 import { redisLatest, skipWithoutLatest } from './redis-latest.ts';
 

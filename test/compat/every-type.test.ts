@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { freePort } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
 import { firstOfData } from './differential/data.ts';
 import { caughtUp } from './differential/replica.ts';
 import { type Kind, RunningServer } from './differential/servers.ts';

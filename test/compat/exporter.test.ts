@@ -7,7 +7,8 @@ import { spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { freePort, Program, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { Program, scratchDirectory } from '../system/program.ts';
 import { nodeOf, until } from './nodes.ts';
 import { starling } from './peer.ts';
 

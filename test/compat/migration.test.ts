@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { freePort } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
 import { linked, type Node, nodeOf, until } from './nodes.ts';
 import { starling } from './peer.ts';
 import { skipWithoutValkey as skip, valkey } from './valkey.ts';

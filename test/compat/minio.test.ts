@@ -16,7 +16,8 @@ import { Failure } from '../../src/platform/failure.ts';
 import { S3Client, type S3Request } from '../../src/services/backup/s3/client.ts';
 import { elements, textOf } from '../../src/services/backup/s3/responses.ts';
 import { s3Settings } from '../../src/services/backup/s3/settings.ts';
-import { Client, freePort, Program, scratchDirectory, startServer } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { Client, Program, scratchDirectory, startServer } from '../system/program.ts';
 
 const minio = process.env.STARLING_MINIO ?? '';
 const skip = minio === '' && 'STARLING_MINIO is not set';

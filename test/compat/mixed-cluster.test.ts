@@ -4,7 +4,8 @@ import { execFile } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { freePort, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 

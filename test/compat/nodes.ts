@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Prng } from '../../src/base/prng.ts';
-import { freePort, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
 import type { Words } from './differential/wire.ts';
 import { Peer } from './peer.ts';
 

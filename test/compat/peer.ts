@@ -13,6 +13,7 @@ export const starling = 'starling';
 
 const startMs = 60_000;
 const directives = ['--port', '0', '--unixsocket', 'socket', '--save', ''];
+const logLengthMax = 2000;
 const commandsAtOnce = 1000;
 
 export class Peer {
@@ -45,9 +46,15 @@ export class Peer {
   static async of(program: string, child: ChildProcess, directory: string): Promise<Peer> {
     const path = join(directory, 'socket');
     const deadline = Date.now() + startMs;
+    let log = '';
+    for (const stream of [child.stdout, child.stderr]) {
+      stream?.on('data', (bytes) => {
+        log = (log + bytes).slice(-logLengthMax);
+      });
+    }
     for (;;) {
       if (child.exitCode !== null || Date.now() > deadline) {
-        throw new Error(`${program} does not start`);
+        throw new Error(`${program} does not start:\n${log}`);
       }
       // The socket file appears shortly before the server accepts connections.
       const wire = existsSync(path) ? await Wire.open(path).catch(() => undefined) : undefined;

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freePort } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
 import { fromLog, withLog } from './copies.ts';
 import { type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { starling } from './peer.ts';

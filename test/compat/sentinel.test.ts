@@ -7,7 +7,8 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { freePort, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
 import { info, type Node, nodeOf, replicateFrom, settled, until } from './nodes.ts';
 import { Peer, starling } from './peer.ts';
 

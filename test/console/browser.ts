@@ -8,7 +8,8 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, type TestContext } from 'node:test';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { freePort, type Program, startServer } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { type Program, startServer } from '../system/program.ts';
 
 const names = ['chromium', 'chromium-browser', 'google-chrome'];
 const executablePath = names

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type * as Api from '../../src/api/index.ts';
-import { Client, freePort, startServer } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { Client, startServer } from '../system/program.ts';
 import { openConsole, skip } from './browser.ts';
 
 /** Only the bundled package includes the console. */

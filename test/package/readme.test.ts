@@ -21,9 +21,10 @@ import { basename, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { freePort } from '../system/ports.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const port = 10_000 + (process.pid % 10_000);
+const port = await freePort(10);
 const run = promisify(execFile);
 
 test('each command of the README works', { skip: process.platform === 'win32' }, async (t) => {

@@ -10,7 +10,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { blocksFor } from '../compat/manual/blocks.ts';
-import { freePort } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
 import { manualSamples } from './manual-samples.ts';
 import { packed, root } from './projects.ts';
 

@@ -26,8 +26,9 @@ import { Redis } from 'ioredis';
 import { makeExecutable } from '../../scripts/executables.ts';
 import { blocksFor, commandsOf } from '../compat/manual/blocks.ts';
 import { Terminal } from '../compat/manual/terminal.ts';
+import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
-import { freePort, shortRun, until } from './short-run.ts';
+import { shortRun, until } from './short-run.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const basePackages = [

@@ -11,11 +11,11 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import { certificate } from '../../src/node/tls.testing.ts';
+import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
 import { startStore } from '../system/s3-store.ts';
 
@@ -34,19 +34,6 @@ const slowness = Number(process.env.STARLING_SLOWNESS ?? 1);
 const limit = { timeout: 120_000 * slowness };
 const nodeTimeoutMs = 2000 * slowness;
 const pollMs = 20;
-
-/** Server ports are below the ephemeral range, from which the many clients here get their ports. */
-let lastPort = 12_000 + Math.floor(Math.random() * 18_000);
-
-export async function freePort(): Promise<number> {
-  const port = ++lastPort;
-  const server = createServer().listen(port, '127.0.0.1');
-  const isFree = await new Promise<boolean>((done) => {
-    server.on('listening', () => done(true)).on('error', () => done(false));
-  });
-  server.close();
-  return isFree ? port : freePort();
-}
 
 /** The context of one test case. `lost` rejects if one of its servers exits unexpectedly. */
 class Run {

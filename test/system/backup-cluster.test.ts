@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
-import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');
 /**

@@ -6,7 +6,6 @@
  */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -18,7 +17,8 @@ import type { Reply } from '../../src/resp/reply.ts';
 import { Connection, ConnectionLost } from '../../src/tools/cli/connection.ts';
 import { replyText } from '../../src/tools/cli/format.ts';
 import { contentsOf, History, numberKey } from './history.ts';
-import { freePort, isFreePort, Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Program, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_MINUTES sets the duration and STARLING_SEED the seed. The default run is short. */
 const minutes = Number(process.env.STARLING_MINUTES ?? 0.5);
@@ -38,9 +38,6 @@ const bucket = 's3://backups';
 const downMs = minutes < 1 ? 2000 : 10_000;
 /** A generous timeout, even for a busy machine. */
 const waitMs = 300_000;
-/** Servers restart on the same ports, so these are outside the ephemeral range. */
-const portMin = 20_000;
-const portsCount = 12_000;
 const askMs = 5000;
 
 const program = await shippedProgram('starling-backup');
@@ -57,13 +54,6 @@ async function until(what: string, isTrue: () => Promise<boolean>): Promise<void
     if (await isTrue().catch(() => false)) return;
     assert(Date.now() < endMs, `not within ${waitMs} ms: ${what}`);
     await pause(50);
-  }
-}
-
-async function lastingPort(): Promise<number> {
-  for (;;) {
-    const port = portMin + randomInt(portsCount);
-    if (await isFreePort(port)) return port;
   }
 }
 
@@ -173,7 +163,7 @@ class Group {
   }
 
   static async start(t: TestContext, environment: Record<string, string>): Promise<Group> {
-    const ports = [await lastingPort(), await lastingPort(), await lastingPort()];
+    const ports = [await freePort(), await freePort(), await freePort()];
     const servers = ports.map((port, i) => {
       const lines = [
         'appendonly yes',
@@ -193,7 +183,7 @@ class Group {
     ];
     const sentinels: Member[] = [];
     for (let i = 0; i < 3; i++) {
-      sentinels.push(new Member(t, { port: await lastingPort(), lines, args: ['--sentinel'] }));
+      sentinels.push(new Member(t, { port: await freePort(), lines, args: ['--sentinel'] }));
     }
     const group = new Group(servers, sentinels);
     for (const server of servers) server.start();

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 test('CONFIG SET changes the port, and keeps the old one if that fails', async (t) => {
   const { port, program } = await startServer(t, []);

@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { type TestContext, test } from 'node:test';
 import { certificate } from '../../src/node/tls.testing.ts';
-import { Client, freePort, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, startServer } from './program.ts';
 
 interface Answer {
   readonly status: number;

@@ -17,7 +17,8 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { RunningServer, StartServerOptions } from '../../src/api/index.ts';
-import { freePort, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
 /**

@@ -11,7 +11,7 @@ import {
   type StartClusterOptions,
   startCluster,
 } from '../../src/api/index.ts';
-import { freePort } from './program.ts';
+import { freePort } from './ports.ts';
 
 async function started(t: TestContext, options?: StartClusterOptions): Promise<RunningCluster> {
   const cluster = await startCluster(options);
@@ -132,7 +132,7 @@ test('a replica runs read-only scripts, and redirects others', async (t) => {
 });
 
 test('invalid options are refused, and a port in use is named', async (t) => {
-  const cluster = await started(t, { primaries: 3, replicas: 0, port: await quietPort() });
+  const cluster = await started(t, { primaries: 3, replicas: 0, port: await freePort(3) });
   const [{ port }] = cluster.nodes;
   assert.deepEqual(
     cluster.nodes.map((node) => node.port),
@@ -150,11 +150,6 @@ test('invalid options are refused, and a port in use is named', async (t) => {
   await assert.rejects(refused, { name: 'TypeError', message });
 });
 
-/** Returns a port that is below the ephemeral range, as is its bus port, 10,000 higher. */
-async function quietPort(): Promise<number> {
-  return 10_000 + ((await freePort()) % 10_000);
-}
-
 test('the program names an unknown option, with a suggestion', async () => {
   const program = await shippedProgram('starling-cluster');
   const meant = { nodes: 'primaries and --replicas', maxmemmory: 'maxmemory', replica: 'replicas' };
@@ -166,7 +161,7 @@ test('the program names an unknown option, with a suggestion', async () => {
 });
 
 test('one command starts a cluster, and Ctrl-C ends it', async (t) => {
-  const port = await quietPort();
+  const port = await freePort(6);
   const program = await shippedProgram('starling-cluster');
   const args = [program, '--port', `${port}`, '--maxmemory', '100mb'];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });

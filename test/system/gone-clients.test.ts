@@ -10,7 +10,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { Client, freePort, Program } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program } from './program.ts';
 
 const times = 50;
 

@@ -11,7 +11,8 @@ import { createServer, connect as openSocket, type Server, type Socket } from 'n
 import { type TestContext, test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
 import type { Reply } from '../../src/resp/reply.ts';
-import { Client, freePort, type Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, type Program, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_KILLS sets the number of kills and STARLING_SEED the seed. The default run is short. */
 const kills = Number(process.env.STARLING_KILLS ?? 2);

@@ -7,11 +7,11 @@ import { Redis } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { startReplicas } from '../../src/api/index.ts';
 import { LabKeys } from '../../src/programs/lab-keys.ts';
-import { freePort } from './program.ts';
+import { freePort } from './ports.ts';
 
 test('the state is printed as it changes, and Ctrl-C ends the nodes', async (t) => {
   const program = await shippedProgram('starling-lab');
-  const port = 10_000 + ((await freePort()) % 10_000);
+  const port = await freePort(3);
   const args = [program, 'replicas', '--port', `${port}`, '--replicas', '2'];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => child.kill('SIGKILL'));

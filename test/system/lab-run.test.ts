@@ -13,7 +13,7 @@ import { createClient } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { openControlPort } from '../../src/programs/lab-control.ts';
 import { startLab, type TopologyName } from '../../src/programs/lab-topology.ts';
-import { freePort } from './program.ts';
+import { freePort } from './ports.ts';
 
 const program = await shippedProgram('starling-lab');
 

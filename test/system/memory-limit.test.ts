@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { Redis } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { freePort, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { scratchDirectory } from './program.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux reports the limit';
 /** The address space that the server gets in addition to what Node.js itself takes. */

@@ -5,7 +5,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 /**
  * The metrics in the dashboards and alerts of redis_exporter, except the obsolete

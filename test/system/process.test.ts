@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { Client, freePort, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, startServer } from './program.ts';
 
 const isLinux = process.platform === 'linux';
 

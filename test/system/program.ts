@@ -11,13 +11,13 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import type { Reply } from '../../src/resp/reply.ts';
 import { Connection } from '../../src/tools/cli/connection.ts';
+import { freePort } from './ports.ts';
 
 const serverPath = await shippedProgram('starling-server');
 const waitMs = 20_000;
@@ -40,24 +40,6 @@ export function scratchDirectory(t: TestContext): string {
     }
   });
   return directory;
-}
-
-/** Returns a free local port. */
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  const address = server.address();
-  assert(typeof address === 'object' && address !== null);
-  await new Promise((done) => server.close(done));
-  return address.port;
-}
-
-export function isFreePort(port: number): Promise<boolean> {
-  const server = createServer();
-  return new Promise((done) => {
-    server.once('error', () => done(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => done(true)));
-  });
 }
 
 export interface ProgramOptions {

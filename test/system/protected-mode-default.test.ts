@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory } from './program.ts';
 
 async function start(t: TestContext, directory: string, value: string): Promise<Client> {
   const port = await freePort();

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory } from './program.ts';
 
 test('a Raft directory of format 1 opens with the content of its snapshot and its log', async (t) => {
   const [directory, port] = [scratchDirectory(t), await freePort()];

@@ -1,6 +1,7 @@
 /** A Raft group of three processes on the loopback interface, for tests of clients and tools. */
 import type { TestContext } from 'node:test';
-import { freePort, Program } from './program.ts';
+import { freePort } from './ports.ts';
+import { Program } from './program.ts';
 import { ask, infoOf, until } from './raft/group.ts';
 import { loopback } from './raft/network.ts';
 

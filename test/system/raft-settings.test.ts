@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory } from './program.ts';
 
 for (const hasAclFile of [false, true]) {
   const command = hasAclFile ? 'ACL SAVE' : 'CONFIG REWRITE';

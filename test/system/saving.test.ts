@@ -11,7 +11,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 const debug = ['--enable-debug-command', 'yes'];
 

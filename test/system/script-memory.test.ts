@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { Client, freePort, Program } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program } from './program.ts';
 
 const noMemory = /^-ERR not enough memory/;
 

@@ -13,7 +13,8 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { Client, freePort, Program, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory } from './program.ts';
 
 const name = 'mymaster';
 

@@ -9,7 +9,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Client, freePort, Program, scratchDirectory, startServer } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 test('the program prints its version and usage without starting', async (t) => {
   const version = new Program(t, ['--version']);

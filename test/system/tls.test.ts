@@ -12,7 +12,8 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
-import { Client, freePort, Program, scratchDirectory } from './program.ts';
+import { freePort } from './ports.ts';
+import { Client, Program, scratchDirectory } from './program.ts';
 
 const cliPath = await shippedProgram('starling-cli');
 const ca = readFileSync(certificate('authority.crt'));

@@ -13,7 +13,8 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { hostSource } from '../../src/services/windows-service/service-host.ts';
-import { freePort, scratchDirectory } from '../system/program.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
 
 const server = fileURLToPath(new URL('hosted-server.js', import.meta.url));
 const manager = fileURLToPath(new URL('../../../test/windows/service-manager.cs', import.meta.url));

@@ -3,7 +3,7 @@
  * data. A replica is not compared with its primary, because even in Redis the two can differ in
  * encodings and in stream consumers that never had an entry.
  */
-import { freePort } from '../../system/program.ts';
+import { freePort } from '../../system/ports.ts';
 import type { Difference } from './comparison.ts';
 import { firstOfData } from './data.ts';
 import type { Kind, RunningServer } from './servers.ts';

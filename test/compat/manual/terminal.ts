@@ -27,7 +27,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { shippedProgram } from '../../../scripts/bundle.ts';
-import { isFreePort } from '../../system/program.ts';
+import { freePort } from '../../system/ports.ts';
 import { type Command, outputPattern } from './blocks.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -41,7 +41,6 @@ const manualPorts = [
   ...['6379', '6380', '6381', '9121', '26379', '26380', '26381'],
   ...['7000', '7001', '7002', '7003', '7004', '7005', '7006'],
 ];
-const busPortOffset = 10_000;
 const replaced = new RegExp(`\\b(?:${manualPorts.join('|')})\\b|/(?:mnt|tmp|home/ada)/`, 'g');
 const remoteAddress = /s3:\/\/|\b(?!127\.0\.0\.1\b)\d+\.\d+\.\d+\.\d+\b|:\/\/(?!127\.0\.0\.1\b)/;
 /**
@@ -60,21 +59,6 @@ const latestRedis = process.env.STARLING_REDIS_LATEST;
 for (const name of ['redis-server', 'redis-cli']) {
   const path = latestRedis ? dirname(latestRedis) : process.env.PATH;
   programs[name] = `env PATH="${path}" ${name}`;
-}
-
-/**
- * The ports used, including cluster bus ports, are below the ephemeral range, so that no outgoing
- * connection takes one of them.
- */
-let nextPort = 2100 + (process.pid % 10) * 300;
-
-async function freePortRange(): Promise<number> {
-  for (;;) {
-    const first = nextPort;
-    nextPort += manualPorts.length;
-    const ports = manualPorts.flatMap((_, i) => [first + i, first + i + busPortOffset]);
-    if ((await Promise.all(ports.map(isFreePort))).every(Boolean)) return first;
-  }
 }
 
 /**
@@ -105,7 +89,7 @@ export class Terminal {
   readonly #serverLogs: string[] = [];
 
   static async open(): Promise<Terminal> {
-    return new Terminal(await freePortRange());
+    return new Terminal(await freePort(manualPorts.length));
   }
 
   private constructor(firstPort: number) {
