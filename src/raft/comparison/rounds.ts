@@ -92,13 +92,15 @@ export class Rounds {
   /** True while members that could not run a command have no verdict; see (5). */
   #isContested = false;
   #confirmedIndex = 0;
-  #restUntilMs = 0;
+  #restUntilMs: number;
   readonly #waiters: ((outcome: Outcome) => void)[] = [];
 
   constructor(raft: ComparisonHost, sums: SubjectSums, owner: RoundsOwner) {
     this.#raft = raft;
     this.#sums = sums;
     this.#owner = owner;
+    // The clients that have waited for this leader come first.
+    this.#restUntilMs = raft.consensus.nowMs + roundRestMs;
   }
 
   get isUnresolved(): boolean {

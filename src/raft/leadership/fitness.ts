@@ -142,8 +142,8 @@ export class Fitness {
       host.log.write('warning', `Disconnecting ${remaining} clients that still wait for replies`);
       leaving.drain.abort();
     }
-    // The successor may need this member's vote, unless it is stopping too.
-    const isElecting = !router.isAttached && preference.successors.length > 0;
+    // The successor may need this member's vote, and then waits for its sessions.
+    const isElecting = !router.isCurrent && preference.successors.length > 0;
     const isWaiting = consensus.leadership === undefined ? isElecting : hasSuccessor;
     if (leaving.wasLeader && isWaiting && unfitMs < 8 * consensus.electionTimeoutMs) return;
     const { done } = leaving;
