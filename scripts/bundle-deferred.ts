@@ -38,7 +38,8 @@ export function deferredImports(entries: readonly string[], plugins: Plugin[] = 
   return {
     name: 'deferred imports',
     setup: ({ initialOptions, onLoad, onResolve }) => {
-      const absWorkingDir = dirname(entries[0]);
+      // An external path also matches any import with the same text, so it must not be short.
+      const absWorkingDir = initialOptions.absWorkingDir ?? dirname(entries[0]);
       const options: BuildOptions = {
         absWorkingDir,
         plugins,

@@ -34,22 +34,18 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { deflateRawSync } from 'node:zlib';
 import { type BuildOptions, type BuildResult, build, type OutputFile, type Plugin } from 'esbuild';
 import { makeCache } from './bundle-cache.ts';
 import { consoleChangedMs, consoleScriptOf } from './bundle-console.ts';
 import { declarationsOf } from './bundle-declarations.ts';
-import {
-  deferredImports,
-  withoutTypeCommands,
-  withoutTypeImplementations,
-} from './bundle-deferred.ts';
+import { deferredImports, withoutTypeImplementations } from './bundle-deferred.ts';
 import { dropInFiles } from './bundle-drop-in.ts';
 import { embeddedFiles, makeEmbeddedCache } from './bundle-embedded.ts';
 import { LabBundle } from './bundle-lab.ts';
 import { noticesFile, thirdPartyNotices } from './bundle-notices.ts';
 import { presetFiles } from './bundle-presets.ts';
 import { plainPrivateNames } from './bundle-private-names.ts';
+import { threadPrograms } from './bundle-threads.ts';
 import { mapOfLines } from './source-map.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -114,13 +110,12 @@ async function bundle(): Promise<void> {
   // Less garbage collection in esbuild saves a fifth of its time. `run.js` does the same.
   process.env.GOGC ??= '400';
   const labBundle = new LabBundle(compiled, shipped);
-  const [worker, beacon, lab, consoleScript] = await Promise.all([
-    workerCode(),
-    beaconCode(),
+  const [threads, lab, consoleScript] = await Promise.all([
+    threadPrograms(compiled, common),
     labBundle.make('./main.cjs'),
     consoleScriptOf(root),
   ]);
-  const plugins = [jobCode(worker, beacon)];
+  const plugins = [threads];
   const [embedded, main, ...programs] = await Promise.all([
     embeddedFiles({ compiled, options: common, plugins, consoleScript }),
     mainScript([
@@ -334,81 +329,6 @@ function replaceAll(files: readonly Output[]): void {
     const isOld = /\.(?:c?js|map|ts|cts|cache|css|html|gz)$/.test(name) && !kept.has(path);
     if (isOld) rmSync(path, { force: true });
   }
-}
-
-/** Returns the worker thread program, including every `*-job` module, deflated and in base64. */
-async function workerCode(): Promise<string> {
-  const jobs = readdirSync(compiled, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('-job.js'))
-    .map((name) => name.split(sep).join('/').replace(/\.js$/, ''));
-  const rows = jobs.map((name) => `'${name}': () => import('../${name}.js'),`).join('\n');
-  return threadProgram('worker.js', [
-    replacement(`
-      const jobs = { ${rows} };
-      export const importJob = (module) => jobs[module]();`),
-    withoutTypeCommands,
-  ]);
-}
-
-function beaconCode(): Promise<string> {
-  return threadProgram('beacon/beacon-thread.js', []);
-}
-
-async function threadProgram(entry: string, plugins: Plugin[]): Promise<string> {
-  const entryPoints = [join(compiled, 'node', entry)];
-  const { outputFiles } = await build({
-    ...common,
-    format: 'esm',
-    minify: true,
-    entryPoints,
-    plugins,
-  });
-  // The program is embedded in the main script, which every server keeps in memory. A server must
-  // be able to start a worker and save even after its package has been upgraded or removed.
-  return deflateRawSync(outputFiles[0].contents, { level: 9 }).toString('base64');
-}
-
-/**
- * Makes worker threads start with a short bootstrap script that imports the full program. If the
- * full program were passed as a data URL, Node would parse and copy it on the main thread. Starting
- * the first worker would then take 12 ms instead of 5, and each later worker 4 ms instead of 1.
- *
- * The compressed program is a string literal inside the generated `startWorker` function. If the
- * literal were at the top level, the code cache would hold a second copy of it.
- */
-function jobCode(worker: string, beacon: string): Plugin {
-  // Import the code, so that it always runs as an ES module. With eval, the flags of the process
-  // would determine whether the code is a module.
-  const first = [
-    "import{workerData}from'node:worker_threads'",
-    "import{inflateRawSync}from'node:zlib'",
-    "import{Buffer}from'node:buffer'",
-    "const code=inflateRawSync(Buffer.from(workerData.program,'base64'))",
-    "import('data:text/javascript;base64,'.concat(code.toString('base64')))",
-  ].join(';');
-  return replacement(`
-    import { Worker } from 'node:worker_threads';
-    const start = (options, program) => new Worker(new URL("data:text/javascript,${first}"), {
-      ...options,
-      workerData: { ...options.workerData, program },
-    });
-    export const startWorker = (options) => start(options, '${worker}');
-    export const startBeacon = (options) => start(options, '${beacon}');`);
-}
-
-/** Substitutes `code` for `src/node/job-code.ts`. The source map still names the original. */
-function replacement(code: string): Plugin {
-  const path = join(compiled, 'node', 'job-code.js');
-  const original = relative(dirname(path), join(root, 'src', 'node', 'job-code.ts'));
-  const map = { version: 3, sources: [original.split(sep).join('/')], names: [], mappings: 'AAAA' };
-  const mapText = Buffer.from(JSON.stringify(map)).toString('base64');
-  const contents = `${code}\n//# sourceMappingURL=data:application/json;base64,${mapText}`;
-  return {
-    name: relative(root, path),
-    setup: ({ onLoad }) => {
-      onLoad({ filter: /[\\/]job-code\.js$/ }, () => ({ contents, resolveDir: dirname(path) }));
-    },
-  };
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await bundleIfOld();

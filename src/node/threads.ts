@@ -26,7 +26,7 @@ export interface WorkerStart {
   readonly data: ThreadData;
   /** The job's message port. Deno lets a worker poll only a port that was passed to it. */
   readonly inbox: MessagePort;
-  /** Whether the thread runs at a low priority from its start. */
+  /** Whether the job runs at a low priority. */
   readonly stepsBack?: boolean;
 }
 

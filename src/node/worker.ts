@@ -1,9 +1,6 @@
 /**
  * The entry point of a worker thread. It imports the job's module and runs the job step by step.
  * Between steps it checks for messages from the job's owner (the code that started the job).
- *
- * An I/O thread also starts here, but is not a job. Its module exports a function, which starts to
- * serve sockets on the thread's event loop.
  */
 import {
   type MessagePort,
@@ -36,16 +33,8 @@ const host: JobHost = {
 };
 
 async function work(start: WorkerStart): Promise<void> {
-  // Lower the priority first, because loading and compiling the job takes about 100 ms.
+  const kind = (await importJob(start.module))[start.name] as JobKind<ThreadData>;
   if (start.stepsBack === true) lowerThreadPriority();
-  // Only jobs that save or load values need the registry of data types.
-  if (start.module.startsWith('persistence/')) await import('../types/registry.ts');
-  const found = (await importJob(start.module))[start.name];
-  if (typeof found === 'function') {
-    found(start.data);
-    return;
-  }
-  const kind = found as JobKind<ThreadData>;
   const job = kind.begin(start.data, host);
   const way = kind.isUrgent === true ? undefined : cpuYielder(kind.isAwaited === true);
   do {

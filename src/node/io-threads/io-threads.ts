@@ -7,12 +7,11 @@ import type { Worker } from 'node:worker_threads';
 import { type Done, Failure } from '../../platform/failure.ts';
 import type { Connection } from '../../platform/network.ts';
 import { attempt } from '../failures.ts';
-import { startWorker } from '../job-code.ts';
+import { startIoThread } from '../job-code.ts';
 import { addressesOf } from '../network/handle-connection.ts';
 import type { Handle } from '../network/socket-internals.ts';
 import type { TlsServerParts } from '../network/tls.ts';
 import { threadLimits } from '../thread-limits.ts';
-import type { FromWorker } from '../threads.ts';
 import { monotonicMs } from '../timers.ts';
 import type { Exchange } from '../turn.ts';
 import { Balance, leastOf } from './balance.ts';
@@ -98,13 +97,7 @@ export class IoThreadPool implements Exchange {
       done(undefined);
     };
     let why = 'it exited unexpectedly';
-    worker.on('message', (said: 0 | FromWorker) => {
-      if (said === 0) turn.endsSoon();
-      else if (said.says === 'failed') {
-        why = said.why;
-        worker.terminate();
-      }
-    });
+    worker.on('message', () => turn.endsSoon());
     // Must follow `on('message')`, because adding that listener undoes `unref`.
     worker.unref();
     worker.on('error', (error) => {
@@ -188,6 +181,5 @@ export class IoThreadPool implements Exchange {
 }
 
 function startThread(data: IoThreadStart): Worker {
-  const start = { module: 'node/io-threads/io-thread-job', name: 'serveSockets', data };
-  return startWorker({ ...threadLimits(), workerData: start });
+  return startIoThread({ ...threadLimits(), workerData: data });
 }
