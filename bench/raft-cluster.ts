@@ -26,7 +26,7 @@ import {
 } from '../test/system/raft/group.ts';
 import { isApart, loopback, Network, runApart } from '../test/system/raft/network.ts';
 import { balanced, shardsOf, startShard } from '../test/system/raft/shards.ts';
-import { until } from '../test/until.ts';
+import { untilPrecisely as until } from '../test/until.ts';
 import { redisProgram, running, stopAll } from './harness/raft/systems.ts';
 
 const { values: options } = parseArgs({

@@ -22,7 +22,7 @@ import {
   starling,
 } from '../test/system/raft/group.ts';
 import { type Host, isApart, Network, runApart } from '../test/system/raft/network.ts';
-import { until } from '../test/until.ts';
+import { untilPrecisely as until } from '../test/until.ts';
 import { record, sized } from './figures/measurement.ts';
 import { resp, type Speaker, value } from './harness/raft/clients.ts';
 import { Load, outageMs, rateOf } from './harness/raft/loads.ts';

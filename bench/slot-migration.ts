@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { Cluster, Redis } from 'ioredis';
 import { bundleIfOld } from '../scripts/bundle.ts';
 import { keySlot } from '../src/base/crc16.ts';
-import { until } from '../test/until.ts';
+import { untilPrecisely as until } from '../test/until.ts';
 
 const program = fileURLToPath(new URL('../package/bin/starling-server.js', import.meta.url));
 const ports = [7861, 7862];

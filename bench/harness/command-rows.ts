@@ -2,7 +2,7 @@
  * The workloads of `bench/cpu.ts commands`: single commands, and GET and SET on servers that are
  * configured in other ways. They show where the time of a mixed workload goes.
  */
-import { until } from '../../test/until.ts';
+import { untilPrecisely as until } from '../../test/until.ts';
 import { type BatchSource, connections, LoopClients } from './closed-loop.ts';
 import { type Command, RequestRow, randomSequence, valueBytes } from './commands.ts';
 import { Connection } from './connection.ts';

@@ -6,7 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../../test/until.ts';
+import { untilPrecisely as until } from '../../test/until.ts';
 import { valueBytes } from './commands.ts';
 import { Connection } from './connection.ts';
 import { forget, type SavedDataSet, save, strings } from './data-sets.ts';

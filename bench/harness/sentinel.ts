@@ -16,7 +16,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { until } from '../../test/until.ts';
+import { untilPrecisely as until } from '../../test/until.ts';
 import { sized } from '../figures/measurement.ts';
 import { type Command, encode } from './commands.ts';
 import { Connection } from './connection.ts';

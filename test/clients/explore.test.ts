@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSentinel } from 'redis';
-import type { RunningSentinelGroup } from '../../src/testkit/index.ts';
-import { type Lab, lab } from '../../src/testkit/lab/index.ts';
+import type { RunningSentinelGroup } from 'starling';
+import { type Lab, lab } from 'starling/lab';
 
 /** The client operations that a worker needs. */
 interface Locks {

@@ -11,7 +11,7 @@ import {
   startReplicas,
   startSentinel,
   startServer,
-} from '../../src/testkit/index.ts';
+} from 'starling';
 import { limit } from './server.ts';
 
 /** The operations common to all the clients. */

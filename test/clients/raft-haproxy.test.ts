@@ -4,6 +4,7 @@
  * produced and finished new jobs under the next leader.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +22,7 @@ import {
   startListUsers,
 } from './raft-haproxy/applications.ts';
 
-const failures = Number(process.env.STARLING_KILLS ?? 20);
+const failures = Number(process.env.STARLING_KILLS ?? extent(4, 20));
 const port = 6379;
 const isInstalled =
   spawnSync(python, ['-c', 'import celery, redis']).status === 0 &&

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient, createCluster } from 'redis';
-import { startCluster } from '../../src/testkit/index.ts';
+import { startCluster } from 'starling';
 import { limit } from './server.ts';
 
 test('node-redis creates an index in a cluster and queries all shards', limit, async (t) => {

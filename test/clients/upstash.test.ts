@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { Ratelimit } from '@upstash/ratelimit';
 import { Redis } from '@upstash/redis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { startServer } from '../../src/testkit/index.ts';
+import { startServer } from 'starling';
 import { limit } from './server.ts';
 
 async function start(t: TestContext) {

@@ -3,6 +3,7 @@
  * must end up on the same nodes, and no key may be lost, even if the tool is killed midway.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +18,7 @@ import { Peer } from './peer.ts';
 
 const ownPath = await shippedProgram('starling-cli');
 const kind = process.env.COMPAT_CLUSTER_NODES ?? 'redis-server';
-const kills = Number(process.env.COMPAT_CLUSTER_KILLS ?? 5);
+const kills = Number(process.env.COMPAT_CLUSTER_KILLS ?? extent(2, 5));
 
 const tools = {
   'redis-cli': ['redis-cli'],

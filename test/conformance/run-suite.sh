@@ -42,6 +42,7 @@ usage: run-suite.sh -S SUITE -s "SERVER CMD" [options] FILE... [-- extra harness
                            (e.g. valkey-8.0 against a Redis 7.x server: --omit enable-debug-assert --omit hide-user-data-from-log)
       --tls                generate certificates, run with --tls (needs the tcl "tls" package: apt install tcl-tls)
       --raft               run unit files against the leader of a Raft group, in the harness's external mode
+      --short              shorten the loops in short-loops.tsv, and start only the nodes that a cluster file uses
       --keep-going         cluster/sentinel: do not jump to the next file after the first failed test
       --no-patch           do not patch the harness or pass --durable
   -o, --out DIR            results: summary.tsv tests.tsv logs/         [./suite-out]
@@ -60,7 +61,7 @@ EOF
 
 set -u
 SUITE='' SUITES=. SERVER='' SENTINEL='' CLI='' BENCH='' CHKAOF='' CHKRDB='' LINK=0
-WALL=600 STALL=240 STARTT=30 CLIENTS=1 JOBS=1 PORT0=11111 TAGS='' TLS=0 KEEPGOING=0 PATCH=1
+WALL=600 STALL=240 STARTT=30 CLIENTS=1 JOBS=1 PORT0=11111 TAGS='' TLS=0 KEEPGOING=0 PATCH=1 SHORT=''
 OUT=./suite-out BASE='' KEEP=0 LIST=0 QUIET=0 GROUP=()
 FILES=() EXTRA=() ONLY=() SKIPT=() CONF=() OMIT=()
 while [ $# -gt 0 ]; do
@@ -79,6 +80,7 @@ while [ $# -gt 0 ]; do
     --omit) OMIT+=("$2"); shift 2;;
     --tls) TLS=1; shift;;                    --keep-going) KEEPGOING=1; shift;;
     --no-patch) PATCH=0; shift;;
+    --short) SHORT=$(dirname "$(readlink -f "$0")")/short-loops.tsv; shift;;
     --raft) GROUP=("$(dirname "$(readlink -f "$0")")/with-group.sh"); shift;;
     -o|--out) OUT=$2; shift 2;;              -b|--baseline) BASE=$2; shift 2;;
     -k|--keep) KEEP=1; shift;;               --list) LIST=1; shift;;
@@ -201,7 +203,7 @@ proc edit {f pat how text {anchor ""}} {
     }
     spit $f [join $lines "\n"]
 }
-set keepgoing [lindex $argv 0]
+lassign $argv keepgoing short file
 set own {
     fconfigure stdout -buffering line
     # True if an error occurred in a server block but outside a test. Removes the block's tags, as a normal exit would.
@@ -254,6 +256,16 @@ edit $I {FAILED: caught} after {
     unset -nocomplain ::suite_t0
     suite_result error "EXCEPTION in or after: $::suite_descr: [string range $err 0 200]"}
 edit $I {catch . source .test} before {set ::curfile $test}
+if {$short ne ""} {
+    foreach row [split [slurp $short] "\n"] {
+        lassign [split $row "\t"] unit name rounds fewer
+        if {$unit eq $file} {edit tests/$file.tcl "\\m$rounds\\M" part $fewer $name}
+    }
+    if {[regexp {^cluster/(.*)} $file -> name] &&
+        [regexp {create\w* (\d+) (\d+)} [slurp tests/cluster/tests/$name.tcl] -> primaries replicas]} {
+        edit tests/cluster/run.tcl {instances_count 20} part "instances_count [expr {max(3, $primaries+$replicas)}]"
+    }
+}
 if {$keepgoing} {
     edit $I {return -code continue} part return
     edit $I {error .error .::errorInfo} line "puts \"FAILED: exception: \$error\"; suite_result err \$descr; return"
@@ -274,7 +286,7 @@ run_one() { # FILE SLOT
   build_tree "$root"; : >"$log"
   if [ $PATCH = 1 ]; then
     write_edits "$root"
-    (cd "$root" && "$TCLSH" edit.tcl $KEEPGOING) >>"$log" 2>&1 || echo "PATCH-MISS editing failed" >>"$log"
+    (cd "$root" && "$TCLSH" edit.tcl $KEEPGOING "$SHORT" "$f") >>"$log" 2>&1 || echo "PATCH-MISS editing failed" >>"$log"
   fi
   for k in ${OMIT[@]+"${OMIT[@]}"}; do
     sed -i "/^$k /d" "$root"/tests/assets/*.conf; sed -i "/puts \$cfg \"$k /d; /^ *\"$k [^\"]*\"\$/d" "$root"/tests/instances.tcl "$root"/tests/*/run.tcl

@@ -1,7 +1,7 @@
 /** Tests the console on a cluster: the topology view, failover, slot migration and key search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type * as Api from '../../src/testkit/index.ts';
+import type * as Api from 'starling';
 import { freePort } from '../system/ports.ts';
 import { Client, startServer } from '../system/program.ts';
 import { openConsole, skip } from './browser.ts';

@@ -6,6 +6,7 @@
  * STARLING_FUZZ sets the number of batches of about 200 commands, and STARLING_FUZZ_SEED the seed.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
 import { encodeRequests } from '../../src/resp/request-writer.ts';
@@ -18,7 +19,7 @@ import { mutated } from './mutation.ts';
 import { clockFamily, moduleFamily, searchFamily } from './raft-families.ts';
 
 const seed = Number(process.env.STARLING_FUZZ_SEED ?? 1);
-const batches = Number(process.env.STARLING_FUZZ ?? 40);
+const batches = Number(process.env.STARLING_FUZZ ?? extent(15, 40));
 const table = [...ownCommandTable, clockFamily, moduleFamily, searchFamily];
 const args = ['--raft-log-size', '60000', '--proto-max-bulk-len', '1mb'];
 const documents = [

@@ -1,17 +1,18 @@
 /**
  * Four processes share a directory, add 10,000 BullMQ jobs and process them, while the owner is
- * killed 20 times. Every job whose `add` was acknowledged must complete.
+ * killed repeatedly. Every job whose `add` was acknowledged must complete.
  *
- * The test asks the processes for jobs in batches. It kills the owner whenever another twentieth of
+ * The test asks the processes for jobs in batches. It kills the owner whenever another share of
  * the jobs has been acknowledged, so batches and jobs are in flight at each kill.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import type { TestContext } from 'node:test';
 
-const jobs = 10_000;
-const kills = 20;
+const kills = extent(3, 20);
+const jobs = 500 * kills;
 const processes = 4;
 const batchJobs = 50;
 

@@ -80,6 +80,6 @@ test('the entry point has no code of the test kit or the simulator', () => {
 
 for (const node of programs) {
   const version = (await run(directory, node, '--version')).trim();
-  test(`10,000 jobs complete while the owner is killed 20 times, on Node ${version}`, (t) =>
+  test(`all jobs complete while the owner is killed repeatedly, on Node ${version}`, (t) =>
     processJobsWithKills(t, { node, project: directory, directory: newDirectory(version) }));
 }

@@ -1,5 +1,6 @@
 /** Tests the AOF with real processes: kills under load, rewrites, and enabling and disabling it. */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -7,7 +8,7 @@ import { Prng } from '../../src/base/prng.ts';
 import { Client, scratchDirectory, startServer } from './program.ts';
 
 /** STARLING_KILLS sets the number of kills. The default keeps the test short. */
-const kills = Number(process.env.STARLING_KILLS ?? 4);
+const kills = Number(process.env.STARLING_KILLS ?? extent(2, 4));
 const clients = 8;
 const always = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
 

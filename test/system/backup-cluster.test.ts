@@ -1,4 +1,6 @@
 /** Restores the backups of a cluster into another cluster with more nodes. */
+import { startCluster } from 'starling';
+import { until } from '../until.ts';
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
@@ -11,11 +13,6 @@ import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');
-/**
- * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
- */
-const packageName: string = 'starling';
-const { startCluster } = (await import(packageName)) as typeof import('../../src/testkit/index.ts');
 const run = promisify(execFile);
 
 test('all shards are restored to the same second, into a cluster of another size', async (t) => {
@@ -39,7 +36,7 @@ test('all shards are restored to the same second, into a cluster of another size
       const info = await client.run('INFO', 'persistence');
       return /changes_status:ok\r/.test(info) && /changes_unsent_bytes:0\r/.test(info);
     };
-    while (!(await isSent()));
+    await until(() => isSent());
   }
   assert.equal(readdirSync(place).filter((name) => name.startsWith('shard-')).length, 3);
 
@@ -68,22 +65,22 @@ test('a restore waits while the cluster is down for a moment', async (t) => {
   const writer = await Client.connect(t, backed.port);
   await writer.run('MSET', 'a', '1', 'b', '2');
   await writer.run('BGBACKUP');
-  while (!/backup_request_status:ok/.test(await writer.run('INFO', 'persistence')));
+  await until(async () => /backup_request_status:ok/.test(await writer.run('INFO', 'persistence')));
 
   const bus = ['--cluster-enabled', 'yes', '--cluster-port', String(await freePort())];
   const node = await startServer(t, [...bus, '--cluster-require-full-coverage', 'yes']);
   const client = await Client.connect(t, node.port);
   await client.run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
-  while (!/cluster_state:ok/.test(await client.run('CLUSTER', 'INFO')));
+  await until(async () => /cluster_state:ok/.test(await client.run('CLUSTER', 'INFO')));
   // The pause holds the tool's first write until the cluster is down.
   await client.run('CLIENT', 'PAUSE', '600000', 'WRITE');
   const args = [program, 'restore', directory, '--into', `127.0.0.1:${node.port}`];
   const restoring = run(process.execPath, args);
-  while (!/^blocked_clients:1/m.test(await client.run('INFO', 'clients')));
+  await until(async () => /^blocked_clients:1/m.test(await client.run('INFO', 'clients')));
   await client.run('CLUSTER', 'DELSLOTS', '0');
-  while (!/cluster_state:fail/.test(await client.run('CLUSTER', 'INFO')));
+  await until(async () => /cluster_state:fail/.test(await client.run('CLUSTER', 'INFO')));
   await client.run('CLIENT', 'UNPAUSE');
-  while (!/errorstat_CLUSTERDOWN/.test(await client.run('INFO', 'errorstats')));
+  await until(async () => /errorstat_CLUSTERDOWN/.test(await client.run('INFO', 'errorstats')));
   await client.run('CLUSTER', 'ADDSLOTS', '0');
   assert.match((await restoring).stdout, /^one: 2 keys as of /);
   assert.equal(await client.run('DBSIZE'), '2');
@@ -105,7 +102,7 @@ test('a backup is restored into a server and a cluster that use TLS', async (t) 
   const made = join(directory, 'one');
   const isMade = (): boolean =>
     existsSync(made) && readdirSync(made).some((name) => name.endsWith('-101.rdb'));
-  while (!isMade()) await writer.run('PING');
+  await until(() => isMade());
 
   /** Each node's TLS port, and a client on its plain port. */
   const nodes: { readonly port: number; readonly client: Client }[] = [];
@@ -132,7 +129,7 @@ test('a backup is restored into a server and a cluster that use TLS', async (t) 
   const [, busPort] = /@(\d+)/.exec(info) ?? [];
   await first.client.run('CLUSTER', 'MEET', '127.0.0.1', String(second.port), busPort);
   for (const { client } of members) {
-    while (!/cluster_state:ok/.test(await client.run('CLUSTER', 'INFO')));
+    await until(async () => /cluster_state:ok/.test(await client.run('CLUSTER', 'INFO')));
   }
 
   const files = ['--cacert', 'authority.crt', '--cert', 'client.crt', '--key', 'client.key'];

@@ -11,7 +11,7 @@ import { nodePlatform } from '../../src/node/platform.ts';
 import { Failure } from '../../src/platform/failure.ts';
 import { startLocalServer } from '../../src/programs/backup-servers.ts';
 import { encodeSettings, settingsName } from '../../src/services/backup/group-files.ts';
-import { startServer } from '../../src/testkit/index.ts';
+import { startServer } from 'starling';
 import { check } from '../../src/tools/backup/check.ts';
 import { parseOptions } from '../../src/tools/backup/options.ts';
 import { Report } from '../../src/tools/backup/report.ts';

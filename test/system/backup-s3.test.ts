@@ -1,5 +1,6 @@
 /** Tests backups to s3rver, an S3 server on loopback that verifies request signatures. */
 import assert from 'node:assert/strict';
+import { until } from '../until.ts';
 import { execFile } from 'node:child_process';
 import type { IncomingMessage } from 'node:http';
 import { test } from 'node:test';
@@ -62,7 +63,7 @@ test('a server starts from a point in time of a backup with server-side encrypti
     Number(/server_time_usec:(\d+)\d{6}\r/.exec(await client.run('INFO', 'server'))?.[1]);
   await client.run('SET', 'a', 'before');
   const second = await secondNow();
-  while ((await secondNow()) === second);
+  await until(async () => (await secondNow()) !== second);
   await client.run('SET', 'a', 'behind');
   client.send('SHUTDOWN');
   await server.program.end();

@@ -1,5 +1,6 @@
 /** Tests the backups of a real server, and restoring them with `starling-backup`. */
 import assert from 'node:assert/strict';
+import { until } from '../until.ts';
 import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -141,7 +142,7 @@ test('a key change starts a snapshot, and leaves no gap', async (t) => {
   await client.run('CONFIG', 'SET', 'backup-recipients', publicKey);
   const names = (): string[] => readdirSync(join(place, 'one')).sort();
   const has = (ending: string): boolean => names().some((name) => name.endsWith(ending));
-  while (!has('.rdb.age')) await client.run('PING');
+  await until(() => has('.rdb.age'));
   client.send('SHUTDOWN');
   await server.program.end();
   const snapshots = names().filter((name) => name.includes('.rdb'));
@@ -161,9 +162,9 @@ test('with backup-by replica the primary takes backups only while it has no repl
   const other = await Client.connect(t, replica.port);
   const made = async (client: Client): Promise<boolean> =>
     /backup_last_time:[1-9]/.test(await client.run('INFO', 'persistence'));
-  while (!/state=online/.test(await primary.run('INFO', 'replication')));
+  await until(async () => /state=online/.test(await primary.run('INFO', 'replication')));
   await primary.run('CONFIG', 'SET', 'backup-to', directory);
-  while (!(await made(other)));
+  await until(() => made(other));
   const [name] = readdirSync(directory);
   const files = readdirSync(join(directory, name)).filter((file) => file.endsWith('.rdb'));
   assert.match(files.join(), /-1\.rdb$/, 'it had the data of its primary');
@@ -171,6 +172,6 @@ test('with backup-by replica the primary takes backups only while it has no repl
   assert(!(await made(primary)));
   other.send('SHUTDOWN');
   await replica.program.end();
-  while (!(await made(primary)));
+  await until(() => made(primary));
   assert.equal(readdirSync(directory).length, 2);
 });

@@ -2,18 +2,13 @@
  * Runs tests twice against the bundled package: with embedded nodes, and with the simulated nodes
  * of `starling/lab`, which have the same API.
  */
+import { lab } from 'starling/lab';
 import { type TestContext, test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
-import type { Lab } from '../../src/testkit/lab/index.ts';
+import type { Lab } from 'starling/lab';
 
 await bundleIfOld();
-/**
- * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
- */
-const packageName: string = 'starling/lab';
-export const { lab } = (await import(
-  packageName
-)) as typeof import('../../src/testkit/lab/index.ts');
+export { lab };
 
 export type World = Pick<Lab, Extract<keyof Lab, `start${string}`>>;
 export type After = Pick<TestContext, 'after'>;

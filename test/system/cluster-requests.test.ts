@@ -1,7 +1,7 @@
 /** Tests a cluster node's exact error replies, and requests for slots that are being migrated. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { startCluster } from '../../src/testkit/index.ts';
+import { startCluster } from 'starling';
 import { Client } from './program.ts';
 
 /** The slot of `b`, owned by the first of three primaries. */

@@ -1,4 +1,5 @@
 /** Tests the data API of embedded servers: forks, snapshots, resets and loading. */
+import { expiring, json, sortedSet, startServer, timeSeries } from 'starling';
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,18 +7,11 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Cluster, Redis } from 'ioredis';
 import { bundleIfOld } from '../../scripts/bundle.ts';
-import type { RunningServer, StartServerOptions } from '../../src/testkit/index.ts';
+import type { RunningServer, StartServerOptions } from 'starling';
 import { type After, testBoth, type World } from './both-worlds.ts';
 import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
-/**
- * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
- */
-const packageName: string = 'starling';
-const { expiring, json, sortedSet, startServer, timeSeries } = (await import(
-  packageName
-)) as typeof import('../../src/testkit/index.ts');
 
 const debug = { 'enable-debug-command': 'yes' };
 

@@ -1,5 +1,6 @@
 /** Tests the fault injection API as clients observe it. */
 import assert from 'node:assert/strict';
+import { until } from '../until.ts';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
@@ -109,7 +110,7 @@ testBoth('a blocking command loses its reply when it is served', async (t, { sta
   const [consumer, producer] = [clientOf(t, server.ioredis), clientOf(t, server.ioredis)];
   await server.loseNextReply('BLPOP');
   const popped = consumer.blpop('jobs', 0);
-  while (!(await producer.info('clients')).includes('blocked_clients:1'));
+  await until(async () => (await producer.info('clients')).includes('blocked_clients:1'));
   await producer.rpush('jobs', 'lost', 'second');
   assert.deepEqual(await popped, ['jobs', 'second']);
 });

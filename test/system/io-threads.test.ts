@@ -1,5 +1,6 @@
 /** Checks that the server's guarantees also hold when I/O threads serve the clients. */
 import assert from 'node:assert/strict';
+import { until } from '../until.ts';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
@@ -136,7 +137,7 @@ test('maxclients, CLIENT KILL and the idle timeout close connections', async (t)
   const idle = rawClient(t, port);
   await once(idle, 'connect');
   const id = await killed.run('CLIENT', 'ID');
-  while (!(await client.run('INFO', 'clients')).includes('connected_clients:3\r'));
+  await until(async () => (await client.run('INFO', 'clients')).includes('connected_clients:3\r'));
   for (let i = 0; i < 20; i++) {
     const received = await receivedBy(rawClient(t, port));
     assert.equal(received, '-ERR max number of clients reached\r\n');
@@ -145,7 +146,7 @@ test('maxclients, CLIENT KILL and the idle timeout close connections', async (t)
   await assert.rejects(killed.next());
   assert.equal(await client.run('CONFIG', 'SET', 'timeout', '1'), 'OK');
   const ended = receivedBy(idle);
-  while (!idle.closed) assert.equal(await client.run('PING'), 'PONG');
+  await until(async () => idle.closed) assert.equal(await client.run('PING'), 'PONG');
   assert.equal(await ended, '');
 });
 

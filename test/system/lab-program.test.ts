@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { Redis } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import { startReplicas } from '../../src/testkit/index.ts';
+import { startReplicas } from 'starling';
 import { LabKeys } from '../../src/testkit/program/lab-keys.ts';
 import { freePort } from './ports.ts';
 

@@ -1,4 +1,5 @@
 /** Tests the bundled `starling/lab`, which shares modules with the package's main entry point. */
+import { lab } from 'starling/lab';
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -7,14 +8,9 @@ import { test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();
-/**
- * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
- */
-const packageName: string = 'starling/lab';
-const { lab } = (await import(packageName)) as typeof import('../../src/testkit/lab/index.ts');
 
 test('the shipped lab runs the same failover from ES modules and CommonJS', async () => {
-  assert.equal(createRequire(import.meta.url)(packageName).lab, lab);
+  assert.equal(createRequire(import.meta.url)('starling/lab').lab, lab);
   const journal: string[] = [];
   const options = { faults: false, trace: (line: string) => journal.push(line) } as const;
   await lab.replay(

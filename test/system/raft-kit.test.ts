@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { Redis, type RedisOptions } from 'ioredis';
 import { createClient } from 'redis';
-import { startRaft } from '../../src/testkit/index.ts';
+import { startRaft } from 'starling';
 import { type After, lab, testBoth } from './both-worlds.ts';
 
 function clientOf(t: After, options: Omit<RedisOptions, 'replyMapping'>): Redis {

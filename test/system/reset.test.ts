@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
-import type { RunningGroup, RunningServer } from '../../src/testkit/index.ts';
+import type { RunningGroup, RunningServer } from 'starling';
 import { type After, testBoth } from './both-worlds.ts';
 
 function clientOf(t: After, options: Omit<RedisOptions, 'replyMapping'>): Redis {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Redis } from 'ioredis';
-import { type StartServerOptions, startReplicas, startServer } from '../../src/testkit/index.ts';
+import { type StartServerOptions, startReplicas, startServer } from 'starling';
 import { freePort } from './ports.ts';
 
 type Headers = Readonly<Record<string, string>>;

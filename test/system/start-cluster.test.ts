@@ -10,7 +10,7 @@ import {
   type RunningCluster,
   type StartClusterOptions,
   startCluster,
-} from '../../src/testkit/index.ts';
+} from 'starling';
 import { freePort } from './ports.ts';
 
 async function started(t: TestContext, options?: StartClusterOptions): Promise<RunningCluster> {

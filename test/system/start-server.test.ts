@@ -1,4 +1,5 @@
 /** Tests the package's API for in-process servers, using plain sockets. */
+import { startServer } from 'starling';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,16 +17,11 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { bundleIfOld } from '../../scripts/bundle.ts';
-import type { RunningServer, StartServerOptions } from '../../src/testkit/index.ts';
+import type { RunningServer, StartServerOptions } from 'starling';
 import { freePort } from './ports.ts';
 import { scratchDirectory } from './program.ts';
 
 await bundleIfOld();
-/**
- * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
- */
-const packageName: string = 'starling';
-const { startServer } = (await import(packageName)) as typeof import('../../src/testkit/index.ts');
 
 async function started(t: TestContext, options?: StartServerOptions): Promise<RunningServer> {
   const server = await startServer(options);
@@ -97,9 +93,9 @@ test('the package has the same functions for import and for require', async () =
     ...['startCluster', 'startRaft', 'startReplicas', 'startSentinel', 'startServer'],
     'timeSeries',
   ];
-  const api: unknown = await import(packageName);
+  const api: unknown = await import('starling');
   assert.deepEqual(Object.keys(Object(api)), names);
-  const required: unknown = createRequire(import.meta.url)(packageName);
+  const required: unknown = createRequire(import.meta.url)('starling');
   assert.deepEqual(Object.keys(Object(required)).sort(), names);
 });
 

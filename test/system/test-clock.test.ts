@@ -11,7 +11,7 @@ import {
   startCluster,
   startReplicas,
   startServer,
-} from '../../src/testkit/index.ts';
+} from 'starling';
 import { testBoth } from './both-worlds.ts';
 
 const dayMs = 86_400_000;

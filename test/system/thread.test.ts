@@ -1,4 +1,5 @@
 /** Tests embedded servers that run in their own thread. */
+import { expiring, sortedSet, startServer } from 'starling';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
@@ -6,13 +7,6 @@ import { Redis } from 'ioredis';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();
-/**
- * Typed as `string`, so the compiler does not look for type declarations that are not built yet.
- */
-const packageName: string = 'starling';
-const { expiring, sortedSet, startServer } = (await import(
-  packageName
-)) as typeof import('../../src/testkit/index.ts');
 
 /** Sends the request from a third thread, because the test's thread is blocked. */
 const askingThread = `

@@ -16,7 +16,7 @@ import {
   startReplicas,
   startSentinel,
   startServer,
-} from '../../src/testkit/index.ts';
+} from 'starling';
 
 const starts = Number(process.env.STARLING_STARTS ?? 3);
 const nodesLeftMax = 2;

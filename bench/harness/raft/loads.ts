@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Endpoint } from '../../../test/system/raft/group.ts';
-import { until } from '../../../test/until.ts';
+import { untilPrecisely as until } from '../../../test/until.ts';
 import { Client, type Speaker } from './clients.ts';
 
 /** Clients that each send a batch as soon as the previous one is answered. */

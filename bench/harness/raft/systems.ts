@@ -12,7 +12,7 @@ import {
   startGroup,
 } from '../../../test/system/raft/group.ts';
 import { type Host, loopback } from '../../../test/system/raft/network.ts';
-import { until } from '../../../test/until.ts';
+import { untilPrecisely as until } from '../../../test/until.ts';
 import { etcdPut, resp, type Speaker, value } from './clients.ts';
 
 export interface System {

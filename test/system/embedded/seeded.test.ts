@@ -7,6 +7,7 @@
  * (2) A restored list is a prefix of that, up to at least the last orderly end of an owner.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../../src/base/extent.conformance.ts';
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -15,7 +16,7 @@ import { scratchDirectory } from '../program.ts';
 import { Application } from './application.ts';
 
 const seed = Number(process.env.STARLING_PROPERTY_SEED ?? 1);
-const steps = 5 * Number(process.env.STARLING_KILLS ?? 6);
+const steps = 5 * Number(process.env.STARLING_KILLS ?? extent(3, 6));
 const skip = process.platform === 'win32' && 'open files cannot be deleted';
 
 class Actor {

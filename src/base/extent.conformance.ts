@@ -1,0 +1,7 @@
+/**
+ * How often tests repeat themselves. Every commit runs each scenario. With STARLING_THOROUGH=1,
+ * which the long run sets, it also runs with more rounds and seeds, and on more runtimes.
+ */
+export function extent<T>(usual: T, thorough: T): T {
+  return process.env.STARLING_THOROUGH === '1' ? thorough : usual;
+}
