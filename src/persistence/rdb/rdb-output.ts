@@ -3,6 +3,7 @@
  * and passes the data to a sink block by block.
  */
 import { copyBytes } from '../../base/bytes.ts';
+import { CompressionSampler } from './compression-sampler.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import { lzfCompress } from '../../base/lzf.ts';
 import { integerBytesMax, parseSafeInteger, writeInt64 } from '../../base/number.ts';
@@ -30,6 +31,8 @@ export interface OutputOptions {
   readonly compresses: boolean;
   /** Shorter strings are never compressed. The default is `uncompressedBytesMax` + 1. */
   readonly compressedBytesMin?: number;
+  /** Whether to give up on incompressible data. The bytes may then differ from those of Redis. */
+  readonly samplesCompression?: boolean;
   /** Whether to compute the checksum. Saving is faster without it. */
   readonly sums: boolean;
 }
@@ -44,6 +47,7 @@ export class RdbOutput {
   compresses: boolean;
   readonly #sink: ByteSink;
   readonly #compressedBytesMin: number;
+  readonly #sampler: CompressionSampler | undefined;
   readonly #sums: boolean;
   readonly #crc = new Crc64();
   readonly #buffer = new Uint8Array(bufferBytes);
@@ -57,6 +61,7 @@ export class RdbOutput {
     this.#sink = sink;
     this.compresses = options.compresses;
     this.#compressedBytesMin = options.compressedBytesMin ?? uncompressedBytesMax + 1;
+    this.#sampler = options.samplesCompression ? new CompressionSampler() : undefined;
     this.#sums = options.sums;
   }
 
@@ -210,11 +215,13 @@ export class RdbOutput {
    */
   #compress(bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
+    if (this.#sampler?.skips(length)) return false;
     const most = length - savedBytesMin;
     if (this.#compressed.length < most) this.#compressed = new Uint8Array(Math.max(most, 8192));
     const compressed = this.#compressed;
     const to = lzfCompress(bytes, start, end, compressed, 0, most);
     if (compressed.length > scratchBytesKept) this.#compressed = new Uint8Array(0);
+    this.#sampler?.tried(length, to > 0 ? length - to : 0);
     if (to <= 0) return false;
     this.byte(encodedBits | stringEncodings.lzf);
     this.length(to);

@@ -196,7 +196,7 @@ export class Snapshots {
       temporary: name,
       target: name,
       databases: rootsOf(host.engine.keyspace),
-      format: { ...host.snapshotFormat(), sums: true },
+      format: { ...host.snapshotFormat(), samplesCompression: true, sums: true },
       syncsOften: true,
     };
     const failed = host.snapshots.run('raft', {

@@ -113,8 +113,8 @@ export class Duties {
     const { isController, lags } = this.settings;
     // The former controller must stay until its settings are here.
     if (isController && !lags) this.shard.publish(reviewPlan(this.map, this.state.unreachable));
-    this.moves.tick();
     this.imports.tick();
+    this.moves.tick();
   }
 
   /**

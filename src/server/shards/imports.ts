@@ -11,6 +11,7 @@ import { givesAll, type ShardId, withTaken } from '../../cluster/shards/shard-ma
 import { isRemoved, type ShardState } from '../../cluster/shards/shard-state.ts';
 import { type SlotRanges, slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
+import type { BlockedState } from '../../engine/blocking.ts';
 import type { Context } from '../../engine/context.ts';
 import { noCarrier } from '../../engine/no-carrier.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -35,9 +36,9 @@ interface Import {
 
 export class Imports {
   mayHaveStrays = true;
+  isCleaning = false;
   readonly #duties: Duties;
   readonly #imports = new Map<Session, Import>();
-  #isCleaning = false;
 
   constructor(duties: Duties) {
     this.#duties = duties;
@@ -83,9 +84,11 @@ export class Imports {
   data({ args, engine, reply, session }: Context): void {
     const found = this.#imports.get(session) ?? fail(dropped);
     this.#checkCount(found, args.integer(2));
-    const bytes = args.copy(3);
     const ended = (): void => reply.ok();
     engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, ended });
+    // A blocked session has its own copy of the request.
+    const kept = (session.blocked as BlockedState).command;
+    const bytes = kept.bytes.subarray(kept.bounds[6], kept.bounds[7]);
     this.#duties.after(0, () => {
       const problem = this.#imports.get(session) === found ? this.#run(found, bytes) : dropped;
       if (problem !== undefined) this.drop((one) => one === found);
@@ -162,18 +165,19 @@ export class Imports {
     const duties = this.#duties;
     const { routing, server } = duties.shard;
     const [database] = server.engine.keyspace.databases;
-    if (!this.mayHaveStrays || this.#isCleaning) return;
+    if (!this.mayHaveStrays || this.isCleaning) return;
     const isForeign = (slot: number): boolean => !routing.owns(slot) && !this.has(slot);
     const slots = routing.foreign.filter((one) => database.sizeOfSlot(one) > 0 && isForeign(one));
     this.mayHaveStrays = false;
     if (slots.length === 0) return;
-    this.#isCleaning = true;
+    this.isCleaning = true;
     cleanSlots(server, {
       slots,
       isForeign,
       isWanted: () => !duties.hasEnded && !isRemoved(duties.state),
       done: () => {
-        this.#isCleaning = false;
+        this.isCleaning = false;
+        duties.after(0, () => duties.shard.tick());
       },
     });
   }

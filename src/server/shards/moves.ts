@@ -4,6 +4,8 @@
  *
  * (1) Frozen slots are served again only after the target's leader has given up the import and said
  *     that it has not taken them. No timeout can replace that answer.
+ * (2) A batch begins after the keys of the previous one are deleted. They are spread over all pages
+ *     of the arena, so deleting them during a snapshot would copy the whole data set.
  */
 import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../../cluster/shards/shard-map.ts';
 import type { Frozen } from '../../cluster/shards/shard-state.ts';
@@ -46,7 +48,7 @@ export class Moves {
     if (state.frozen !== undefined) this.#watch(state.frozen);
     if (this.export !== undefined || this.#isResolving) return;
     if (state.frozen !== undefined) this.#resolve(state.frozen);
-    else if (nowMs >= this.#dueMs) this.#begin();
+    else if (nowMs >= this.#dueMs && !this.#duties.imports.isCleaning) this.#begin();
   }
 
   #begin(): void {
