@@ -146,7 +146,7 @@ test('maxclients, CLIENT KILL and the idle timeout close connections', async (t)
   await assert.rejects(killed.next());
   assert.equal(await client.run('CONFIG', 'SET', 'timeout', '1'), 'OK');
   const ended = receivedBy(idle);
-  await until(async () => idle.closed) assert.equal(await client.run('PING'), 'PONG');
+  while (!idle.closed) assert.equal(await client.run('PING'), 'PONG');
   assert.equal(await ended, '');
 });
 
