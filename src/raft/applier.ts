@@ -74,6 +74,7 @@ export class Applier {
     this.#raft = raft;
     this.#session = session;
     this.#stream = new PrimaryStream(engine, session, batch, {
+      knowsOriginalNames: true,
       applied(bytes, start, end) {
         replication.database = session.database;
         replication.applied(bytes, start, end);

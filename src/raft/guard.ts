@@ -70,10 +70,11 @@ export class RaftGuard implements RaftHooks {
     return this.#raft.sharding?.intercept(session, command);
   }
 
-  /** Names this member's copy of the data set. Loading the data again makes a new copy. */
+  /** Names this member's copy of the data set. Loading or moving data makes a new copy. */
   get #dataCopy(): string {
-    const { applier, host, transfers } = this.#raft;
-    return `${host.runId.slice(0, 12)}-${applier.rollbacks + transfers.received}`;
+    const { applier, host, sharding, transfers } = this.#raft;
+    const changes = applier.rollbacks + transfers.received + (sharding?.layout ?? 0);
+    return `${host.runId.slice(0, 12)}-${changes}`;
   }
 
   logsForVersion1(session: Session): boolean {

@@ -65,6 +65,8 @@ export interface Sharding {
   readonly kind: string;
   /** This member's addresses for clients, which its pings carry. */
   readonly announced: string;
+  /** Changes when slots move, and the order of a query's results with them. */
+  readonly layout: number;
   /** Returns the setting with which a new group is a shard, or why its data does not allow that. */
   found(group: string): SettingChange | string;
   /** Called when `Raft.leader` has changed, before any client is affected. */

@@ -8,8 +8,8 @@ import type { Session } from '../../engine/session.ts';
 
 const searches = new Set(['ft.aggregate', 'ft.hybrid', 'ft.search']);
 const reordered =
-  'ERR The Raft leader has changed since the previous page, and the order of results with it. ' +
-  'Start again at offset 0';
+  'ERR The Raft leader has changed or slots have moved since the previous page, and the order ' +
+  'of results may differ. Start again at offset 0';
 
 export function isPaged(commandName: string): boolean {
   return searches.has(commandName) || commandName === 'sort' || commandName === 'sort_ro';

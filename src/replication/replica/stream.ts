@@ -35,6 +35,8 @@ import { RequestParser } from '../../resp/request-parser.ts';
 export interface StreamOwner {
   /** Never skip a failing command, regardless of the configuration. */
   readonly needsAll?: boolean;
+  /** Also run the commands that `rename-command` hides, in a stream that Raft members wrote. */
+  readonly knowsOriginalNames?: boolean;
   /** Receives complete, applied units in bytes[start, end). */
   applied(bytes: Uint8Array, start: number, end: number): void;
   /** Receives a log message about invalid input. */
@@ -239,6 +241,9 @@ export class PrimaryStream {
     const { context, registry } = this.#engine;
     const { args } = context;
     let command = known ?? registry.find(args.bytes, args.start(0), args.end(0));
+    if (command === undefined && this.#owner.knowsOriginalNames) {
+      command = registry.findOriginal(args.bytes, args.start(0), args.end(0));
+    }
     if (command === undefined) return unknownCommand(args);
     if (command.subcommandNames !== undefined && count > 1) {
       command = registry.findSubcommand(command, args.bytes, args.start(1), args.end(1));

@@ -342,7 +342,9 @@ function isIdle(session: Session, beforeMs: number): boolean {
     session.blocked === undefined &&
     session.subscriptions === undefined &&
     !session.isMonitor &&
-    !session.isReplica
+    !session.isReplica &&
+    // The link from another shard has no user.
+    session.user !== undefined
   );
 }
 

@@ -34,7 +34,7 @@ export class Duties {
   readonly relay: Relay;
   readonly settings: SettingsSync;
   readonly changes: SettingsChanges;
-  /** Why the group is not a shard yet. */
+  /** Why the group is not a shard yet, or does not act as one. */
   obstacle = '';
   hasEnded = false;
   /** Runs after RAFT RECOVER. */
@@ -91,7 +91,7 @@ export class Duties {
       this.gossip.tick();
       this.queries.tick();
       this.relay.tick();
-      if (isRemoved(state)) return;
+      if (isRemoved(state) || !this.#speaksForShard()) return;
       this.settings.tick();
       // Without a roster, a new shard is not admitted.
       if (this.state.settings === 0) return;
@@ -99,6 +99,22 @@ export class Duties {
       else this.#verify();
       this.#updateRoster();
     }
+  }
+
+  /**
+   * After RAFT RECOVER on a member that its group has removed, that group may still be serving.
+   * The other shards have its roster, which this member must not replace.
+   */
+  #speaksForShard(): boolean {
+    const { gossip, map, shard, state } = this;
+    this.obstacle = '';
+    if (shard.isVerified || state.settings === 0 || gossip.others.length === 0) return true;
+    this.#survey ??= new Survey(this, state.id);
+    this.#survey.advance();
+    const isUnlisted = map.rosters[state.id]?.members.every(({ id }) => id !== shard.raft.state.id);
+    if (!this.#survey.hasAnswer) this.obstacle = this.#survey.problem;
+    else if (isUnlisted) this.obstacle = 'the cluster lists other members, which may be serving';
+    return this.obstacle === '';
   }
 
   #convert(): void {

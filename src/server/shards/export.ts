@@ -7,6 +7,8 @@
  * (1) TAKE is sent only once `frozen` is committed. Every later leader then knows that the slots
  *     may be gone, and all that was copied is committed.
  * (2) The slots are frozen only when the target has committed nearly everything.
+ * (3) The copy keeps the group from taking a snapshot, without which all writes would stop. It
+ *     gives way if the target stalls.
  */
 import { keySlot } from '../../base/crc16.ts';
 import { givesAll, type ShardId } from '../../cluster/shards/shard-map.ts';
@@ -30,6 +32,9 @@ const changedBytesMax = 256 * 1024 * 1024;
 const remainderBytes = 32 * 1024;
 /** A target may pause writes for a long time, for example to take a snapshot. */
 const replyMsMax = 60_000;
+/** A change of `cluster-move-rate` takes effect within this time. */
+const throttleMsMax = 100;
+export const planChanged = 'the plan has changed';
 
 export class Export {
   readonly target: ShardId;
@@ -46,8 +51,9 @@ export class Export {
   #pieces = 0;
   #unanswered = 0;
   #rounds = 0;
-  /** When `cluster-move-rate` allows the next piece of the snapshot. */
-  #dueMs = 0;
+  /** When the latest piece was sent, and by how much the move was then ahead of its rate. */
+  #sentMs = 0;
+  #aheadBytes = 0;
   #isScheduled = false;
   #frozenMs = 0;
 
@@ -97,13 +103,22 @@ export class Export {
     const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
     this.#link.followRoster();
     if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
+    else if (this.#delaysSnapshot) this.end('the target does not answer');
     else if (isFrozen && this.pausedMs > shard.raft.contacts.timeoutMs) this.end('timed out');
     else if (
       !isFrozen &&
       (map.plan.isPaused || !givesAll(map.plan.goals, this.ranges, this.target))
     )
-      this.end('the plan has changed');
+      this.end(planChanged);
     else this.#advance();
+  }
+
+  /** See (3). */
+  get #delaysSnapshot(): boolean {
+    const { contacts, snapshots } = this.#duties.shard.raft;
+    if (this.phase !== 'copying' || this.#unanswered < unansweredMax) return false;
+    const isStalled = this.#duties.nowMs - this.#sentMs > contacts.timeoutMs;
+    return isStalled && (snapshots.isWanted || snapshots.backlogBytes >= snapshots.thresholdBytes);
   }
 
   #advance(): void {
@@ -116,8 +131,18 @@ export class Export {
     }
   }
 
+  get #bytesPerMs(): number {
+    return this.#duties.shard.server.config.integer('cluster-move-rate') / 1000;
+  }
+
+  /** The time until `cluster-move-rate` allows the next piece of the snapshot. */
+  get #waitMs(): number {
+    if (this.#bytesPerMs === 0) return 0;
+    return Math.max(0, this.#sentMs + this.#aheadBytes / this.#bytesPerMs - this.#duties.nowMs);
+  }
+
   #isThrottled(): boolean {
-    const waitMs = this.#dueMs - this.#duties.nowMs;
+    const waitMs = Math.min(this.#waitMs, throttleMsMax);
     if (waitMs < 1) return false;
     if (this.#isScheduled) return true;
     this.#isScheduled = true;
@@ -129,10 +154,9 @@ export class Export {
   }
 
   #sendPiece(): void {
-    const { nowMs, shard } = this.#duties;
     const [{ bytes, isOfSnapshot }] = this.#queue.splice(0, 1);
-    const rate = shard.server.config.integer('cluster-move-rate');
-    if (rate > 0) this.#dueMs = Math.max(this.#dueMs, nowMs) + (1000 * bytes.length) / rate;
+    this.#aheadBytes = this.#waitMs * this.#bytesPerMs + bytes.length;
+    this.#sentMs = this.#duties.nowMs;
     this.sentBytes += bytes.length;
     this.#unanswered++;
     this.#link.ask(['SHARDLINK', 'DATA', this.#pieces++, bytes], (reply) => {
@@ -146,9 +170,11 @@ export class Export {
   /** Called when the target has committed all that it was sent. */
   #catchUp(): void {
     const { nowMs, shard } = this.#duties;
-    const { gates, tracking, watched } = shard.server.engine;
+    const { gates, keyspace, pause, tracking, watched } = shard.server.engine;
     // A slow script or MIGRATE would change keys after the freeze.
     if (gates.busy !== undefined || gates.isOn('moving') || shard.raft.handover.isRunning) return;
+    // The target would accept the writes that CLIENT PAUSE holds back here.
+    if (pause.holdsFor('client', keyspace.nowMs)) return;
     // The last piece counts toward the rate too, or small batches would not be throttled.
     if (this.#rounds === 0 && this.#isThrottled()) return;
     if (!this.#definitions.isCurrent((why) => (why ? this.end(why) : this.#advance()))) return;

@@ -4,6 +4,9 @@
  * slots. Any other shard begins with none, so a slot never has a second owner.
  */
 import { shardIdDigits } from '../../cluster/shards/map-text.ts';
+import { printable } from '../../raft/settings/names.ts';
+import { searchDefinitions } from '../../types/search/descriptor.ts';
+import { auxiliaryKind } from '../../keyspace/auxiliary.ts';
 import { firstMap } from '../../cluster/shards/shard-map.ts';
 import type { ShardState } from '../../cluster/shards/shard-state.ts';
 import { newKey } from '../../raft/membership/group-key.ts';
@@ -36,5 +39,13 @@ export function conversionRefusal(shard: Shard): string | undefined {
     if (kind === undefined) return `${address} is down`;
     if (kind !== shard.kind) return `${address} differs in cluster-enabled or cluster-join`;
   }
-  return foundingRefusal(shard);
+  return foundingRefusal(shard) ?? indexRefusal(shard);
+}
+
+/** A move would index the skipped keys, and FT.DROPINDEX DD would then delete them. */
+function indexRefusal({ server: { engine } }: Shard): string | undefined {
+  if (!engine.keyspace.auxiliary.has(auxiliaryKind('ft_index0')!)) return undefined;
+  const { entries } = searchDefinitions().catalogOf(engine.keyspace);
+  const found = entries.find(({ subset }) => subset !== undefined);
+  return found && `the index ${printable(found.definition.name)} has SKIPINITIALSCAN`;
 }

@@ -22,6 +22,10 @@ import type { Duties } from './duties.ts';
 
 /** More sources at once would only delay this shard's own clients. */
 const importsMax = 4;
+/** An import leaves this share of `maxmemory` to the shard's own clients. */
+const reservedShare = 1 / 32;
+/** The memory that a piece may need, with the pieces behind it, as a multiple of its size. */
+const pieceGrowth = 8;
 const dropped = 'TRYAGAIN the target has given up the import';
 
 interface Import {
@@ -107,12 +111,21 @@ export class Imports {
     const { engine } = this.#duties.shard.server;
     const { notifyFlags } = engine;
     if (engine.gates.busy !== undefined) return engine.gates.busy;
+    if (!this.#hasRoomFor(bytes)) return 'OOM the target is too close to maxmemory';
     // The source has published these events, or may not have committed them yet.
     engine.notifyFlags = 0;
     const problem = found.intake.run(bytes);
     engine.notifyFlags = notifyFlags;
     found.pieces++;
     return problem && `ERR ${problem}`;
+  }
+
+  /** Each attempt would otherwise fill the shard, whose own writes would fail meanwhile. */
+  #hasRoomFor({ length }: Uint8Array): boolean {
+    const { keyspace, memoryLimit } = this.#duties.shard.server.engine;
+    const { excessBytes, limitBytes } = memoryLimit;
+    if (limitBytes === 0 || keyspace.eviction.hasCandidates) return true;
+    return excessBytes + pieceGrowth * length + reservedShare * limitBytes <= 0;
   }
 
   /** SHARDLINK TAKE */

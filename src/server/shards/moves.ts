@@ -12,7 +12,7 @@ import type { Frozen } from '../../cluster/shards/shard-state.ts';
 import { compactRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
 import { backOffMs } from '../../link/back-off.ts';
 import type { Duties } from './duties.ts';
-import { Export } from './export.ts';
+import { Export, planChanged } from './export.ts';
 import type { Shard } from './shard.ts';
 
 /** A batch limits the slots that wait for a failed target, and the work that is lost. */
@@ -101,7 +101,8 @@ export class Moves {
     const { random } = duties.shard.server.platform;
     this.totals.failures++;
     this.#dueMs = duties.nowMs + backOffMs(backoff, ++this.#failures, random);
-    if (this.#failures >= reportedFailures) this.#report(`Can't move slots: ${problem}`);
+    if (this.#failures < reportedFailures || problem === planChanged) return;
+    this.#report(`Can't move slots: ${problem.replace(/\.$/, '')}`);
   }
 
   #report(problem: string): void {

@@ -6,8 +6,11 @@
  *     that concerns all keys, until it knows. A follower answers READONLY clients as before.
  * (3) A write that names no key cannot be streamed to a target, so it aborts the moves. Search
  *     definitions reach the target in another way (definitions-copy.ts), and abort nothing.
+ * (4) A removed shard passes queries and messages on only until the cluster's settings change,
+ *     because it would still admit a revoked password.
  */
 import { slotCount } from '../../base/crc16.ts';
+import { isRemoved } from '../../cluster/shards/shard-state.ts';
 import type { Handovers } from '../../cluster/cluster-view.ts';
 import type { ClusterReader } from '../../cluster/commands.ts';
 import type { FanOut } from '../../cluster/fan-out/fan-out.ts';
@@ -28,6 +31,7 @@ import { ownMember } from './roster.ts';
 import type { Shard } from './shard.ts';
 
 const unverified = 'CLUSTERDOWN The cluster is down';
+const outdated = 'CLUSTERDOWN This shard was removed from the cluster';
 const otherDatabase = 'ERR This group has become a shard, which has only database 0';
 const slotInspections = new Set(['cluster|countkeysinslot', 'cluster|getkeysinslot']);
 const aboutKeys = commandFlags.write | commandFlags.readonly;
@@ -42,11 +46,16 @@ export class Routing implements ClusterReader, Handovers {
   isHolding = false;
   /** True once slots have been frozen for longer than clients should wait. */
   isOverdue = false;
+  /** Changes whenever this member learns that slots have moved, in any shard. */
+  layout = 0;
   readonly #shard: Shard;
   readonly #hooks: ClusterHooks;
   #frozen = new SlotSet();
   /** Describes the own and the frozen slots for which the keyspace hides keys. */
   #hiding = '';
+  #claims = '';
+  /** See (4). */
+  #isOutdated = false;
   #fanOut: FanOut | undefined;
 
   constructor(shard: Shard) {
@@ -110,6 +119,10 @@ export class Routing implements ClusterReader, Handovers {
     this.isHolding = frozen.length > 0;
     this.isOverdue &&= this.isHolding;
     server.engine.cluster = state === undefined ? undefined : this.#hooks;
+    this.#isOutdated = !!state?.map && isRemoved(state) && state.settings < state.map.settings;
+    const claims = String(state?.map?.claims);
+    if (claims !== this.#claims) this.layout++;
+    this.#claims = claims;
     // In a large cluster, nearly all changes concern other shards.
     const hiding = JSON.stringify([state && this.cluster.myself.head.slots.ranges(), frozen]);
     if (hiding === this.#hiding) return;
@@ -126,6 +139,7 @@ export class Routing implements ClusterReader, Handovers {
     const { flags, keySpecs, name } = command;
     const { admission } = this.#shard;
     if (admission.isClosed && !admission.allows(command)) return unverified;
+    if (this.#isOutdated && keySpecs.length === 0 && !admission.allows(command)) return outdated;
     // A script's commands pass no other gate.
     if (session.isScript && name === 'ft.config') return this.#shard.intercept(session, command);
     if (session.database !== 0 && (keySpecs.length > 0 || (flags & aboutKeys) !== 0)) {

@@ -113,6 +113,10 @@ export class Shard implements Sharding, SettingOwner {
     return this.server.config.text('cluster-join') === '' ? 'first' : 'joining';
   }
 
+  get layout(): number {
+    return this.routing.layout;
+  }
+
   get announced(): string {
     return JSON.stringify(ownEndpoints(this.server));
   }

@@ -87,6 +87,7 @@ function statusLines({ duties, state }: Shard): string[] {
       row.map((cell, i) => cell.padEnd(i + 1 < row.length ? widths[i] : 0)).join('  '),
     ),
     ...shards.flatMap(({ id, problem }) => (problem === '' ? [] : [`Shard ${id}: ${problem}.`])),
+    ...(duties?.obstacle ? [`This recovered group does not serve: ${duties.obstacle}.`] : []),
     isRemoved(state)
       ? 'This shard was removed from the cluster, and can be stopped.'
       : `Shard ${map.plan.controller} is the controller.`,

@@ -20,6 +20,10 @@ export class Survey {
     duties.imports.drop(({ source }) => source === subject);
   }
 
+  get hasAnswer(): boolean {
+    return [...this.#progress.values()].includes('heard');
+  }
+
   /** Returns true once all have answered, including shards that only their answers revealed. */
   advance(): boolean {
     const { gossip } = this.#duties;

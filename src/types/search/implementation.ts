@@ -1,7 +1,7 @@
 /** The implementation of search, which is loaded on first use. */
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { TypeImplementation } from '../descriptor.ts';
-import { Catalog } from './catalog/catalog.ts';
+import { Catalog, catalogOf } from './catalog/catalog.ts';
 import { stampOf } from './cluster/stamp.ts';
 import { synchronizerOf } from './cluster/synchronizer.ts';
 import { searchCommands, searchWork } from './commands.ts';
@@ -18,7 +18,7 @@ export const implementation: TypeImplementation = {
   createWriter: (view, output) => new SuggestionWriter(view, output),
 };
 
-export const definitions = { stampOf, synchronizerOf };
+export const definitions = { catalogOf, stampOf, synchronizerOf };
 
 export const states = {
   catalog: (keyspace: Keyspace) => new Catalog(keyspace),

@@ -27,6 +27,7 @@ export class SlotIntake {
     this.session.replyMode = 'off';
     this.stream = new PrimaryStream(server.engine, this.session, server.batch, {
       needsAll: true,
+      knowsOriginalNames: server.shard !== undefined,
       applied() {},
       reportError: (line) => server.log.write('warning', line),
     });

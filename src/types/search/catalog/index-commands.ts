@@ -113,6 +113,9 @@ function create(ctx: Context, form: Form): void {
   }
   const isReplayed = ctx.engine.isLoading || ctx.session.isPrimary || form !== 'strict';
   const definition = parseDefinition(args.text(1), new Words(args.texts(2)), isReplayed);
+  if (definition.skipsInitialScan && !isReplayed && ctx.engine.cluster && ctx.engine.gates.raft) {
+    fail('ERR SKIPINITIALSCAN is not allowed in a shard: moving a key would add it to the index');
+  }
   addIndex(ctx, { definition, aliases: new Set(), synonyms: new Synonyms() });
   succeed(ctx, 'FT._CREATEIFNX');
 }

@@ -35,10 +35,17 @@ export function withCluster(definition: CommandDefinition): CommandDefinition {
       const shards = session.repeats ? undefined : engine.cluster?.shards();
       if (shards === undefined) local(ctx);
       else if (query === undefined) changeDefinitions(ctx, shards, local);
-      else if (shards.roleOf(session) === 'alone') local(ctx);
+      else if (shards.roleOf(session) === 'alone' && !mayOutliveSlots(ctx)) local(ctx);
       else query(ctx);
     },
   };
+}
+
+/** A local cursor would lose the documents that a Raft shard gives away before it is read. */
+function mayOutliveSlots({ args, engine }: Context): boolean {
+  if (engine.gates.raft === undefined) return false;
+  for (let i = 3; i < args.count; i++) if (args.is(i, 'withcursor')) return true;
+  return false;
 }
 
 function profile(ctx: Context): void {
