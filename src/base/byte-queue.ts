@@ -7,6 +7,7 @@
  * `append` may move the queued bytes, so positions in `bytes` are valid only until then.
  */
 import { assert } from './assert.ts';
+import { SpareBuffers } from './spare-buffers.ts';
 import { copyBytes } from './bytes.ts';
 
 const bytesMin = 512;
@@ -18,6 +19,7 @@ export class ByteQueue {
   bytes: Uint8Array = noBytes;
   start = 0;
   end = 0;
+  #spares: SpareBuffers | undefined;
 
   get length(): number {
     return this.end - this.start;
@@ -36,7 +38,10 @@ export class ByteQueue {
     if (this.start < this.end) return;
     this.start = 0;
     this.end = 0;
-    if (this.bytes.length > idleBytesMax) this.bytes = noBytes;
+    if (this.bytes.length <= idleBytesMax) return;
+    this.#spares ??= new SpareBuffers();
+    this.#spares.give(this.bytes);
+    this.bytes = noBytes;
   }
 
   /** Returns a copy of the queued bytes. */
@@ -51,7 +56,9 @@ export class ByteQueue {
     if (2 * (length + more) <= bytes.length) {
       bytes.copyWithin(0, start, end);
     } else {
-      this.bytes = new Uint8Array(Math.max(bytesMin, 2 * length + more));
+      const size = Math.max(bytesMin, 2 * length + more);
+      const spare = size > idleBytesMax / 4 ? this.#spares?.take(size) : undefined;
+      this.bytes = spare ?? new Uint8Array(size);
       this.bytes.set(bytes.subarray(start, end));
     }
     this.start = 0;

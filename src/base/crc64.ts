@@ -7,6 +7,7 @@
  * independent.
  */
 import { sourceView } from './bytes.ts';
+import { type Kernel, loadKernel } from './crc64-kernel.ts';
 import { bigintOf } from './number.ts';
 
 /** The polynomial with its bits reversed. */
@@ -54,6 +55,10 @@ function fillNextTable(slice: number): void {
 fillFirstTable();
 for (let slice = 1; slice < slices; slice++) fillNextTable(slice);
 
+/** The kernel is loaded for the first input of this size. */
+const kernelBytesMin = 4096;
+let kernel: Kernel | undefined;
+
 /** An incrementally computed CRC. */
 export class Crc64 {
   /** The halves of the CRC so far: int32 each. */
@@ -66,7 +71,12 @@ export class Crc64 {
   }
 
   /** @hot bench/crc64.ts */
-  update(bytes: Uint8Array, start: number, end: number): void {
+  update(bytes: Uint8Array, from: number, end: number): void {
+    let start = from;
+    if (end - from >= kernelBytesMin) {
+      kernel ??= loadKernel(tableLo, tableHi);
+      start = kernel(this, bytes, from, end);
+    }
     const words = sourceView(bytes);
     const wordsEnd = Math.max(start, end - ((end - start) & 7));
     for (let at = start; at < wordsEnd; at += runBytes) {
@@ -76,7 +86,6 @@ export class Crc64 {
   }
 
   #addWords(words: DataView, start: number, end: number): void {
-    // In the worker threads' bundle, a module's constants are variables.
     const los = tableLo;
     const his = tableHi;
     let lo = this.lo;

@@ -18,12 +18,12 @@ export function setDeadlines(engine: Engine, session: Session): void {
 export function blockWithoutKeys(
   engine: Engine,
   session: Session,
-  { ended, ignoresClientUnblock, timeoutMs }: KeylessBlockOptions,
+  { ended, ignoresClientUnblock, keptCount, timeoutMs }: KeylessBlockOptions,
 ): void {
   const { args, command } = engine.context;
   const deadlineMs = timeoutMs === 0 ? 0 : engine.keyspace.nowMs + timeoutMs;
   engine.blocking.blockWithoutKeys(session, {
-    command: keepArgs(command, args),
+    command: keepArgs(command, { bytes: args.bytes, bounds: args.bounds, count: keptCount ?? args.count }),
     deadlineMs,
     ended,
     ignoresClientUnblock,

@@ -73,6 +73,8 @@ export interface KeylessBlockOptions {
   /** Writes the reply when the wait ends without an error. */
   readonly ended: () => void;
   readonly ignoresClientUnblock?: boolean;
+  /** How many arguments to keep, for a large request that is never repeated. By default, all. */
+  readonly keptCount?: number;
 }
 
 const noKeys: readonly Uint8Array[] = [];

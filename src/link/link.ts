@@ -15,6 +15,7 @@
  * (4) Subscriptions must use `subscribe`, with one channel per request.
  */
 import { asciiLower } from '../base/ascii.ts';
+import { SpareBuffers } from '../base/spare-buffers.ts';
 import { joinBytes, latin1 } from '../base/bytes.ts';
 import type { Timer } from '../platform/clock.ts';
 import { Failure } from '../platform/failure.ts';
@@ -22,7 +23,7 @@ import type { Connecting, Connection, ConnectTo } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { Reply } from '../resp/reply.ts';
 import { ReplyParser } from '../resp/reply-parser.ts';
-import { encodeRequest, type RequestWord } from '../resp/request-writer.ts';
+import { encodeRequestIn, type RequestWord } from '../resp/request-writer.ts';
 import { type BackOff, backOffMs } from './back-off.ts';
 
 export type Words = readonly RequestWord[];
@@ -67,6 +68,8 @@ export interface LinkOptions {
 interface Pending {
   readonly replied: Replied;
   readonly sentUs: number;
+  /** The buffer of a large request, for reuse. */
+  readonly large: Uint8Array | undefined;
 }
 
 const replyBytesDefault = 64 * 1024 * 1024;
@@ -80,6 +83,7 @@ const confirmations: ReadonlySet<string> = new Set(
 
 export class Link {
   readonly #options: LinkOptions;
+  readonly #spares = new SpareBuffers();
   #connecting: Connecting | undefined;
   #connection: Connection | undefined;
   /** Numbers the connection attempts, so that events from an earlier attempt can be ignored. */
@@ -188,8 +192,12 @@ export class Link {
       replied(undefined);
       return;
     }
-    const bytes = encodeRequest(words);
-    this.#pending.push({ replied, sentUs: this.#options.platform.clock.monotonicUs() });
+    let large: Uint8Array | undefined;
+    const bytes = encodeRequestIn((length) => {
+      if (length > pieceBytes) large = this.#spares.take(length);
+      return large?.subarray(0, length) ?? new Uint8Array(length);
+    }, words);
+    this.#pending.push({ replied, sentUs: this.#options.platform.clock.monotonicUs(), large });
     if (this.#connection === undefined) this.#unsent.push(bytes);
     else if (this.#gathered === undefined) this.#connection.write(bytes, 0, bytes.length);
     else this.#gather(this.#gathered, bytes);
@@ -256,6 +264,7 @@ export class Link {
       this.#lost('received a reply without a pending request');
       return;
     }
+    if (first.large && this.#connection?.pendingBytes === 0) this.#spares.give(first.large);
     this.#watch();
     first.replied(reply);
   }

@@ -228,7 +228,7 @@ let isStepping = false;
  * written, so it uses no physical memory. On a busy server with a 26 MB heap, the longest pause is
  * 7 ms, compared with 23 ms for a full collection.
  */
-function releaseMemorySoon(): void {
+function releaseMemorySoon(isRetry = false): void {
   // If memory is limited, the buffer could take what V8 needs for its heap.
   if (systemMemory.isLimited) memoryProbe.collect(false);
   if (isStepping || systemMemory.isLimited) return;
@@ -238,8 +238,10 @@ function releaseMemorySoon(): void {
   setImmediate(() => attemptVoid(() => void new ArrayBuffer(beginningBytes)));
   const timer = setTimeout(() => {
     isStepping = false;
-    // If `mark` is still alive, no collection has happened, so fall back to a full collection.
-    if (mark.deref() !== undefined) releaseMemory();
+    if (mark.deref() === undefined) return;
+    // `mark` survives a collection that had begun already. After that, assume that none happens.
+    if (isRetry) releaseMemory();
+    else releaseMemorySoon(true);
   }, steppedMs);
   timer.unref();
 }

@@ -12,13 +12,13 @@
  * (2) Written bytes never change while their block is in the backlog, so they are sent without
  *     being copied.
  * (3) Only whole blocks are dropped, oldest first, and a block that a replica still needs is never
- *     dropped. The last dropped block is reused, because a busy server fills hundreds of blocks per
- *     second.
+ *     dropped. Dropped blocks are reused, because a busy server fills hundreds per second.
  * (4) Blocks that pile up for a slow replica are cut from large buffers, called regions. A region's
  *     memory returns to the operating system when the region is garbage collected. The memory of
  *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
 import { assert } from '../base/assert.ts';
+import { SpareBuffers } from '../base/spare-buffers.ts';
 import { copyBytes } from '../base/bytes.ts';
 
 const blockBytesMin = 16 * 1024;
@@ -41,8 +41,7 @@ export class Backlog {
   /** The minimum number of bytes to keep. */
   bytesWanted: number;
   readonly #blocks: BacklogBlock[] = [];
-  /** The memory of a dropped block, kept for reuse. */
-  #spare: Uint8Array | undefined;
+  readonly #spares = new SpareBuffers();
   /** The unused rest of the latest region. */
   #region: Uint8Array | undefined;
   #start: number;
@@ -67,8 +66,7 @@ export class Backlog {
 
   /** The memory used by the blocks. */
   get heldBytes(): number {
-    const spareBytes = this.#spare?.length ?? 0;
-    return this.#blocks.reduce((sum, { bytes }) => sum + bytes.length, spareBytes);
+    return this.#blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
   }
 
   append(source: Uint8Array, from: number, to: number): void {
@@ -103,23 +101,19 @@ export class Backlog {
    */
   trim(neededFrom: number): number {
     const blocks = this.#blocks;
-    const before = blocks.length;
     const startBefore = this.#start;
     let droppedBytes = 0;
     while (blocks.length > 1) {
       const next = blocks[1].start;
       if (next > neededFrom || this.#end - next < this.bytesWanted) break;
       const { bytes } = blocks.shift() as BacklogBlock;
-      // A spare block cut from a region would keep the whole region alive.
-      if (bytes.buffer.byteLength === bytes.length) this.#spare = bytes;
+      // A reused block from a region would keep the whole region alive.
+      if (bytes.buffer.byteLength < regionBytes) this.#spares.give(bytes);
       else droppedBytes += bytes.length;
       this.#start = next;
     }
     const startMax = Math.max(startBefore, Math.min(neededFrom, this.#end - this.bytesWanted));
     assert(this.#start <= startMax, 'backlog: no wanted or needed byte is dropped');
-    // Dropping this many blocks usually means that a replica that was far behind has caught up or
-    // disconnected. Free the spare block too.
-    if (before - blocks.length > blocksWanted) this.#spare = undefined;
     if (this.#excessBytes < excessBytesMin / 2) this.#region = undefined;
     return droppedBytes;
   }
@@ -133,15 +127,13 @@ export class Backlog {
     if (last !== undefined && last.length < last.bytes.length) return last;
     const wanted = Math.ceil(this.bytesWanted / blocksWanted);
     const size = Math.max(blockBytesMin, Math.min(blockBytesMax, wanted));
-    const spare = this.#spare?.length === size ? this.#spare : undefined;
-    this.#spare = undefined;
-    const block = { bytes: spare ?? this.#allocate(size), start: this.#end, length: 0 };
+    const block = { bytes: this.#allocate(size), start: this.#end, length: 0 };
     this.#blocks.push(block);
     return block;
   }
 
   #allocate(size: number): Uint8Array {
-    if (this.#excessBytes < excessBytesMin) return new Uint8Array(size);
+    if (this.#excessBytes < excessBytesMin) return this.#spares.take(size).subarray(0, size);
     const region =
       this.#region !== undefined && this.#region.length >= size
         ? this.#region

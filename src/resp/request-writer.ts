@@ -18,11 +18,19 @@ export type RequestWord = string | Uint8Array | number;
 
 /** Encodes the command as an array of bulk strings. */
 export function encodeRequest(words: readonly RequestWord[]): Uint8Array {
+  return encodeRequestIn((length) => new Uint8Array(length), words);
+}
+
+/** Like `encodeRequest`, in an array of the given length that the caller provides. */
+export function encodeRequestIn(
+  allocate: (length: number) => Uint8Array,
+  words: readonly RequestWord[],
+): Uint8Array {
   assert(words.length > 0, 'request: the command is not empty');
   const parts = words.map((word) => (typeof word === 'number' ? String(word) : word));
   let length = headerLength(parts.length);
   for (const part of parts) length += headerLength(part.length) + part.length + 2;
-  const bytes = new Uint8Array(length);
+  const bytes = allocate(length);
   let at = writeHeader(star, parts.length, bytes, 0);
   for (const part of parts) {
     at = writeHeader(dollar, part.length, bytes, at);

@@ -129,7 +129,7 @@ export class Duties {
     const { isController, lags } = this.settings;
     // The former controller must stay until its settings are here.
     if (isController && !lags) this.shard.publish(reviewPlan(this.map, this.state.unreachable));
-    this.imports.tick();
+    if (!this.moves.defersCleaning) this.imports.tick();
     this.moves.tick();
   }
 

@@ -11,7 +11,6 @@ import { givesAll, type ShardId, withTaken } from '../../cluster/shards/shard-ma
 import { isRemoved, type ShardState } from '../../cluster/shards/shard-state.ts';
 import { type SlotRanges, slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
-import type { BlockedState } from '../../engine/blocking.ts';
 import type { Context } from '../../engine/context.ts';
 import { noCarrier } from '../../engine/no-carrier.ts';
 import { fail } from '../../engine/reply-error.ts';
@@ -88,13 +87,12 @@ export class Imports {
   data({ args, engine, reply, session }: Context): void {
     const found = this.#imports.get(session) ?? fail(dropped);
     this.#checkCount(found, args.integer(2));
+    found.intake.stream.hold(args.bytes, args.start(3), args.end(3));
+    const length = args.end(3) - args.start(3);
     const ended = (): void => reply.ok();
-    engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, ended });
-    // A blocked session has its own copy of the request.
-    const kept = (session.blocked as BlockedState).command;
-    const bytes = kept.bytes.subarray(kept.bounds[6], kept.bounds[7]);
+    engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, keptCount: 3, ended });
     this.#duties.after(0, () => {
-      const problem = this.#imports.get(session) === found ? this.#run(found, bytes) : dropped;
+      const problem = this.#imports.get(session) === found ? this.#run(found, length) : dropped;
       if (problem !== undefined) this.drop((one) => one === found);
       if (!session.isClosed) engine.unblock(session, problem);
     });
@@ -107,21 +105,22 @@ export class Imports {
     fail('TRYAGAIN the target has missed some of the data');
   }
 
-  #run(found: Import, bytes: Uint8Array): string | undefined {
+  /** Runs the piece that the stream holds. */
+  #run(found: Import, length: number): string | undefined {
     const { engine } = this.#duties.shard.server;
     const { notifyFlags } = engine;
     if (engine.gates.busy !== undefined) return engine.gates.busy;
-    if (!this.#hasRoomFor(bytes)) return 'OOM the target is too close to maxmemory';
+    if (!this.#hasRoomFor(length)) return 'OOM the target is too close to maxmemory';
     // The source has published these events, or may not have committed them yet.
     engine.notifyFlags = 0;
-    const problem = found.intake.run(bytes);
+    const problem = found.intake.run(new Uint8Array(0));
     engine.notifyFlags = notifyFlags;
     found.pieces++;
     return problem && `ERR ${problem}`;
   }
 
   /** Each attempt would otherwise fill the shard, whose own writes would fail meanwhile. */
-  #hasRoomFor({ length }: Uint8Array): boolean {
+  #hasRoomFor(length: number): boolean {
     const { keyspace, memoryLimit } = this.#duties.shard.server.engine;
     const { excessBytes, limitBytes } = memoryLimit;
     if (limitBytes === 0 || keyspace.eviction.hasCandidates) return true;

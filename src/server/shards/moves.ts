@@ -4,8 +4,9 @@
  *
  * (1) Frozen slots are served again only after the target's leader has given up the import and said
  *     that it has not taken them. No timeout can replace that answer.
- * (2) A batch begins after the keys of the previous one are deleted. They are spread over all pages
- *     of the arena, so deleting them during a snapshot would copy the whole data set.
+ * (2) Strays are not deleted while a batch is copied. They are spread over all pages of the arena,
+ *     so the batch's snapshot would copy the whole data set. They wait until the moves have ended
+ *     or fail, unless memory is short.
  */
 import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../../cluster/shards/shard-map.ts';
 import type { Frozen } from '../../cluster/shards/shard-state.ts';
@@ -23,6 +24,8 @@ const batchSecondsMax = 2;
 const backoff = { firstMs: 50, maxMs: 5000 };
 /** Fewer failures in a row are normal, for example while the target deletes leftover keys. */
 const reportedFailures = 3;
+/** Memory is short if less than this share of `maxmemory` is free; see (2). */
+const freeShareMin = 0.25;
 
 export class Moves {
   export: Export | undefined;
@@ -36,10 +39,19 @@ export class Moves {
   #idleMap: ShardMap | undefined;
   #watched: { readonly frozen: Frozen; readonly sinceMs: number } | undefined;
   #isResolving = false;
+  /** True if the last batch has moved, and another may follow. */
+  #isAdvancing = false;
 
   constructor(duties: Duties) {
     this.#duties = duties;
     this.totals = duties.shard.moveTotals;
+  }
+
+  /** See (2). */
+  get defersCleaning(): boolean {
+    const { excessBytes, limitBytes } = this.#duties.shard.server.engine.memoryLimit;
+    const isShort = limitBytes > 0 && excessBytes > -freeShareMin * limitBytes;
+    return this.export?.phase === 'copying' || (this.#isAdvancing && !isShort);
   }
 
   tick(): void {
@@ -57,6 +69,7 @@ export class Moves {
     const all = map.plan.isPaused ? [] : misplacedSlots(map, state.id);
     if (all.length === 0) {
       this.#idleMap = map;
+      this.#isAdvancing = false;
       this.#failures = 0;
       this.problem = '';
       return;
@@ -88,6 +101,7 @@ export class Moves {
     const duties = this.#duties;
     const what = `slots ${compactRangesText(slots)} to shard ${target}`;
     this.export = undefined;
+    this.#isAdvancing = problem === undefined;
     this.totals.bytes += sentBytes;
     if (duties.hasEnded) return;
     duties.after(0, () => duties.shard.tick());
