@@ -18,6 +18,9 @@ import {
   withTaken,
 } from './shard-map.ts';
 
+/** Why a shard refuses an order that may be sent again. */
+export const controllerChanging = 'the controller is changing';
+
 const orderKinds = ['pause', 'resume', 'remove', 'keep'] as const;
 
 export function isOrderKind(word: string): word is Order['kind'] {

@@ -11,6 +11,7 @@
  *     gives way if the target stalls.
  */
 import { keySlot } from '../../base/crc16.ts';
+import { notItsTurn } from './imports.ts';
 import { givesAll, type ShardId } from '../../cluster/shards/shard-map.ts';
 import {
   isInRanges,
@@ -34,6 +35,7 @@ const remainderBytes = 32 * 1024;
 const replyMsMax = 60_000;
 /** A change of `cluster-move-rate` takes effect within this time. */
 const throttleMsMax = 100;
+const askPeriodMs = 100;
 export const planChanged = 'the plan has changed';
 
 export class Export {
@@ -76,9 +78,16 @@ export class Export {
       },
       lost: (reason) => this.end(reason),
     });
+    this.#ask();
+  }
+
+  #ask(): void {
+    const duties = this.#duties;
+    if (this.phase !== 'asking') return;
     const words = ['SHARDLINK', 'IMPORT', slotRangesText(this.ranges), duties.gossip.mapText];
     this.#link.ask(words, (reply) => {
-      if (reply.is !== 'simple') this.end(problemOf(reply));
+      if (reply.is === 'error' && reply.text === notItsTurn) duties.after(askPeriodMs, () => this.#ask());
+      else if (reply.is !== 'simple') this.end(problemOf(reply));
       else if (this.phase === 'asking') this.#start();
     });
   }

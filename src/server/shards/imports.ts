@@ -19,8 +19,13 @@ import { cleanSlots } from '../cluster/slot-migration/slot-cleaner.ts';
 import { SlotIntake } from '../cluster/slot-migration/slot-intake.ts';
 import type { Duties } from './duties.ts';
 
-/** More sources at once would only delay this shard's own clients. */
 const importsMax = 4;
+/**
+ * Sources take turns, or the pieces of one would delay the handover of another, and this shard's
+ * own clients. An import that has sent nothing for this long is slow or stalled, and has no turn.
+ */
+const turnMs = 500;
+export const notItsTurn = 'BUSY the target is importing other slots';
 /** An import leaves this share of `maxmemory` to the shard's own clients. */
 const reservedShare = 1 / 32;
 /** The memory that a piece may need, with the pieces behind it, as a multiple of its size. */
@@ -35,6 +40,7 @@ interface Import {
   readonly intake: SlotIntake;
   /** The number of DATA requests that have run. */
   pieces: number;
+  heardMs: number;
 }
 
 export class Imports {
@@ -58,13 +64,15 @@ export class Imports {
 
   /** SHARDLINK IMPORT */
   begin(session: Session, source: ShardId, ranges: SlotRanges): void {
-    const { map, shard, state } = this.#duties;
+    const { map, nowMs, shard, state } = this.#duties;
     const [database] = shard.server.engine.keyspace.databases;
     const slots = new SlotSet();
     this.drop((one) => one.source === source || one.session === session);
     this.#checkFitness(source, ranges);
     if (!givesAll(map.plan.goals, ranges, state.id)) fail('TRYAGAIN the plan has changed');
-    if (this.#imports.size >= importsMax) fail('BUSY the target has too many imports');
+    const others = [...this.#imports.values()];
+    if (others.some(({ heardMs }) => nowMs - heardMs < turnMs)) fail(notItsTurn);
+    if (others.length >= importsMax) fail('BUSY the target has too many imports');
     for (const slot of slotsOfRanges(ranges)) {
       if (this.has(slot)) fail('TRYAGAIN the target is importing the slots already');
       this.mayHaveStrays ||= database.sizeOfSlot(slot) > 0;
@@ -72,7 +80,7 @@ export class Imports {
       slots.add(slot);
     }
     const intake = new SlotIntake(shard.server, noCarrier);
-    this.#imports.set(session, { session, source, ranges, slots, intake, pieces: 0 });
+    this.#imports.set(session, { session, source, ranges, slots, intake, pieces: 0, heardMs: nowMs });
   }
 
   #checkFitness(source: ShardId, ranges: SlotRanges): void {
@@ -116,6 +124,7 @@ export class Imports {
     const problem = found.intake.run(new Uint8Array(0));
     engine.notifyFlags = notifyFlags;
     found.pieces++;
+    found.heardMs = this.#duties.nowMs;
     return problem && `ERR ${problem}`;
   }
 

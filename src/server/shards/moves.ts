@@ -104,7 +104,10 @@ export class Moves {
     this.#isAdvancing = problem === undefined;
     this.totals.bytes += sentBytes;
     if (duties.hasEnded) return;
-    duties.after(0, () => duties.shard.tick());
+    const next = (): void => duties.after(0, () => duties.shard.tick());
+    next();
+    // The next batch waits until the release of these slots is committed.
+    if (duties.shard.raft.hasChanges) duties.shard.raft.leader?.afterCommit(next);
     if (problem === undefined) {
       duties.log('notice', `Moved ${what} (${sentBytes} bytes, paused for ${pausedMs} ms)`);
       this.totals.slots += slots.length;

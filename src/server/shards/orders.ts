@@ -4,6 +4,7 @@
  */
 import {
   applyOrder,
+  controllerChanging,
   forceRemoval,
   type Order,
   refusalToRemove,
@@ -15,6 +16,9 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { Duties } from './duties.ts';
 import type { Shard } from './shard.ts';
 import { Survey } from './survey.ts';
+
+const retryMs = 100;
+const attemptsMax = 10;
 
 const surveyPeriodMs = 50;
 
@@ -72,16 +76,33 @@ function give(ctx: Context, duties: Duties, order: Order): void {
   const { controller } = map.plan;
   const refused = (why: string): string => `ERR Can't change the plan: ${why}`;
   if (!shard.isVerified) fail(refused('this shard is recovering'));
-  if (controller === state.id) {
-    const outcome = applyOrder(map, order);
-    if (typeof outcome === 'string') fail(refused(outcome));
+  const apply = (): string | undefined => {
+    const outcome = applyOrder(duties.map, order);
+    if (typeof outcome === 'string') return refused(outcome);
     shard.publish(outcome);
+    return undefined;
+  };
+  if (controller === state.id) {
+    const error = apply();
+    if (error !== undefined) fail(error);
     ctx.reply.ok();
     return;
   }
   const finish = hold(ctx);
-  const words = ['SHARDLINK', 'ORDER', order.kind, order.subject, gossip.mapText];
-  gossip.fetchMap(gossip.linkTo(controller), words, (why) => finish(why && refused(why)));
+  const send = (attempt: number): void => {
+    if (duties.map.plan.controller === state.id) {
+      finish(apply());
+      return;
+    }
+    const words = ['SHARDLINK', 'ORDER', order.kind, order.subject, gossip.mapText];
+    gossip.fetchMap(gossip.linkTo(duties.map.plan.controller), words, (why) => {
+      // Removing the controller passes its role on, just as a script gives its next order.
+      const repeats = why === controllerChanging && attempt < attemptsMax;
+      if (repeats) duties.after(retryMs, () => send(attempt + 1));
+      else finish(why && refused(why));
+    });
+  };
+  send(1);
 }
 
 function removeByForce(ctx: Context, duties: Duties, subject: ShardId): void {

@@ -3,7 +3,7 @@
  * docs/formats/shards.md.
  */
 import { parseMap } from '../../cluster/shards/map-text.ts';
-import { applyOrder, isOrderKind } from '../../cluster/shards/plan.ts';
+import { applyOrder, controllerChanging, isOrderKind } from '../../cluster/shards/plan.ts';
 import type { ShardId } from '../../cluster/shards/shard-map.ts';
 import { readSlotRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import type { Context } from '../../engine/context.ts';
@@ -33,7 +33,7 @@ export const requests = {
     if (!isOrderKind(kind)) fail(replyErrors.syntax);
     mergeArgument(ctx, duties, peer);
     if (duties.map.plan.controller !== duties.state.id || !duties.shard.isVerified) {
-      fail('TRYAGAIN the controller is changing');
+      fail(`TRYAGAIN ${controllerChanging}`);
     }
     const outcome = applyOrder(duties.map, { kind, subject });
     if (typeof outcome === 'string') fail(`ERR ${outcome}`);

@@ -127,12 +127,10 @@ export class Routing implements ClusterReader, Handovers {
     const hiding = JSON.stringify([state && this.cluster.myself.head.slots.ranges(), frozen]);
     if (hiding === this.#hiding) return;
     this.#hiding = hiding;
-    const foreign: number[] = [];
-    for (let slot = 0; state !== undefined && slot < slotCount; slot++) {
-      if (!this.owns(slot)) foreign.push(slot);
-    }
-    this.foreign = foreign;
-    server.engine.keyspace.hideSlots([...foreign, ...frozen]);
+    const all = state === undefined ? [] : (state.map?.claims ?? [[0, slotCount - 1]]);
+    const others = all.filter(([first]) => !this.owns(first));
+    this.foreign = slotsOfRanges(others.map(([first, last]) => [first, last]));
+    server.engine.keyspace.hideSlots(this.foreign.concat(frozen));
   }
 
   #refusalOf(session: Session, command: Command): string | undefined {

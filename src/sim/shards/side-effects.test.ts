@@ -22,13 +22,17 @@ function fill(cluster: ShardedCluster, tag: string, megabytes: number): void {
 
 test('a stalled target does not keep the source from taking snapshots', () => {
   const [cluster, source] = oneShard('--raft-log-size', '64kb');
-  fill(cluster, moving, 12);
+  fill(cluster, moving, 30);
+  const { snapshots } = cluster.shardOf(source).raft;
   const target = cluster.add();
   const { duties } = cluster.shardOf(source);
   source.until('the copy has begun', () => (duties?.moves.export?.sentBytes ?? 0) > 0);
-  source.isolate(source.leader, target.members);
+  target.leader.machine.crash();
   const startUs = cluster.world.nowUs;
-  for (let i = 0; i < 20; i++) assert.equal(cluster.ask('SET', staying, 'x'.repeat(100_000)), 'OK');
+  const { taken } = snapshots;
+  assert.equal(cluster.shardOf(source).server.snapshots.running, 'slots');
+  for (let i = 0; i < 30; i++) cluster.ask('SET', staying, 'x'.repeat(100_000));
+  assert.ok(snapshots.taken > taken);
   assert.ok(cluster.world.nowUs - startUs < 5_000_000);
 });
 
@@ -158,4 +162,16 @@ test('RAFT RECOVER on a removed member does not make a second owner', () => {
     assert.ok(String(other.ask(other.leader, 'GET', staying)).endsWith(leader.address));
   }
   assert.match(String(group.ask(removed, 'SHARD', 'STATUS')), /the cluster lists other members/);
+});
+
+test('an order is carried out while the role of the controller is passed on', () => {
+  const [cluster, first] = oneShard();
+  const second = cluster.add();
+  cluster.balance();
+  const [shard, successor] = [cluster.shardOf(first), cluster.idOf(second)];
+  const client = first.connect(first.leader);
+  first.ask(client, 'SHARD', 'REMOVE', cluster.idOf(first));
+  first.until('the role is given up', () => shard.state?.map?.plan.controller === successor);
+  assert.equal(first.ask(client, 'SHARD', 'PAUSE'), 'OK');
+  assert.equal(cluster.shardOf(second).state?.map?.plan.isPaused, true);
 });
