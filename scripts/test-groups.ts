@@ -6,6 +6,7 @@
  *     group, so a test in a new directory stops the runner until the directory is listed here.
  */
 import { pureDirectories } from './layers.ts';
+import { extent } from '../src/base/extent.conformance.ts';
 
 export interface TestGroup {
   /** Directories, or test files without the ending `.test.ts`. */
@@ -59,11 +60,18 @@ export const groups: Readonly<Record<string, TestGroup>> = {
     paths: [
       'src/node/io-threads/roaming-connection',
       'test/fuzz/sockets',
-      ...below('test/clients', 'bullmq ioredis node-redis socket-io'),
+      'test/clients/ioredis',
       ...below(
         'test/system',
-        `address-views append-only console embedded/open failover gone-clients half-closed hostile
-         io-threads killed-primary process raft-operations sentinel tls`,
+        `append-only failover gone-clients half-closed hostile io-threads process raft-operations
+         tls`,
+      ),
+      ...extent(
+        [],
+        [
+          ...below('test/clients', 'bullmq node-redis socket-io'),
+          ...below('test/system', 'address-views console embedded/open killed-primary sentinel'),
+        ],
       ),
     ],
     repeats: true,

@@ -7,6 +7,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 1 * * *"
   workflow_dispatch:
 
 permissions:
@@ -40,6 +42,7 @@ jobs:
       - run: .ci/run
         env:
           STARLING_CI_LOGS: /tmp/ci-logs
+          STARLING_THOROUGH: ${{ github.event_name == 'schedule' && '1' || '0' }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

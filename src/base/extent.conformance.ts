@@ -5,3 +5,8 @@
 export function extent<T>(usual: T, thorough: T): T {
   return process.env.STARLING_THOROUGH === '1' ? thorough : usual;
 }
+
+/** The number of seeds or random inputs, of which every commit runs a third. */
+export function repetitions(thorough: number): number {
+  return extent(Math.ceil(thorough / 3), thorough);
+}

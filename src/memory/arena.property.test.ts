@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
@@ -88,7 +89,7 @@ test('blocks keep their bytes, and used bytes equal the sum of their sizes', () 
       );
       heap.end();
     }),
-    { numRuns: 40 },
+    { numRuns: repetitions(40) },
   );
 });
 
@@ -101,7 +102,7 @@ test('a poisoned arena reports no misuse after valid operations', () => {
       heap.end();
       assert.equal(arena.liveBlocks, 0);
     }),
-    { numRuns: 25 },
+    { numRuns: repetitions(25) },
   );
 });
 
@@ -127,7 +128,7 @@ test('a copy has every block at the same reference, and is independent', () => {
       original.end();
       copy.end();
     }),
-    { numRuns: 15 },
+    { numRuns: repetitions(15) },
   );
 });
 
@@ -218,7 +219,7 @@ test('free pages between blocks are released, and blocks keep their bytes and re
       heap.run(steps);
       heap.end();
     }),
-    { numRuns: 20 },
+    { numRuns: repetitions(20) },
   );
 });
 
@@ -264,7 +265,7 @@ test('a chunk is renewed in slices while blocks are allocated and freed', () => 
       heap.run(steps);
       heap.end();
     }),
-    { numRuns: 20, endOnFailure: true },
+    { numRuns: repetitions(20), endOnFailure: true },
   );
 });
 

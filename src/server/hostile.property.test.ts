@@ -7,6 +7,7 @@
  * prefix.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
@@ -217,5 +218,5 @@ function fits(name: string, reply: Reply): boolean {
 }
 
 test('interleaved clients each get their own replies, in order', () => {
-  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), play), { numRuns: 80 });
+  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), play), { numRuns: repetitions(80) });
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
@@ -42,7 +43,7 @@ test('requests get the same replies singly and in a prefetched batch', () => {
       together.send(requests.map((parts) => requestOf(...parts)).join(''));
       assert.equal(together.heard(), expected);
     }),
-    { numRuns: 40 },
+    { numRuns: repetitions(40) },
   );
 });
 
@@ -120,7 +121,7 @@ test('a batch of similar requests has the same replies, counts and data as singl
       }
       assert.deepEqual(counts(together), counts(alone));
     }),
-    { numRuns: 100 },
+    { numRuns: repetitions(100) },
   );
 });
 
@@ -161,7 +162,7 @@ test('a batch of one command on many keys has the same replies and counts as sin
       );
       assert.deepEqual(run([requests.join('')]), run(requests));
     }),
-    { numRuns: 100 },
+    { numRuns: repetitions(100) },
   );
 });
 

@@ -1,5 +1,6 @@
 /** Tests when a restart with the AOF leads to a partial resync, and that the data then matches. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1 } from '../base/bytes.ts';
 import { Failure } from '../platform/failure.ts';
@@ -106,7 +107,7 @@ test('a replica resyncs partially after a shutdown, a kill and an AOF rewrite', 
 
 test('a replica has the data of its primary after a power failure at any time', () => {
   const kinds = new Set<string>();
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= repetitions(12); seed++) {
     const pair = syncedPair(seed, ['no', 'everysec', 'always'][seed % 3]);
     if (seed % 4 === 0) pair.connect(pair.replica).say(['BGREWRITEAOF']);
     pair.world.after(pair.world.forkRandom().below(100_000), () => pair.replica.crash());
@@ -149,7 +150,7 @@ test('after a shutdown, a primary continues its replica under a new replication 
 });
 
 test('a primary that loses power after a write does not continue its history', () => {
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= repetitions(6); seed++) {
     const pair = syncedPair(seed, 'no');
     // The AOF now has a resume point, and the power failure may remove everything after it.
     pair.shutDown(pair.primary);

@@ -1,5 +1,6 @@
 /** The AOF of a complete server under power failures and disk errors. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import { failure } from '../platform/failure.ts';
@@ -19,7 +20,7 @@ function startOn(server: SimServer, args: readonly string[], faultOf: FaultOf): 
 }
 
 test('with appendfsync always no acknowledged change is lost, whenever the power is cut', () => {
-  for (let seed = 100; seed < 115; seed++) {
+  for (let seed = 100; seed < 100 + repetitions(15); seed++) {
     const random = new Prng(seed);
     const server = new SimServer(seed);
     server.start([...on, '--appendfsync', 'always']);
@@ -43,7 +44,7 @@ test('with appendfsync always no acknowledged change is lost, whenever the power
 });
 
 test('with appendfsync everysec a crash leaves a whole number of units, two seconds old at most', () => {
-  for (let seed = 200; seed < 208; seed++) {
+  for (let seed = 200; seed < 200 + repetitions(8); seed++) {
     const random = new Prng(seed);
     const server = new SimServer(seed);
     server.start(on);
@@ -84,7 +85,7 @@ test('a killed server loses no acknowledged write', () => {
 });
 
 test('no acknowledged change is lost in a crash while logs are rewritten and switched', () => {
-  for (let seed = 300; seed < 312; seed++) {
+  for (let seed = 300; seed < 300 + repetitions(12); seed++) {
     const random = new Prng(seed);
     const server = new SimServer(seed);
     const args = [...on, '--appendfsync', 'always', '--rdb-key-save-delay', '2000'];

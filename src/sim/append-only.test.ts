@@ -6,6 +6,7 @@
  * test every offset.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { Prng } from '../base/prng.ts';
@@ -15,7 +16,7 @@ import { digestOf, putFile, SimServer, someUnit } from './testing.ts';
 const manifestPath = '/appendonlydir/appendonly.aof.manifest';
 const basePath = '/appendonlydir/appendonly.aof.1.base.rdb';
 const incrementPath = '/appendonlydir/appendonly.aof.1.incr.aof';
-const cutStep = Number(process.env.STARLING_CUT_STEP ?? 90);
+const cutStep = Number(process.env.STARLING_CUT_STEP ?? extent(270, 90));
 const on = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];
 
 interface Recorded {

@@ -3,6 +3,7 @@
  * compared with the data at that second.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { Prng } from '../base/prng.ts';
@@ -94,7 +95,7 @@ test('a server starts from a backup, with and without an AOF, and persists the d
 });
 
 test('every second that the backup covers can be restored, whenever the machine is lost', () => {
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= repetitions(4); seed++) {
     const random = new Prng(seed);
     const server = new SimServer(seed);
     const args = [...on, '--backup-changes-every', '2', '--backup-schedule', '20s'];
@@ -192,7 +193,7 @@ function startWith(server: SimServer, bucket: SimBucket, ...args: string[]): voi
 }
 
 test('a failing, slow bucket with a skewed clock still receives the whole backup', () => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= repetitions(3); seed++) {
     const random = new Prng(seed);
     const bucket = new SimBucket(seed);
     bucket.faults = 0.15;
@@ -294,7 +295,8 @@ test('a full destination is reported, and used again once it has space', () => {
   assert.equal(bucket.files.size, had);
   bucket.isFull = false;
   const digest = digestOf(server);
-  for (let i = 0; i < 3; i++) server.advance(500_000);
+  const isStored = (): boolean => /backup_last_status:ok\r/.test(info()) && /unsent_bytes:0\r/.test(info());
+  for (let i = 0; i < 150 && !isStored(); i++) server.advance(10_000);
   assert.match(info(), /backup_last_status:ok\r/);
   assert.match(info(), /backup_changes_unsent_bytes:0\r/);
   assert.equal(bucket.uploads.size, 0);

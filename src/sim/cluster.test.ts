@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { describe, test } from 'node:test';
 import { clusterProfiles } from './cluster/scenario.ts';
 import { cluster } from './cluster/stage.ts';
 import { playSeed } from './harness/topology.ts';
 
-const seedsEach = Number(process.env.SEEDS ?? 2);
+const seedsEach = Number(process.env.SEEDS ?? repetitions(2));
 
 describe('a cluster converges under any faults, and its invariants hold', () => {
   for (const profile of clusterProfiles) {

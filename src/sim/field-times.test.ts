@@ -6,6 +6,7 @@
  * clear which fields have expired. STARLING_FIELD_SEEDS sets the number of seeds.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import type { RequestWord } from '../resp/request-writer.ts';
@@ -17,7 +18,7 @@ import { startServer } from './server.ts';
 import { serverPort } from './simulation.ts';
 import { SimServer } from './testing.ts';
 
-const seeds = Number(process.env.STARLING_FIELD_SEEDS ?? 12);
+const seeds = Number(process.env.STARLING_FIELD_SEEDS ?? repetitions(12));
 const steps = 250;
 const keys = ['h0', 'h1', 'h2'];
 const counters = ['n0', 'n1'];

@@ -1,5 +1,6 @@
 /** The real server with simulated I/O threads, which deliver events late and in batches. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import type { Platform } from '../platform/platform.ts';
 import { startServer } from './server.ts';
@@ -22,7 +23,7 @@ function run(seed: number): SimulationEnd & { readonly readsByThreads: number } 
 }
 
 test('every request is answered in order, whatever the seed', () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= repetitions(20); seed++) {
     const { answered, readsByThreads, violations } = run(seed);
     assert.deepEqual([answered, violations], [480, []], `seed ${seed}`);
     assert.ok(readsByThreads > 50, `seed ${seed}`);
@@ -30,11 +31,11 @@ test('every request is answered in order, whatever the seed', () => {
 });
 
 test('the same seed gives the same run', () => {
-  for (const seed of [1, 2, 3]) assert.deepEqual(run(seed), run(seed));
+  for (let seed = 1; seed <= repetitions(3); seed++) assert.deepEqual(run(seed), run(seed));
 });
 
 test('a dying thread closes its clients, and the server continues without it', () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= repetitions(10); seed++) {
     const server = new SimServer(seed);
     server.start(['--io-threads', '3']);
     assert.ok(server.isReady());

@@ -4,6 +4,7 @@
  * replica. Otherwise the server must report how much is missing from the ledger.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import type { Answer } from './answer.ts';
@@ -82,7 +83,7 @@ function compare(
     assert.ok(!kept.has(member), `seed ${seed}: ${member} is not lost`);
 }
 
-const seeds = Number(process.env.SEEDS ?? 10);
+const seeds = Number(process.env.SEEDS ?? repetitions(10));
 
 /** Makes the first machine a replica of the second, checks its ledger, and counts the losses. */
 function lostOnReturn(shard: Shard, seed: number): number {

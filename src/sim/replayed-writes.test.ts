@@ -4,13 +4,14 @@
  * it and wherever or whenever they are replayed. Newer data is overwritten only on request.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import type { Answer } from './answer.ts';
 import type { Machine } from './machine.ts';
 import { asked, Shard } from './shard/testing.ts';
 
-const seeds = Number(process.env.SEEDS ?? 8);
+const seeds = Number(process.env.SEEDS ?? repetitions(8));
 const firstSeed = Number(process.env.SEED ?? 1);
 const logged = [
   ['appendonly', 'yes'],

@@ -1,5 +1,6 @@
 /** A primary and replicas that share one backup destination. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
@@ -34,7 +35,7 @@ function liveStreams(bucket: SimBucket, nowMs: number): string[] {
 }
 
 test("one replica takes the group's backups, and another continues when it dies", () => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= repetitions(2); seed++) {
     const bucket = new SimBucket(seed);
     const primary = new SimServer(seed);
     const { world } = primary;
@@ -83,7 +84,7 @@ test("one replica takes the group's backups, and another continues when it dies"
 });
 
 test('the backup has no gap after a failover', () => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= repetitions(3); seed++) {
     const bucket = new SimBucket(seed);
     const random = new Prng(seed);
     const primary = new SimServer(seed);

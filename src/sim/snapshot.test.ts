@@ -3,6 +3,7 @@
  * snapshot began, regardless of later writes. A crash leaves either the old or the new file intact.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import type { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
@@ -21,7 +22,7 @@ import { mixedRequest } from './workload.ts';
 import { World } from './world.ts';
 
 /** CI runs a few seeds; `SEEDS` runs more. */
-const seeds = Number(process.env.SEEDS ?? 8);
+const seeds = Number(process.env.SEEDS ?? repetitions(8));
 const writers = 3;
 const pipelineMax = 8;
 const secondUs = 1_000_000;

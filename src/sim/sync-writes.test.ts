@@ -3,6 +3,7 @@
  * client does meanwhile, and no acknowledged write is lost when the primary fails.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { SimClient } from './clients.ts';
 import type { Machine } from './machine.ts';
@@ -195,7 +196,7 @@ test('a primary that becomes a replica confirms no more writes', () => {
 });
 
 test('a manual failover confirms the writes before it', () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= repetitions(20); seed++) {
     const shard = new Shard(seed, ['primary', 'replica', 'other'], sync);
     const [primary] = shard.machines;
     const writers = Array.from({ length: 20 }, () => shard.connect(primary));
@@ -255,7 +256,7 @@ function furthest(shard: Shard): Machine {
   return replicas.reduce((best, machine) => (offset(machine) > offset(best) ? machine : best));
 }
 
-const seeds = Number(process.env.SEEDS ?? 10);
+const seeds = Number(process.env.SEEDS ?? repetitions(10));
 
 test('when the primary is killed, the furthest replica has every acknowledged write', () => {
   let confirmed = 0;

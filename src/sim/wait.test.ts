@@ -1,5 +1,6 @@
 /** A write that WAITAOF has confirmed survives a power failure on every disk that it counted. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
@@ -9,7 +10,7 @@ const logged = ['--appendonly', 'yes', '--enable-debug-command', 'yes'];
 
 test('writes that WAITAOF confirms survive a power failure, locally and on the replica', () => {
   const policies = ['everysec', 'always'];
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= repetitions(12); seed++) {
     const random = new Prng(seed);
     const primary = new SimServer(seed);
     const machine = primary.world.addMachine('replica');

@@ -109,11 +109,13 @@ test('ascending ids fill their leaves, and can be removed from the front', () =>
   const twin = new Twin(1);
   const random = new Prng(3);
   const entries = 20_000;
-  for (let i = 0; i < entries; i++) twin.insert(BigInt(i) << 64n, i);
+  // The model's Map hashes only the low 64 bits.
+  const idAt = (i: number): bigint => (BigInt(i) << 64n) + BigInt(i);
+  for (let i = 0; i < entries; i++) twin.insert(idAt(i), i);
   assert.ok(twin.arena.usedBytes < 24 * entries, 'little more than an entry of 20');
   assert.equal(twin.trees.bytesUsed(twin.root), twin.arena.usedBytes);
   const copied = twin.trees.copy(twin.root);
-  for (let i = 0; i < entries - 3; i++) twin.remove(BigInt(i) << 64n);
+  for (let i = 0; i < entries - 3; i++) twin.remove(idAt(i));
   twin.check(random, 100);
   assert.equal(
     twin.trees.bytesUsed(copied),

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
@@ -91,7 +92,7 @@ for (const [name, hash, many] of [
         }
         twin.end();
       }),
-      { numRuns: 25 },
+      { numRuns: repetitions(25) },
     );
   });
 }
@@ -152,7 +153,7 @@ test('a scan returns every record present throughout, despite concurrent changes
       for (let k = 0; k < staying; k++) assert.ok(seen.has(String(k)), `${k} was not met`);
       twin.end();
     }),
-    { numRuns: 25 },
+    { numRuns: repetitions(25) },
   );
 });
 

@@ -3,6 +3,7 @@
  * so they share one stored list of field names (a form). Later changes make their fields differ.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
 import { fc } from '../base/fast-check.conformance.ts';
@@ -195,7 +196,7 @@ test('hashes with the same fields behave like Maps, and leak nothing', () => {
       for (const ref of [...twins.keys()]) world.delete(ref);
       assert.equal(arena.usedBytes, world.bytesBefore);
     }),
-    { numRuns: 400 },
+    { numRuns: repetitions(400) },
   );
   assert(formed > 300, `${formed} hashes filled in a form at the end`);
 });

@@ -4,6 +4,7 @@
  * server that creates the files, and `COMPAT_CHECKS` sets the number of corrupt files.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../src/base/extent.conformance.ts';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +22,7 @@ import { dataSet } from './rdb-data.ts';
 const peerProgram = process.env.COMPAT_CHECK_RDB ?? 'redis-check-rdb';
 const peerServer = process.env.COMPAT_REDIS?.split(':')[0] ?? 'redis-server';
 const ownProgram = await shippedProgram('starling-check-rdb');
-const runs = Number(process.env.COMPAT_CHECKS ?? 40);
+const runs = Number(process.env.COMPAT_CHECKS ?? repetitions(40));
 
 interface Ran {
   readonly isGood: boolean;

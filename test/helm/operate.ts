@@ -5,6 +5,7 @@
  *   operate.js DIRECTORY TOOLS        TOOLS has helm, kubectl, etcd and the Kubernetes servers
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readComposeFile } from '../runtimes/compose-file.ts';
@@ -143,12 +144,12 @@ await hasBeenReplaced([withLostVolume]);
 const upgrade = (set: string) =>
   pods.run('helm', 'upgrade', 'db', chart[0], '--reuse-values', '--set', set);
 // The fourth member returns with the volume that it had when it was removed.
-for (const count of [5, 3, 4, 3]) {
+for (const count of [extent(4, 5), 3, 4, 3]) {
   await upgrade(`members=${count},users.app=~* +get`);
   await hasMembers(count);
 }
 const claims = await list<Claim>(`${core}/persistentvolumeclaims`);
-assert.equal(claims.filter(({ metadata }) => metadata.name.startsWith('data-db-')).length, 5);
+assert.equal(claims.filter(({ metadata }) => metadata.name.startsWith('data-db-')).length, extent(4, 5));
 
 const withOldPassword = await scheduled();
 password = 'second';

@@ -1,5 +1,6 @@
 /** Packs the package and installs it into empty projects, which are removed after the tests. */
 import { execFile } from 'node:child_process';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -55,7 +56,7 @@ export async function packed(): Promise<string> {
 }
 
 /** Returns the Node binaries to test: the current one and the given releases. */
-export async function nodes(releases: readonly number[] = [22, 24]): Promise<string[]> {
+export async function nodes(releases: readonly number[] = extent([24], [22, 24])): Promise<string[]> {
   const others = releases.map((release) => installNode(`${release}`));
   return [process.execPath, ...(await Promise.all(others))];
 }

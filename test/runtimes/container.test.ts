@@ -240,7 +240,7 @@ async function inContainer(t: TestContext): Promise<void> {
   const container = await Container.build(t);
   const { root } = container;
   await Promise.all([
-    shortRun(t, { name: 'Container', server: container.entry('redis-server') }),
+    shortRun(t, { name: 'Container', repeats: true, server: container.entry('redis-server') }),
     ...['server', 'sentinel', 'cluster'].map((file) =>
       t.test(`examples/compose/${file}.yaml`, (t) => composes(t, root, file)),
     ),

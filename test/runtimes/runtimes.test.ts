@@ -6,6 +6,7 @@
  *   STARLING_SERVER='./starling server' npm run runtime-test  a complete server command
  */
 import { test } from 'node:test';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { embeddedRun } from './embedded-run.ts';
 import { installRuntimes } from './installed.ts';
@@ -23,7 +24,13 @@ async function runtimes(): Promise<readonly Tested[]> {
     runtime === undefined
       ? await installRuntimes()
       : [{ name: runtime, words: runtime.split(' ') }];
-  return installed.map(({ name, words }) => ({ name, words, server: [...words, program] }));
+  return installed.map(({ name, words }) => ({
+    name,
+    words,
+    server: [...words, program],
+    // The oldest release and the executable, which has the newest, run everything.
+    repeats: /^Node \d+$/.test(name),
+  }));
 }
 
 /** Runs are concurrent because they mostly wait, for example for cluster failure detection. */
@@ -32,6 +39,7 @@ test('runtimes', { concurrency: 3 }, async (t) => {
     const { words } = runtime;
     if (words !== undefined) await embeddedRun(t, { name: runtime.name, words });
     await shortRun(t, runtime);
+    if (runtime.repeats && extent(true, false)) return;
     const name = `${runtime.name}: backups in S3, a restore, metrics`;
     await t.test(name, { timeout: 120_000 }, (t) => useServices(t, runtime));
   };

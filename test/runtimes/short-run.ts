@@ -9,6 +9,7 @@
  *     fails immediately and shows its log.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,6 +23,8 @@ import { until } from '../until.ts';
 
 /** How to start servers on a runtime. */
 export interface Runtime {
+  /** Set if a similar runtime is tested too. Failovers then run only in a thorough run. */
+  readonly repeats?: boolean;
   readonly name: string;
   /** The command line, to which the server's arguments are appended. */
   readonly server: readonly string[];
@@ -374,7 +377,7 @@ const cases: readonly (readonly [what: string, use: (run: Run) => Promise<void>]
 
 /** Runs each case as a subtest. */
 export async function shortRun(t: TestContext, runtime: Runtime): Promise<void> {
-  for (const [what, use] of cases) {
+  for (const [what, use] of runtime.repeats ? extent(cases.slice(0, 1), cases) : cases) {
     await t.test(`${runtime.name}: ${what}`, limit, (t) => {
       const run = new Run(t, runtime);
       return Promise.race([use(run), run.lost]);

@@ -128,8 +128,9 @@ test('a group that cannot start leaves nothing behind, and says why', async () =
 
 test('every function refuses unknown options', async () => {
   const wrong = { logg: 'silent' };
-  for (const start of [startServer, startReplicas, startSentinel, startCluster]) {
-    const message = `${start.name} has no option 'logg'. Use log`;
+  const functions = { startServer, startReplicas, startSentinel, startCluster };
+  for (const [name, start] of Object.entries(functions)) {
+    const message = `${name} has no option 'logg'. Use log`;
     await assert.rejects(start(wrong as object), { name: 'TypeError', message });
   }
 });

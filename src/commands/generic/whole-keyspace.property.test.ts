@@ -8,6 +8,7 @@
  * scored members, respectively.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { Prng } from '../../base/prng.ts';
@@ -204,6 +205,6 @@ test('after any operations a flushed keyspace holds exactly what an empty one do
         assert.equal(reclaimer.pendingObjects, 0);
       },
     ),
-    { numRuns: 60 },
+    { numRuns: repetitions(60) },
   );
 });

@@ -1,5 +1,6 @@
 /** Consumer groups on a replica and after an AOF replay must equal those of the primary. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
 import type { Feed } from '../../engine/feed.ts';
@@ -81,7 +82,7 @@ const requests = [
 ];
 
 test('random stream commands leave the same groups on a replica and in the AOF', () => {
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= repetitions(12); seed++) {
     const prng = new Prng(seed);
     const pick = (choices: readonly string[]): string => choices[prng.below(choices.length)];
     const [primary, replica, log] = servers();

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { Prng } from '../../base/prng.ts';
@@ -56,7 +57,7 @@ test('data round-trips in both versions and in slices of any size', () => {
         assert.equal(reader.restAt, reader.restEnd);
       },
     ),
-    { numRuns: 40 },
+    { numRuns: repetitions(40) },
   );
 });
 

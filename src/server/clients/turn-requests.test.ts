@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { requestOf, type TestClient, TestServer } from '../testing.ts';
@@ -57,7 +58,7 @@ test('clients get the same replies whether their requests arrive in one turn or 
     fc.property(fc.array(step, { maxLength: 90 }), (steps) => {
       assert.deepEqual(receivedBy(steps, true), receivedBy(steps, false));
     }),
-    { numRuns: 100 },
+    { numRuns: repetitions(100) },
   );
 });
 

@@ -3,10 +3,11 @@
  * runs a few seeds. Set `SEEDS` to run more and to print statistics.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { type CrashRecoveryResult, type PersistenceMode, runCrashRecovery } from './testing.ts';
 
-const seeds = Number(process.env.SEEDS ?? 12);
+const seeds = Number(process.env.SEEDS ?? repetitions(12));
 
 function summaryOf(ends: readonly CrashRecoveryResult[]): string {
   const sum = (figure: (end: CrashRecoveryResult) => number): number =>

@@ -1,5 +1,6 @@
 /** The history checker on simulated servers: what is linearizable, and what is known not to be. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import type { SentinelScenario, SentinelStep } from '../sentinel/scenario.ts';
 import { sentinels } from '../sentinel/stage.ts';
@@ -8,7 +9,7 @@ import { playSeed, shrink } from './topology.ts';
 
 test('a single primary that fsyncs every write is linearizable under all common faults', () => {
   let unknown = 0;
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= repetitions(4); seed++) {
     const { totals, violations } = playSeed(single, seed);
     assert.deepEqual(violations, [], `npm run sim -- ${seed} --single`);
     assert.ok((totals.get('completed operations') ?? 0) > 100);

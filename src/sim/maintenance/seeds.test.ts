@@ -1,12 +1,13 @@
 /** Maintenance scenarios. `SEEDS` sets the number of seeds per topology, and `SEED` the first. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { playSeed } from '../harness/topology.ts';
 import type { MaintenanceScenario, Round } from './scenario.ts';
 import { maintenance } from './stage.ts';
 
 const first = Number(process.env.SEED ?? 1);
-const count = Number(process.env.SEEDS ?? 5);
+const count = Number(process.env.SEEDS ?? repetitions(5));
 
 for (const profile of maintenance.profiles) {
   test(`${profile}: operator commands at bad moments lose nothing`, () => {

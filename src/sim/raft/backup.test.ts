@@ -1,5 +1,6 @@
 /** Backups and ordinary replicas of a Raft group, and groups that start from existing data. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
@@ -86,7 +87,7 @@ function isStored(bucket: SimBucket, text: string): boolean {
 }
 
 test('backup-to covers every second while leaders crash, are cut off, stall and hand over', () => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= repetitions(2); seed++) {
     const bucket = new SimBucket(seed);
     const group = groupOn(bucket, seed, backingUp);
     const random = new Prng(seed);

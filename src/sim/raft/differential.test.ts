@@ -1,5 +1,6 @@
 /** A client of a follower sees what a client of a standalone server sees. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
 import type { GroupClient } from './client.ts';
@@ -37,7 +38,7 @@ const openings = ['READONLY', 'HELLO 3', 'CLIENT TRACKING ON', 'GET a'];
 /** Commands of another client. */
 const others = ['INCR a', 'INCR a', 'INCR b', 'DEL a', 'RPUSH l x', 'PUBLISH c other', 'FLUSHALL'];
 
-for (const seed of [1, 2, 3]) {
+for (let seed = 1; seed <= repetitions(3); seed++) {
   test(`a follower and a standalone server answer a random session alike (seed ${seed})`, () => {
     const random = new Prng(seed);
     const user = ['--user', 'app', 'on', '>secret', '~a', '&*', '+@all'];

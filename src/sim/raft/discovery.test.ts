@@ -1,5 +1,6 @@
 /** What a Raft group tells Sentinel-aware clients. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import type { Answer } from '../answer.ts';
 import { Group } from './group.ts';
@@ -65,7 +66,7 @@ test('a user can be allowed discovery in the configuration', () => {
 });
 
 test('a question during an election is answered with the new leader', () => {
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= repetitions(4); seed++) {
     const group = new Group(seed);
     const { followers } = group;
     const clients = followers.map((member) => group.connect(member));

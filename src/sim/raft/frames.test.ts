@@ -1,5 +1,6 @@
 /** Members whose messages are well framed, but wrong. The core has its own tests of this kind. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { type TestContext, test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
@@ -95,7 +96,7 @@ const workloads = [
   ['BLPOP list 0.1', 'READONLY', 'GET k', 'INCR n'],
 ];
 
-for (const seed of [1, 2, 3]) {
+for (let seed = 1; seed <= repetitions(3); seed++) {
   test(`wrong messages stop no member, and the group recovers (seed ${seed})`, (t) => {
     const group = new Group(seed, { args: ['--raft-log-size', '4096'] });
     const random = new Prng(seed);

@@ -1,5 +1,6 @@
 /** A Raft group that replicates from an ordinary server, and takes over from it. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
 import { someUnit } from '../testing.ts';
@@ -94,7 +95,7 @@ test('a group replicates all kinds of data, refuses writes, and takes over', () 
 });
 
 test('no write is lost or repeated when leaders fail, and each continues with PSYNC', () => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= repetitions(3); seed++) {
     const { group, source } = setUp(seed, ['--raft-log-size', '64kb']);
     const random = new Prng(seed);
     follow(group, source);

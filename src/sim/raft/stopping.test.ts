@@ -1,5 +1,6 @@
 /** A planned stop leaves no request that took effect without its reply. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import type { SimHost } from '../host.ts';
 import type { GroupClient } from './client.ts';
@@ -43,7 +44,7 @@ for (const role of ['leader', 'follower', 'only member']) {
 }
 
 test('a blocked client of a stopping follower gets what was popped for it', () => {
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= repetitions(2); seed++) {
     const group = new Group(seed);
     const [follower, other] = group.followers;
     const workers = Array.from({ length: 300 }, () => group.connect(follower));

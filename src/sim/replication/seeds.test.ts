@@ -3,6 +3,7 @@
  * and `SEED` the first.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { playSeed } from '../harness/topology.ts';
@@ -11,7 +12,7 @@ import { type Profile, profiles } from './scenario.ts';
 import { replication } from './stage.ts';
 
 const first = Number(process.env.SEED ?? 1);
-const count = Number(process.env.SEEDS ?? 40);
+const count = Number(process.env.SEEDS ?? repetitions(40));
 
 function assertGood(seed: number, profile?: Profile): void {
   const { violations } = playSeed(replication, seed, profile);

@@ -3,12 +3,13 @@
  * a single one.
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { playSeed } from '../harness/topology.ts';
 import { sentinels } from './stage.ts';
 
 const first = Number(process.env.SEED ?? 1);
-const count = process.env.SEED === undefined ? Number(process.env.SEEDS ?? 10) : 1;
+const count = process.env.SEED === undefined ? Number(process.env.SEEDS ?? repetitions(10)) : 1;
 
 test('under any faults, the invariants hold and the group converges', (context) => {
   const failures: string[] = [];

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import type { Answer } from '../answer.ts';
 import type { GroupClient } from '../raft/client.ts';
@@ -85,7 +86,7 @@ test("a new leader sends its predecessor's committed messages, and no others", (
 
 test('a subscriber that stays connected through failovers on both sides misses nothing', () => {
   let survivors = 0;
-  for (let seed = 1; seed <= 2; seed++) {
+  for (let seed = 1; seed <= repetitions(2); seed++) {
     const cluster = new ShardedCluster(seed, 2);
     const [a, b] = cluster.groups;
     const subscribers = [

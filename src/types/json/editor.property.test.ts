@@ -1,5 +1,6 @@
 /** Compares documents with a naive model while commands change them and their blocks move. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
@@ -119,7 +120,7 @@ function changeSomewhere(target: Target<Model[] | Map<string, Model>>): void {
   }
 }
 
-for (let seed = 1; seed <= Number(process.env.SEEDS ?? 6); seed++) {
+for (let seed = 1; seed <= Number(process.env.SEEDS ?? repetitions(6)); seed++) {
   test(`a document agrees with the model, and frees all of its blocks (seed ${seed})`, () => {
     const prng = new Prng(seed);
     const { keyspace, run } = testEngine([jsonCommands]);

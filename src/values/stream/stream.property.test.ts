@@ -1,5 +1,6 @@
 /** Compares streams with a sorted array of entries. */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
@@ -159,7 +160,7 @@ function randomValue(random: Prng): string {
 }
 
 test('a stream behaves like a sorted array of entries', () => {
-  for (let seed = 1; seed <= 25; seed++) {
+  for (let seed = 1; seed <= repetitions(25); seed++) {
     const random = new Prng(seed);
     const twin = new Twin(random);
     for (let step = 0; step < 300; step++) {

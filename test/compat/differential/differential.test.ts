@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { extent } from '../../../src/base/extent.conformance.ts';
 import { test } from 'node:test';
 import { differential } from './differential.ts';
 import { readOptions } from './options.ts';
 import type { Protocol } from './side.ts';
 
 /** Commands per run in CI. `main.ts` sends more. */
-const commands = 10_000;
+const commands = extent(5000, 10_000);
 
 const given = process.env.COMPAT_PROTOCOL;
 const protocols = given === undefined ? (['2', '3', 'both'] satisfies Protocol[]) : [given];

@@ -7,6 +7,7 @@
  * Set `COMPAT_COMMANDS` and `COMPAT_SEED` to change the number of commands and the seed.
  */
 import assert from 'node:assert/strict';
+import { extent } from '../../../src/base/extent.conformance.ts';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Prng } from '../../../src/base/prng.ts';
@@ -23,7 +24,7 @@ import { Generator } from './generator.ts';
 import { readOptions } from './options.ts';
 import type { Words } from './wire.ts';
 
-const { commands, seed } = readOptions([], process.env, 10_000);
+const { commands, seed } = readOptions([], process.env, extent(5000, 10_000));
 const databases = 16;
 /**
  * Commands that are not sent. They change the connection or the server rather than the data, or

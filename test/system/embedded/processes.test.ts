@@ -57,7 +57,7 @@ test('the process is left as it was, and is not blocked by a script', async (t) 
     while (!lines.some((line) => line.includes('Background saving terminated'))) await other.ping();
     await other.multi().del('large').memory('PURGE').exec();
     const script = redis.eval('while true do end', 0).catch((error) => error.message);
-    await until(async () => (await other.ping().catch((error) => error.message)).startsWith('BUSY'));
+    while (!(await other.ping().catch((error) => error.message)).startsWith('BUSY'));
     await other.script('KILL');
     assert.match(await script, /killed by user/);
     assert(lines.some((line) => line.includes('Ready to accept connections')));
