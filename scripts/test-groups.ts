@@ -5,8 +5,9 @@
  * (1) Every test file is in exactly one group that does not repeat tests. There is no default
  *     group, so a test in a new directory stops the runner until the directory is listed here.
  */
-import { pureDirectories } from './layers.ts';
+
 import { extent } from '../src/base/extent.conformance.ts';
+import { pureDirectories } from './layers.ts';
 
 export interface TestGroup {
   /** Directories, or test files without the ending `.test.ts`. */

@@ -7,8 +7,8 @@
  * `append` may move the queued bytes, so positions in `bytes` are valid only until then.
  */
 import { assert } from './assert.ts';
-import { SpareBuffers } from './spare-buffers.ts';
 import { copyBytes } from './bytes.ts';
+import { SpareBuffers } from './spare-buffers.ts';
 
 const bytesMin = 512;
 /** A larger buffer is released when the queue becomes empty. */

@@ -23,7 +23,11 @@ export function blockWithoutKeys(
   const { args, command } = engine.context;
   const deadlineMs = timeoutMs === 0 ? 0 : engine.keyspace.nowMs + timeoutMs;
   engine.blocking.blockWithoutKeys(session, {
-    command: keepArgs(command, { bytes: args.bytes, bounds: args.bounds, count: keptCount ?? args.count }),
+    command: keepArgs(command, {
+      bytes: args.bytes,
+      bounds: args.bounds,
+      count: keptCount ?? args.count,
+    }),
     deadlineMs,
     ended,
     ignoresClientUnblock,

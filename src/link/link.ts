@@ -15,8 +15,8 @@
  * (4) Subscriptions must use `subscribe`, with one channel per request.
  */
 import { asciiLower } from '../base/ascii.ts';
-import { SpareBuffers } from '../base/spare-buffers.ts';
 import { joinBytes, latin1 } from '../base/bytes.ts';
+import { SpareBuffers } from '../base/spare-buffers.ts';
 import type { Timer } from '../platform/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Connecting, Connection, ConnectTo } from '../platform/network.ts';

@@ -18,8 +18,8 @@
  *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
 import { assert } from '../base/assert.ts';
-import { SpareBuffers } from '../base/spare-buffers.ts';
 import { copyBytes } from '../base/bytes.ts';
+import { SpareBuffers } from '../base/spare-buffers.ts';
 
 const blockBytesMin = 16 * 1024;
 const blockBytesMax = 256 * 1024;

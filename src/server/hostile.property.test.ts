@@ -7,9 +7,9 @@
  * prefix.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
+import { repetitions } from '../base/extent.conformance.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import type { Reply } from '../resp/reply.ts';
 import { ReplyParser } from '../resp/reply-parser.ts';
@@ -218,5 +218,7 @@ function fits(name: string, reply: Reply): boolean {
 }
 
 test('interleaved clients each get their own replies, in order', () => {
-  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), play), { numRuns: repetitions(80) });
+  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), play), {
+    numRuns: repetitions(80),
+  });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1Bytes } from '../base/bytes.ts';
+import { repetitions } from '../base/extent.conformance.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { shortReadBytesMax } from '../platform/network.ts';

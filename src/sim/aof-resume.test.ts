@@ -1,8 +1,8 @@
 /** Tests when a restart with the AOF leads to a partial resync, and that the data then matches. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1 } from '../base/bytes.ts';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Failure } from '../platform/failure.ts';
 import { encodeRequest } from '../resp/request-writer.ts';
 import type { Machine } from './machine.ts';

@@ -1,7 +1,7 @@
 /** The AOF of a complete server under power failures and disk errors. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { failure } from '../platform/failure.ts';
 import { type Fault, type FaultOf, FaultyDisk } from './faulty-disk.ts';

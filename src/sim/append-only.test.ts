@@ -6,9 +6,9 @@
  * test every offset.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { extent } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { requestOf } from '../server/testing.ts';
 import { digestOf, putFile, SimServer, someUnit } from './testing.ts';

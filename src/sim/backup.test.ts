@@ -3,9 +3,9 @@
  * compared with the data at that second.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Web, WebAnswer } from '../platform/web.ts';
@@ -295,7 +295,8 @@ test('a full destination is reported, and used again once it has space', () => {
   assert.equal(bucket.files.size, had);
   bucket.isFull = false;
   const digest = digestOf(server);
-  const isStored = (): boolean => /backup_last_status:ok\r/.test(info()) && /unsent_bytes:0\r/.test(info());
+  const isStored = (): boolean =>
+    /backup_last_status:ok\r/.test(info()) && /unsent_bytes:0\r/.test(info());
   for (let i = 0; i < 150 && !isStored(); i++) server.advance(10_000);
   assert.match(info(), /backup_last_status:ok\r/);
   assert.match(info(), /backup_changes_unsent_bytes:0\r/);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { describe, test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { clusterProfiles } from './cluster/scenario.ts';
 import { cluster } from './cluster/stage.ts';
 import { playSeed } from './harness/topology.ts';

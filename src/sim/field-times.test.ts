@@ -6,8 +6,8 @@
  * clear which fields have expired. STARLING_FIELD_SEEDS sets the number of seeds.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import type { RequestWord } from '../resp/request-writer.ts';
 import type { Server } from '../server/server.ts';

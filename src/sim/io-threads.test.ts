@@ -1,7 +1,7 @@
 /** The real server with simulated I/O threads, which deliver events late and in batches. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import type { Platform } from '../platform/platform.ts';
 import { startServer } from './server.ts';
 import { type SimulationEnd, simulate } from './simulation.ts';

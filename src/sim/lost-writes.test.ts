@@ -4,8 +4,8 @@
  * replica. Otherwise the server must report how much is missing from the ledger.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import type { Answer } from './answer.ts';
 import { SimClient } from './clients.ts';

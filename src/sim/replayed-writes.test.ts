@@ -4,8 +4,8 @@
  * it and wherever or whenever they are replayed. Newer data is overwritten only on request.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import type { Answer } from './answer.ts';
 import type { Machine } from './machine.ts';

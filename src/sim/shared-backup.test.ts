@@ -1,7 +1,7 @@
 /** A primary and replicas that share one backup destination. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
 import type { Platform } from '../platform/platform.ts';

@@ -3,8 +3,8 @@
  * snapshot began, regardless of later writes. A crash leaves either the old or the new file intact.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import type { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
 import { Failure } from '../platform/failure.ts';

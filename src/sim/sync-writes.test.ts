@@ -3,8 +3,8 @@
  * client does meanwhile, and no acknowledged write is lost when the primary fails.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { SimClient } from './clients.ts';
 import type { Machine } from './machine.ts';
 import { asked, type Settings, Shard } from './shard/testing.ts';

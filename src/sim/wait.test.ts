@@ -1,7 +1,7 @@
 /** A write that WAITAOF has confirmed survives a power failure on every disk that it counted. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../base/extent.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { Digester } from '../engine/digest.ts';
 import { digestOf, SimServer, someUnit, startOnMachine } from './testing.ts';

@@ -4,11 +4,11 @@
  * produced and finished new jobs under the next leader.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { blocksFor } from '../compat/manual/blocks.ts';
 import { testApart } from '../system/raft/apart.ts';
 import { ask, Daemon, infoOf, settled, startGroup } from '../system/raft/group.ts';

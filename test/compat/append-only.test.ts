@@ -3,12 +3,12 @@
  * appends to it. `COMPAT_REDIS` lists servers to test in addition to the one in PATH.
  */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
 import { someUnit } from '../../src/sim/testing.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';
+import { until } from '../until.ts';
 import type { Words } from './differential/wire.ts';
 import { Peer, starling } from './peer.ts';
 import { dataSet } from './rdb-data.ts';
@@ -24,7 +24,10 @@ function changes(random: Prng): Words[] {
 }
 
 async function rewritten(peer: Peer): Promise<void> {
-  await until(async () => !/aof_rewrite_(in_progress|scheduled):1/.test(await peer.text('INFO', 'persistence')));
+  await until(
+    async () =>
+      !/aof_rewrite_(in_progress|scheduled):1/.test(await peer.text('INFO', 'persistence')),
+  );
 }
 
 for (const program of programs) {
@@ -68,7 +71,9 @@ test('a replica resumes from its AOF after a restart, and Redis loads that AOF',
   const replicaOf = ['--replicaof', '127.0.0.1', port];
   for (let start = 0; start < 2; start++) {
     const replica = await Peer.start(t, starling, directory, [...args, ...replicaOf]);
-    await until(async () => /master_link_status:up/.test(await replica.text('INFO', 'replication')));
+    await until(async () =>
+      /master_link_status:up/.test(await replica.text('INFO', 'replication')),
+    );
     await rewritten(replica);
     await primary.run(...changes(random), ['SELECT', '0'], ['SET', 'start', String(start)]);
     await until(async () => (await replica.text('GET', 'start')) === String(start));

@@ -3,13 +3,13 @@
  * status and the repaired files.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { fillAsOldServers, saved, testKeyspace } from '../../src/persistence/rdb/testing.ts';
 import { rdbVersions } from '../../src/persistence/rdb/types.ts';

@@ -4,13 +4,13 @@
  * server that creates the files, and `COMPAT_CHECKS` sets the number of corrupt files.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../src/base/extent.conformance.ts';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { repetitions } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { RdbCheck } from '../../src/tools/check-rdb/check.ts';
 import { Input } from '../../src/tools/file-input.ts';

@@ -3,13 +3,13 @@
  * must end up on the same nodes, and no key may be lost, even if the tool is killed midway.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Cluster } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';

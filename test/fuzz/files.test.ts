@@ -6,10 +6,10 @@
  * A failing input is written to `test/fuzz/inputs`. Keep it there: every run retests those files.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { targets } from './targets.ts';
 import { inputs, readInTime, Trials } from './trials.ts';
 

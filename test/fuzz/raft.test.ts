@@ -6,8 +6,8 @@
  * STARLING_FUZZ sets the number of batches of about 200 commands, and STARLING_FUZZ_SEED the seed.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { test } from 'node:test';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { encodeRequests } from '../../src/resp/request-writer.ts';
 import { Group } from '../../src/sim/raft/group.ts';

@@ -7,7 +7,6 @@
  * STARLING_FUZZ sets the number of connections per test, and STARLING_FUZZ_SEED the first seed.
  */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -15,6 +14,7 @@ import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Prng } from '../../src/base/prng.ts';
 import { Client, expectsDirectSockets, startServer } from '../system/program.ts';
+import { until } from '../until.ts';
 
 const firstSeed = Number(process.env.STARLING_FUZZ_SEED ?? 1);
 const connections = Number(process.env.STARLING_FUZZ ?? 400);
@@ -189,7 +189,9 @@ async function fuzz(t: TestContext, backend: string, threads: number): Promise<v
   await Promise.all(Array.from({ length: clients }, (_, index) => runClient(index)));
 
   // The test times out if the server keeps a connection that has ended.
-  await until(async () => (await admin.run('INFO', 'clients')).includes(`connected_clients:${clients + 1}\r`));
+  await until(async () =>
+    (await admin.run('INFO', 'clients')).includes(`connected_clients:${clients + 1}\r`),
+  );
   program.signal('SIGTERM');
   if (process.platform !== 'win32') assert.equal((await program.end()).code, 0);
   assert.equal(program.complaints, '');

@@ -5,9 +5,9 @@
  *   operate.js DIRECTORY TOOLS        TOOLS has helm, kubectl, etcd and the Kubernetes servers
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { readComposeFile } from '../runtimes/compose-file.ts';
 import { until, untilDespiteErrors } from '../until.ts';
 import { api, list, pathOf, startControlPlane } from './control-plane.ts';
@@ -149,7 +149,10 @@ for (const count of [extent(4, 5), 3, 4, 3]) {
   await hasMembers(count);
 }
 const claims = await list<Claim>(`${core}/persistentvolumeclaims`);
-assert.equal(claims.filter(({ metadata }) => metadata.name.startsWith('data-db-')).length, extent(4, 5));
+assert.equal(
+  claims.filter(({ metadata }) => metadata.name.startsWith('data-db-')).length,
+  extent(4, 5),
+);
 
 const withOldPassword = await scheduled();
 password = 'second';

@@ -6,10 +6,10 @@
  * the jobs has been acknowledged, so batches and jobs are in flight at each kill.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import type { TestContext } from 'node:test';
+import { extent } from '../../src/base/extent.conformance.ts';
 
 const kills = extent(3, 20);
 const jobs = 500 * kills;

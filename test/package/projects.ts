@@ -1,12 +1,12 @@
 /** Packs the package and installs it into empty projects, which are removed after the tests. */
 import { execFile } from 'node:child_process';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { installNode } from '../runtimes/installed.ts';
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -56,7 +56,9 @@ export async function packed(): Promise<string> {
 }
 
 /** Returns the Node binaries to test: the current one and the given releases. */
-export async function nodes(releases: readonly number[] = extent([24], [22, 24])): Promise<string[]> {
+export async function nodes(
+  releases: readonly number[] = extent([24], [22, 24]),
+): Promise<string[]> {
   const others = releases.map((release) => installNode(`${release}`));
   return [process.execPath, ...(await Promise.all(others))];
 }

@@ -6,8 +6,8 @@
  *   STARLING_SERVER='./starling server' npm run runtime-test  a complete server command
  */
 import { test } from 'node:test';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { embeddedRun } from './embedded-run.ts';
 import { installRuntimes } from './installed.ts';
 import { type Runtime, shortRun, useServices } from './short-run.ts';

@@ -9,12 +9,12 @@
  *     fails immediately and shows its log.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
 import { freePort } from '../system/ports.ts';
 import { scratchDirectory } from '../system/program.ts';

@@ -1,9 +1,9 @@
 /** Tests the AOF with real processes: kills under load, rewrites, and enabling and disabling it. */
 import assert from 'node:assert/strict';
-import { extent } from '../../src/base/extent.conformance.ts';
 import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { extent } from '../../src/base/extent.conformance.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { Client, scratchDirectory, startServer } from './program.ts';
 

@@ -1,14 +1,15 @@
 /** Restores the backups of a cluster into another cluster with more nodes. */
-import { startCluster } from 'starling';
-import { until } from '../until.ts';
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { startCluster } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
 import { certificate } from '../../src/node/tls.testing.ts';
+import { until } from '../until.ts';
 import { freePort } from './ports.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';
 

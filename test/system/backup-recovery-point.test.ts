@@ -1,10 +1,10 @@
 /** Tests how `starling-backup` finds the recovery point that a user means. */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { execFile } from 'node:child_process';
 import { describe, type TestContext, test } from 'node:test';
-import { shippedProgram } from '../../scripts/bundle.ts';
 import { startCluster } from 'starling';
+import { shippedProgram } from '../../scripts/bundle.ts';
+import { until } from '../until.ts';
 import { Client, Program, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');
@@ -106,7 +106,9 @@ describe('recovery points', { concurrency: 4 }, () => {
     t.after(() => cluster.close());
     for (const node of cluster.nodes) {
       const client = await Client.connect(t, node.port);
-      await until(async () => (await client.run('INFO', 'persistence')).includes('changes_status:ok'));
+      await until(async () =>
+        (await client.run('INFO', 'persistence')).includes('changes_status:ok'),
+      );
     }
     const fill = "for i = 1, ARGV[1] do redis.call('HSET', KEYS[1] .. i, 't', i) end";
     for (const [tag, count] of Object.entries({ '{a}': '800', '{b}': '20' })) {

@@ -1,11 +1,11 @@
 /** Tests backups to s3rver, an S3 server on loopback that verifies request signatures. */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { execFile } from 'node:child_process';
 import type { IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { until } from '../until.ts';
 import { Client, startServer } from './program.ts';
 import { startStore } from './s3-store.ts';
 

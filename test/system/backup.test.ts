@@ -1,6 +1,5 @@
 /** Tests the backups of a real server, and restoring them with `starling-backup`. */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +7,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { until } from '../until.ts';
 import { Client, scratchDirectory, startServer } from './program.ts';
 
 const program = await shippedProgram('starling-backup');

@@ -2,12 +2,14 @@
  * Runs tests twice against the bundled package: with embedded nodes, and with the simulated nodes
  * of `starling/lab`, which have the same API.
  */
-import { lab } from 'starling/lab';
+
 import { type TestContext, test } from 'node:test';
-import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { Lab } from 'starling/lab';
+import { lab } from 'starling/lab';
+import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();
+
 export { lab };
 
 export type World = Pick<Lab, Extract<keyof Lab, `start${string}`>>;

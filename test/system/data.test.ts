@@ -1,13 +1,14 @@
 /** Tests the data API of embedded servers: forks, snapshots, resets and loading. */
-import { expiring, json, sortedSet, startServer, timeSeries } from 'starling';
+
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Cluster, Redis } from 'ioredis';
-import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { RunningServer, StartServerOptions } from 'starling';
+import { expiring, json, sortedSet, startServer, timeSeries } from 'starling';
+import { bundleIfOld } from '../../scripts/bundle.ts';
 import { type After, testBoth, type World } from './both-worlds.ts';
 import { scratchDirectory } from './program.ts';
 

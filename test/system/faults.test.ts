@@ -1,9 +1,9 @@
 /** Tests the fault injection API as clients observe it. */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import { until } from '../until.ts';
 import { type After, testBoth } from './both-worlds.ts';
 
 /** Returns a client that reconnects immediately and is closed after the test. */

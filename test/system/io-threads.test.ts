@@ -1,11 +1,11 @@
 /** Checks that the server's guarantees also hold when I/O threads serve the clients. */
 import assert from 'node:assert/strict';
-import { until } from '../until.ts';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { Prng } from '../../src/base/prng.ts';
 import { encodeRequest } from '../../src/resp/request-writer.ts';
+import { until } from '../until.ts';
 import { Client, type Program, startServer } from './program.ts';
 
 const mebibyte = 1024 * 1024;

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { Redis } from 'ioredis';
-import { shippedProgram } from '../../scripts/bundle.ts';
 import { startReplicas } from 'starling';
+import { shippedProgram } from '../../scripts/bundle.ts';
 import { LabKeys } from '../../src/testkit/program/lab-keys.ts';
 import { freePort } from './ports.ts';
 

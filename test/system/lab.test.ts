@@ -1,10 +1,11 @@
 /** Tests the bundled `starling/lab`, which shares modules with the package's main entry point. */
-import { lab } from 'starling/lab';
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { test } from 'node:test';
+import { lab } from 'starling/lab';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();

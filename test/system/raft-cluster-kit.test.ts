@@ -1,12 +1,12 @@
 /** `startRaft({ shards })`, and what the HTTP port of a shard's member reports. */
-import { startRaft } from 'starling';
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import type { RunningRaftCluster } from 'starling';
+import { startRaft } from 'starling';
 import { type After, lab, testBoth, type World } from './both-worlds.ts';
 import { freePort } from './ports.ts';
-
 
 const data = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`key${i}`, `${i}`]));
 

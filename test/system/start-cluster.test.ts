@@ -5,12 +5,8 @@ import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
+import { type RunningCluster, type StartClusterOptions, startCluster } from 'starling';
 import { shippedProgram } from '../../scripts/bundle.ts';
-import {
-  type RunningCluster,
-  type StartClusterOptions,
-  startCluster,
-} from 'starling';
 import { freePort } from './ports.ts';
 
 async function started(t: TestContext, options?: StartClusterOptions): Promise<RunningCluster> {

@@ -1,5 +1,5 @@
 /** Tests the package's API for in-process servers, using plain sockets. */
-import { startServer } from 'starling';
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,8 +16,9 @@ import { createRequire } from 'node:module';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { bundleIfOld } from '../../scripts/bundle.ts';
 import type { RunningServer, StartServerOptions } from 'starling';
+import { startServer } from 'starling';
+import { bundleIfOld } from '../../scripts/bundle.ts';
 import { freePort } from './ports.ts';
 import { scratchDirectory } from './program.ts';
 

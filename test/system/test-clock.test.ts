@@ -5,13 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Redis } from 'ioredis';
-import {
-  expiring,
-  sortedSet,
-  startCluster,
-  startReplicas,
-  startServer,
-} from 'starling';
+import { expiring, sortedSet, startCluster, startReplicas, startServer } from 'starling';
 import { testBoth } from './both-worlds.ts';
 
 const dayMs = 86_400_000;

@@ -1,9 +1,10 @@
 /** Tests embedded servers that run in their own thread. */
-import { expiring, sortedSet, startServer } from 'starling';
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { Redis } from 'ioredis';
+import { expiring, sortedSet, startServer } from 'starling';
 import { bundleIfOld } from '../../scripts/bundle.ts';
 
 await bundleIfOld();

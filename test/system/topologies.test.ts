@@ -10,13 +10,8 @@ import { setImmediate } from 'node:timers/promises';
 import { queryObjects } from 'node:v8';
 import { Cluster, Redis } from 'ioredis';
 import { createClient, createCluster, createSentinel } from 'redis';
+import { startCluster, startReplicas, startSentinel, startServer } from 'starling';
 import { Runtime } from '../../src/server/runtime.ts';
-import {
-  startCluster,
-  startReplicas,
-  startSentinel,
-  startServer,
-} from 'starling';
 
 const starts = Number(process.env.STARLING_STARTS ?? 3);
 const nodesLeftMax = 2;

@@ -19,7 +19,12 @@ test('Windows', { concurrency: 2, skip }, async (t) => {
   await Promise.all([
     shortRun(t, { name: 'Windows', server: [...words, program], environment }),
     makeExecutable('win-x64').then((file) =>
-      shortRun(t, { name: 'Executable', repeats: true, server: ['wine', file, 'server'], environment }),
+      shortRun(t, {
+        name: 'Executable',
+        repeats: true,
+        server: ['wine', file, 'server'],
+        environment,
+      }),
     ),
     embeddedRun(t, { name: 'Windows', ...wine }),
     platformTests(t, wine),

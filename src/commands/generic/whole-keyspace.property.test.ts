@@ -8,8 +8,8 @@
  * scored members, respectively.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { type TestEngine, testEngine } from '../../engine/testing.ts';

@@ -1,7 +1,7 @@
 /** Consumer groups on a replica and after an AOF replay must equal those of the primary. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import type { Feed } from '../../engine/feed.ts';
 import { type Part, type Plain, type TestEngine, testEngine } from '../../engine/testing.ts';

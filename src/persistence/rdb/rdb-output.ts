@@ -3,12 +3,12 @@
  * and passes the data to a sink block by block.
  */
 import { copyBytes } from '../../base/bytes.ts';
-import { CompressionSampler } from './compression-sampler.ts';
 import { Crc64 } from '../../base/crc64.ts';
 import { lzfCompress } from '../../base/lzf.ts';
 import { integerBytesMax, parseSafeInteger, writeInt64 } from '../../base/number.ts';
 import type { Element } from '../../structures/element.ts';
 import type { ByteSink } from './byte-sink.ts';
+import { CompressionSampler } from './compression-sampler.ts';
 import {
   encodedBits,
   integerTextBytesMax,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { fc } from '../../base/fast-check.conformance.ts';
 import { requestOf, type TestClient, TestServer } from '../testing.ts';
 

@@ -11,7 +11,6 @@
  *     gives way if the target stalls.
  */
 import { keySlot } from '../../base/crc16.ts';
-import { notItsTurn } from './imports.ts';
 import { givesAll, type ShardId } from '../../cluster/shards/shard-map.ts';
 import {
   isInRanges,
@@ -23,6 +22,7 @@ import { slicedThreads } from '../../persistence/sliced-threads.ts';
 import { SlotCopy } from '../cluster/slot-migration/slot-copy.ts';
 import { DefinitionsCopy } from './definitions-copy.ts';
 import type { Duties } from './duties.ts';
+import { notItsTurn } from './imports.ts';
 import { problemOf, ShardLink } from './shard-link.ts';
 
 const pieceBytes = 256 * 1024;
@@ -86,7 +86,8 @@ export class Export {
     if (this.phase !== 'asking') return;
     const words = ['SHARDLINK', 'IMPORT', slotRangesText(this.ranges), duties.gossip.mapText];
     this.#link.ask(words, (reply) => {
-      if (reply.is === 'error' && reply.text === notItsTurn) duties.after(askPeriodMs, () => this.#ask());
+      if (reply.is === 'error' && reply.text === notItsTurn)
+        duties.after(askPeriodMs, () => this.#ask());
       else if (reply.is !== 'simple') this.end(problemOf(reply));
       else if (this.phase === 'asking') this.#start();
     });

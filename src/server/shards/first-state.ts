@@ -4,12 +4,12 @@
  * slots. Any other shard begins with none, so a slot never has a second owner.
  */
 import { shardIdDigits } from '../../cluster/shards/map-text.ts';
-import { printable } from '../../raft/settings/names.ts';
-import { searchDefinitions } from '../../types/search/descriptor.ts';
-import { auxiliaryKind } from '../../keyspace/auxiliary.ts';
 import { firstMap } from '../../cluster/shards/shard-map.ts';
 import type { ShardState } from '../../cluster/shards/shard-state.ts';
+import { auxiliaryKind } from '../../keyspace/auxiliary.ts';
 import { newKey } from '../../raft/membership/group-key.ts';
+import { printable } from '../../raft/settings/names.ts';
+import { searchDefinitions } from '../../types/search/descriptor.ts';
 import type { Shard } from './shard.ts';
 
 export function firstState({ kind, raft, server }: Shard, group: string): ShardState {

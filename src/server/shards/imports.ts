@@ -80,7 +80,15 @@ export class Imports {
       slots.add(slot);
     }
     const intake = new SlotIntake(shard.server, noCarrier);
-    this.#imports.set(session, { session, source, ranges, slots, intake, pieces: 0, heardMs: nowMs });
+    this.#imports.set(session, {
+      session,
+      source,
+      ranges,
+      slots,
+      intake,
+      pieces: 0,
+      heardMs: nowMs,
+    });
   }
 
   #checkFitness(source: ShardId, ranges: SlotRanges): void {
@@ -98,7 +106,12 @@ export class Imports {
     found.intake.stream.hold(args.bytes, args.start(3), args.end(3));
     const length = args.end(3) - args.start(3);
     const ended = (): void => reply.ok();
-    engine.blockWithoutKeys(session, { timeoutMs: 0, ignoresClientUnblock: true, keptCount: 3, ended });
+    engine.blockWithoutKeys(session, {
+      timeoutMs: 0,
+      ignoresClientUnblock: true,
+      keptCount: 3,
+      ended,
+    });
     this.#duties.after(0, () => {
       const problem = this.#imports.get(session) === found ? this.#run(found, length) : dropped;
       if (problem !== undefined) this.drop((one) => one === found);

@@ -10,13 +10,13 @@
  *     because it would still admit a revoked password.
  */
 import { slotCount } from '../../base/crc16.ts';
-import { isRemoved } from '../../cluster/shards/shard-state.ts';
 import type { Handovers } from '../../cluster/cluster-view.ts';
 import type { ClusterReader } from '../../cluster/commands.ts';
 import type { FanOut } from '../../cluster/fan-out/fan-out.ts';
 import * as deferredFanOut from '../../cluster/fan-out/fan-out.ts';
 import { overdue, Redirects } from '../../cluster/redirects.ts';
 import { MapView } from '../../cluster/shards/map-view.ts';
+import { isRemoved } from '../../cluster/shards/shard-state.ts';
 import { slotsOfRanges } from '../../cluster/slot-migration/slot-ranges.ts';
 import { SlotSet } from '../../cluster/slot-set.ts';
 import type { ClientView } from '../../cluster/topology.ts';

@@ -3,8 +3,8 @@
  * runs a few seeds. Set `SEEDS` to run more and to print statistics.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { type CrashRecoveryResult, type PersistenceMode, runCrashRecovery } from './testing.ts';
 
 const seeds = Number(process.env.SEEDS ?? repetitions(12));

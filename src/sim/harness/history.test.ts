@@ -1,7 +1,7 @@
 /** The history checker on simulated servers: what is linearizable, and what is known not to be. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import type { SentinelScenario, SentinelStep } from '../sentinel/scenario.ts';
 import { sentinels } from '../sentinel/stage.ts';
 import { single } from '../single.ts';

@@ -1,7 +1,7 @@
 /** Maintenance scenarios. `SEEDS` sets the number of seeds per topology, and `SEED` the first. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { playSeed } from '../harness/topology.ts';
 import type { MaintenanceScenario, Round } from './scenario.ts';
 import { maintenance } from './stage.ts';

@@ -1,8 +1,8 @@
 /** Backups and ordinary replicas of a Raft group, and groups that start from existing data. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Server } from '../../server/server.ts';

@@ -1,7 +1,7 @@
 /** A client of a follower sees what a client of a standalone server sees. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import type { GroupClient } from './client.ts';
 import { Group } from './group.ts';

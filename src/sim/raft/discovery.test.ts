@@ -1,7 +1,7 @@
 /** What a Raft group tells Sentinel-aware clients. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import type { Answer } from '../answer.ts';
 import { Group } from './group.ts';
 import type { RaftMember } from './member.ts';

@@ -1,8 +1,8 @@
 /** Members whose messages are well framed, but wrong. The core has its own tests of this kind. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { type TestContext, test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import type { Raft } from '../../raft/raft.ts';
 import { FieldReader, FieldWriter } from '../../raft/storage/fields.ts';

@@ -1,8 +1,8 @@
 /** The guarantees of docs/operations/raft.md, each in one failure that is arranged by hand. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1 } from '../../base/bytes.ts';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { playSeed } from '../harness/topology.ts';
 import { Group } from './group.ts';
 import { raftGroup } from './stage.ts';
@@ -284,6 +284,7 @@ test('no client sees some of the deletions of FT.DROPINDEX without the others', 
 });
 
 test('random scenarios violate no invariant, and a seed always gives the same run', () => {
-  for (let seed = 1; seed <= repetitions(3); seed++) assert.deepEqual(playSeed(raftGroup, seed).violations, []);
+  for (let seed = 1; seed <= repetitions(3); seed++)
+    assert.deepEqual(playSeed(raftGroup, seed).violations, []);
   assert.equal(playSeed(raftGroup, 3).hash, playSeed(raftGroup, 3).hash);
 });

@@ -1,7 +1,7 @@
 /** A Raft group that replicates from an ordinary server, and takes over from it. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { someUnit } from '../testing.ts';
 import { Group } from './group.ts';

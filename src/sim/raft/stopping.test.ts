@@ -1,7 +1,7 @@
 /** A planned stop leaves no request that took effect without its reply. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import type { SimHost } from '../host.ts';
 import type { GroupClient } from './client.ts';
 import { Group } from './group.ts';

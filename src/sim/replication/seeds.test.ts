@@ -3,9 +3,9 @@
  * and `SEED` the first.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { playSeed } from '../harness/topology.ts';
 import { markNames } from './marks.ts';
 import { type Profile, profiles } from './scenario.ts';

@@ -3,8 +3,8 @@
  * a single one.
  */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { playSeed } from '../harness/topology.ts';
 import { sentinels } from './stage.ts';
 

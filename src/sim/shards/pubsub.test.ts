@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import type { Answer } from '../answer.ts';
 import type { GroupClient } from '../raft/client.ts';
 import type { Group } from '../raft/group.ts';

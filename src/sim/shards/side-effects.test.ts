@@ -137,7 +137,12 @@ test('a removed shard is no way around a new password', () => {
   assert.equal(ask('PUBLISH channel early'), '0');
   cluster.ask('CONFIG', 'SET', 'requirepass', 'secret');
   first.advance(2000);
-  for (const line of ['FT.SEARCH idx *', 'FT.DROPINDEX idx DD', 'TS.MGET FILTER a=b', 'PUBLISH a b']) {
+  for (const line of [
+    'FT.SEARCH idx *',
+    'FT.DROPINDEX idx DD',
+    'TS.MGET FILTER a=b',
+    'PUBLISH a b',
+  ]) {
     assert.match(ask(line), /This shard was removed/);
   }
   assert.match(ask("EVAL return(redis.call('PUBLISH','a','b')) 0"), /^-/);

@@ -1,8 +1,8 @@
 /** Compares documents with a naive model while commands change them and their blocks move. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { testEngine } from '../../engine/testing.ts';
 import { Relocator } from '../../memory/relocator.ts';

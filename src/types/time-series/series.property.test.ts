@@ -1,7 +1,7 @@
 /** Compares series, their aggregation and their rules with a sorted list of samples. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { testSeries } from './testing.ts';
 
@@ -89,7 +89,8 @@ function run(seed: number): void {
 }
 
 test('random writes, deletions and queries agree with the model', () => {
-  for (let seed = 1; seed <= repetitions(16); seed++) assert.doesNotThrow(() => run(seed), `seed ${seed}`);
+  for (let seed = 1; seed <= repetitions(16); seed++)
+    assert.doesNotThrow(() => run(seed), `seed ${seed}`);
 });
 
 test('compression keeps any double at any distance from the previous timestamp', () => {

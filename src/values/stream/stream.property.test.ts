@@ -1,8 +1,8 @@
 /** Compares streams with a sorted array of entries. */
 import assert from 'node:assert/strict';
-import { repetitions } from '../../base/extent.conformance.ts';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { repetitions } from '../../base/extent.conformance.ts';
 import { Prng } from '../../base/prng.ts';
 import { PoisonedArena } from '../../memory/testing.ts';
 import { Hasher } from '../../structures/hasher.ts';

@@ -7,9 +7,9 @@
  * Set `COMPAT_COMMANDS` and `COMPAT_SEED` to change the number of commands and the seed.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../../src/base/extent.conformance.ts';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { extent } from '../../../src/base/extent.conformance.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { freePort } from '../../system/ports.ts';
 import { scratchDirectory } from '../../system/program.ts';

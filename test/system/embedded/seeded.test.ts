@@ -7,10 +7,10 @@
  * (2) A restored list is a prefix of that, up to at least the last orderly end of an owner.
  */
 import assert from 'node:assert/strict';
-import { extent } from '../../../src/base/extent.conformance.ts';
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { extent } from '../../../src/base/extent.conformance.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { scratchDirectory } from '../program.ts';
 import { Application } from './application.ts';
