@@ -186,9 +186,15 @@ async function move(): Promise<void> {
   const remove = ['SHARD', 'REMOVE', source.address];
   await until('the second shard', async () => (await ask(source, ...remove)) === 'OK');
   const keys = await ask(source, 'DBSIZE');
-  const own = await timed(() => ask(source, 'SHARD', 'RESUME').then(() => slowly(target, 1)));
+  // Both measurements end when the target owns the slots, before the source has deleted its keys.
+  const own = await timed(async () => {
+    assert.equal(await ask(source, 'SHARD', 'RESUME'), 'OK');
+    await until(async () => (await infoOf(target)).shard_slots_owned === '16384');
+  });
+  const removal = await timed(() => slowly(target, 1));
   assert.equal(await ask(target, 'DBSIZE'), keys);
   console.log(`move     ${options.megabytes} MB between shards: ${own.toFixed(1)} s`);
+  console.log(`move     the source is empty and removed ${removal.toFixed(1)} s later`);
   await stopAll();
 
   const [from, to] = endpoints(2).map((at) => {

@@ -8,18 +8,16 @@
  */
 import { assert } from './assert.ts';
 import { copyBytes } from './bytes.ts';
-import { SpareBuffers } from './spare-buffers.ts';
 
 const bytesMin = 512;
-/** A larger buffer is released when the queue becomes empty. */
-const idleBytesMax = 64 * 1024;
 const noBytes = new Uint8Array(0);
 
 export class ByteQueue {
   bytes: Uint8Array = noBytes;
   start = 0;
   end = 0;
-  #spares: SpareBuffers | undefined;
+  /** A larger buffer is released when the queue becomes empty. */
+  idleBytesMax = 64 * 1024;
 
   get length(): number {
     return this.end - this.start;
@@ -38,10 +36,7 @@ export class ByteQueue {
     if (this.start < this.end) return;
     this.start = 0;
     this.end = 0;
-    if (this.bytes.length <= idleBytesMax) return;
-    this.#spares ??= new SpareBuffers();
-    this.#spares.give(this.bytes);
-    this.bytes = noBytes;
+    if (this.bytes.length > this.idleBytesMax) this.bytes = noBytes;
   }
 
   /** Returns a copy of the queued bytes. */
@@ -56,9 +51,7 @@ export class ByteQueue {
     if (2 * (length + more) <= bytes.length) {
       bytes.copyWithin(0, start, end);
     } else {
-      const size = Math.max(bytesMin, 2 * length + more);
-      const spare = size > idleBytesMax / 4 ? this.#spares?.take(size) : undefined;
-      this.bytes = spare ?? new Uint8Array(size);
+      this.bytes = new Uint8Array(Math.max(bytesMin, 2 * length + more));
       this.bytes.set(bytes.subarray(start, end));
     }
     this.start = 0;

@@ -7,8 +7,9 @@
  * independent.
  */
 import { sourceView } from './bytes.ts';
-import { type Kernel, loadKernel } from './crc64-kernel.ts';
+import { type Kernel, loadKernel } from './crc64/kernel.ts';
 import { bigintOf } from './number.ts';
+import { systemMemory } from './system-memory.ts';
 
 /** The polynomial with its bits reversed. */
 const polynomialLo = 0xac4bc9b5 | 0;
@@ -55,7 +56,7 @@ function fillNextTable(slice: number): void {
 fillFirstTable();
 for (let slice = 1; slice < slices; slice++) fillNextTable(slice);
 
-/** The kernel is loaded for the first input of this size. */
+/** The kernel is loaded for the first input of this size. It takes 10 GiB of address space. */
 const kernelBytesMin = 4096;
 let kernel: Kernel | undefined;
 
@@ -73,7 +74,7 @@ export class Crc64 {
   /** @hot bench/crc64.ts */
   update(bytes: Uint8Array, from: number, end: number): void {
     let start = from;
-    if (end - from >= kernelBytesMin) {
+    if (end - from >= kernelBytesMin && !systemMemory.isLimited) {
       kernel ??= loadKernel(tableLo, tableHi);
       start = kernel(this, bytes, from, end);
     }

@@ -7,6 +7,8 @@
  * in and the reply is copied out. Each of these two copies takes about as long as writing a few
  * elements (docs/decisions/replies-by-webassembly.md).
  */
+
+import { systemMemory } from '../base/system-memory.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
 import { startOf } from '../structures/floating-listpack.ts';
@@ -61,7 +63,8 @@ let parts: ReturnType<typeof makeParts> | null = null;
 
 function makeParts() {
   try {
-    if (WebAssembly === undefined) return undefined;
+    // The module's memory takes 10 GiB of address space.
+    if (WebAssembly === undefined || systemMemory.isLimited) return undefined;
     const module = new WebAssembly.Module(Uint8Array.from(moduleBytes));
     const { memory, pairs: writePairs, run: write } = new WebAssembly.Instance(module).exports;
     const bytes = new Uint8Array(memory.buffer);

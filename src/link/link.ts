@@ -16,7 +16,6 @@
  */
 import { asciiLower } from '../base/ascii.ts';
 import { joinBytes, latin1 } from '../base/bytes.ts';
-import { SpareBuffers } from '../base/spare-buffers.ts';
 import type { Timer } from '../platform/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Connecting, Connection, ConnectTo } from '../platform/network.ts';
@@ -83,7 +82,8 @@ const confirmations: ReadonlySet<string> = new Set(
 
 export class Link {
   readonly #options: LinkOptions;
-  readonly #spares = new SpareBuffers();
+  /** While the reply to a large request is handled, its buffer, which the next request can use. */
+  #spare: Uint8Array | undefined;
   #connecting: Connecting | undefined;
   #connection: Connection | undefined;
   /** Numbers the connection attempts, so that events from an earlier attempt can be ignored. */
@@ -194,8 +194,10 @@ export class Link {
     }
     let large: Uint8Array | undefined;
     const bytes = encodeRequestIn((length) => {
-      if (length > pieceBytes) large = this.#spares.take(length);
-      return large?.subarray(0, length) ?? new Uint8Array(length);
+      if (length <= pieceBytes) return new Uint8Array(length);
+      large = this.#spare && this.#spare.length >= length ? this.#spare : new Uint8Array(length);
+      this.#spare = undefined;
+      return large.subarray(0, length);
     }, words);
     this.#pending.push({ replied, sentUs: this.#options.platform.clock.monotonicUs(), large });
     if (this.#connection === undefined) this.#unsent.push(bytes);
@@ -264,9 +266,10 @@ export class Link {
       this.#lost('received a reply without a pending request');
       return;
     }
-    if (first.large && this.#connection?.pendingBytes === 0) this.#spares.give(first.large);
+    if (this.#connection?.pendingBytes === 0) this.#spare = first.large;
     this.#watch();
     first.replied(reply);
+    this.#spare = undefined;
   }
 
   #isPushed(type: 'array' | 'push', items: readonly Reply[]): boolean {

@@ -7,6 +7,7 @@
  */
 
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
+import { systemMemory } from '../base/system-memory.ts';
 import { type Done, Failure, failure } from '../platform/failure.ts';
 import type { JobOwner, RunningJob, ThreadData, Threads } from '../platform/threads.ts';
 import { attempt, failureOf } from './failures.ts';
@@ -28,6 +29,7 @@ export interface WorkerStart {
   readonly inbox: MessagePort;
   /** Whether the job runs at a low priority. */
   readonly stepsBack?: boolean;
+  readonly isMemoryLimited: boolean;
 }
 
 export function nodeThreads(keepsProcess = true): Threads {
@@ -35,7 +37,14 @@ export function nodeThreads(keepsProcess = true): Threads {
     run(kind, data, owner, done) {
       const { port1: outbox, port2: inbox } = new MessageChannel();
       const { isUrgent, module, name } = kind;
-      const start: WorkerStart = { module, name, data, inbox, stepsBack: isUrgent !== true };
+      const start: WorkerStart = {
+        module,
+        name,
+        data,
+        inbox,
+        stepsBack: isUrgent !== true,
+        isMemoryLimited: systemMemory.isLimited,
+      };
       // The system, a container limit or Node's permission model can prevent new threads.
       const worker = attempt(() =>
         startWorker({ ...threadLimits(), workerData: start, transferList: [inbox] }),

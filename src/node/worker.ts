@@ -8,6 +8,7 @@ import {
   receiveMessageOnPort,
   workerData,
 } from 'node:worker_threads';
+import { systemMemory } from '../base/system-memory.ts';
 import { type JobHost, type JobKind, stepUnits, type ThreadData } from '../platform/threads.ts';
 import { nodeClock } from './clock.ts';
 import { cpuYielder, lowerThreadPriority } from './cpu-yielder.ts';
@@ -33,6 +34,8 @@ const host: JobHost = {
 };
 
 async function work(start: WorkerStart): Promise<void> {
+  // The main thread measures the memory. Here, it matters only that there is a limit.
+  if (start.isMemoryLimited) systemMemory.use({ freeBytes: () => Number.MAX_VALUE, collect() {} });
   const kind = (await importJob(start.module))[start.name] as JobKind<ThreadData>;
   if (start.stepsBack === true) lowerThreadPriority();
   const job = kind.begin(start.data, host);

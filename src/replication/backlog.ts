@@ -12,19 +12,21 @@
  * (2) Written bytes never change while their block is in the backlog, so they are sent without
  *     being copied.
  * (3) Only whole blocks are dropped, oldest first, and a block that a replica still needs is never
- *     dropped. Dropped blocks are reused, because a busy server fills hundreds per second.
+ *     dropped. A few dropped blocks are reused, because a busy server fills hundreds per second.
  * (4) Blocks that pile up for a slow replica are cut from large buffers, called regions. A region's
  *     memory returns to the operating system when the region is garbage collected. The memory of
  *     small, separately allocated blocks would not return; `resp/reply-regions.ts` explains why.
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
-import { SpareBuffers } from '../base/spare-buffers.ts';
 
 const blockBytesMin = 16 * 1024;
 const blockBytesMax = 256 * 1024;
 /** The target number of blocks per backlog. */
 const blocksWanted = 16;
+/** Further spare blocks are kept while they are less than this share of `bytesWanted`. */
+const spareShare = 1 / 4;
+const sparesMax = 5;
 /** Blocks are cut from regions once the backlog exceeds `bytesWanted` by this much. */
 const excessBytesMin = 8 * 1024 * 1024;
 const regionBytes = 32 * 1024 * 1024 + blockBytesMax;
@@ -41,7 +43,8 @@ export class Backlog {
   /** The minimum number of bytes to keep. */
   bytesWanted: number;
   readonly #blocks: BacklogBlock[] = [];
-  readonly #spares = new SpareBuffers();
+  /** The memory of dropped blocks, kept for reuse. */
+  readonly #spares: Uint8Array[] = [];
   /** The unused rest of the latest region. */
   #region: Uint8Array | undefined;
   #start: number;
@@ -66,7 +69,8 @@ export class Backlog {
 
   /** The memory used by the blocks. */
   get heldBytes(): number {
-    return this.#blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const spareBytes = this.#spares.reduce((sum, { length }) => sum + length, 0);
+    return this.#blocks.reduce((sum, { bytes }) => sum + bytes.length, spareBytes);
   }
 
   append(source: Uint8Array, from: number, to: number): void {
@@ -101,21 +105,31 @@ export class Backlog {
    */
   trim(neededFrom: number): number {
     const blocks = this.#blocks;
+    const before = blocks.length;
     const startBefore = this.#start;
     let droppedBytes = 0;
     while (blocks.length > 1) {
       const next = blocks[1].start;
       if (next > neededFrom || this.#end - next < this.bytesWanted) break;
       const { bytes } = blocks.shift() as BacklogBlock;
-      // A reused block from a region would keep the whole region alive.
-      if (bytes.buffer.byteLength < regionBytes) this.#spares.give(bytes);
+      // A spare block cut from a region would keep the whole region alive.
+      if (bytes.buffer.byteLength === bytes.length) this.#keep(bytes);
       else droppedBytes += bytes.length;
       this.#start = next;
     }
     const startMax = Math.max(startBefore, Math.min(neededFrom, this.#end - this.bytesWanted));
     assert(this.#start <= startMax, 'backlog: no wanted or needed byte is dropped');
+    // Dropping this many blocks usually means that a replica that was far behind has caught up or
+    // disconnected. Free the spare blocks too.
+    if (before - blocks.length > blocksWanted) this.#spares.length = 0;
     if (this.#excessBytes < excessBytesMin / 2) this.#region = undefined;
     return droppedBytes;
+  }
+
+  #keep(bytes: Uint8Array): void {
+    const { length } = this.#spares;
+    const fits = length < sparesMax && length * bytes.length <= spareShare * this.bytesWanted;
+    if (fits) this.#spares.push(bytes);
   }
 
   get #excessBytes(): number {
@@ -127,13 +141,15 @@ export class Backlog {
     if (last !== undefined && last.length < last.bytes.length) return last;
     const wanted = Math.ceil(this.bytesWanted / blocksWanted);
     const size = Math.max(blockBytesMin, Math.min(blockBytesMax, wanted));
-    const block = { bytes: this.#allocate(size), start: this.#end, length: 0 };
+    const spare = this.#spares.pop();
+    const bytes = spare?.length === size ? spare : this.#allocate(size);
+    const block = { bytes, start: this.#end, length: 0 };
     this.#blocks.push(block);
     return block;
   }
 
   #allocate(size: number): Uint8Array {
-    if (this.#excessBytes < excessBytesMin) return this.#spares.take(size).subarray(0, size);
+    if (this.#excessBytes < excessBytesMin) return new Uint8Array(size);
     const region =
       this.#region !== undefined && this.#region.length >= size
         ? this.#region

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, latin1Bytes } from '../base/bytes.ts';
-import { repetitions } from '../base/extent.conformance.ts';
 import { fc } from '../base/fast-check.conformance.ts';
 import { Prng } from '../base/prng.ts';
 import { PoisonedArena } from '../memory/testing.ts';
@@ -196,7 +195,7 @@ test('hashes with the same fields behave like Maps, and leak nothing', () => {
       for (const ref of [...twins.keys()]) world.delete(ref);
       assert.equal(arena.usedBytes, world.bytesBefore);
     }),
-    { numRuns: repetitions(400) },
+    { numRuns: 400 },
   );
   assert(formed > 300, `${formed} hashes filled in a form at the end`);
 });

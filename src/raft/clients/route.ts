@@ -113,6 +113,11 @@ export class ClientRoute implements InputRoute {
     return this.#input.length > 0 || this.#state.blocked !== undefined;
   }
 
+  /** Keeps the input buffer between requests, for a connection that sends only large ones. */
+  expectBulkInput(): void {
+    this.#input.queue.idleBytesMax = 16 * messageBytesMax;
+  }
+
   setKeepAlive(seconds: number): void {
     if (!this.session.isClosed) this.#connection.link.setKeepAlive(seconds);
   }

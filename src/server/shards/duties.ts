@@ -155,7 +155,10 @@ export class Duties {
     const { map, shard } = this;
     const before = map.rosters[id];
     const members = currentMembers(shard, before?.members ?? []);
-    const isDrained = countOf(map.claims, id) === 0 && frozen === undefined && shard.isVerified;
+    // A removed shard deletes nothing, because after a forced removal it may have the only copy.
+    const isEmpty =
+      countOf(map.claims, id) === 0 && shard.server.engine.keyspace.databases[0].size === 0;
+    const isDrained = isEmpty && frozen === undefined && shard.isVerified;
     const hasLeft = before?.hasLeft === true || (map.plan.draining.includes(id) && isDrained);
     const why = shard.isVerified
       ? this.settings.problem || this.moves.problem

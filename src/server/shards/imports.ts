@@ -79,6 +79,7 @@ export class Imports {
       if (database.sizeOfSlot(slot) > 0) fail('BUSY the target is deleting old keys of the slots');
       slots.add(slot);
     }
+    shard.raft.router.routeOf(session)?.expectBulkInput();
     const intake = new SlotIntake(shard.server, noCarrier);
     this.#imports.set(session, {
       session,
@@ -131,7 +132,8 @@ export class Imports {
     const { engine } = this.#duties.shard.server;
     const { notifyFlags } = engine;
     if (engine.gates.busy !== undefined) return engine.gates.busy;
-    if (!this.#hasRoomFor(length)) return 'OOM the target is too close to maxmemory';
+    const neededBytes = found.intake.stream.pendingBytes + pieceGrowth * length;
+    if (!this.#hasRoomFor(neededBytes)) return 'OOM the target is too close to maxmemory';
     // The source has published these events, or may not have committed them yet.
     engine.notifyFlags = 0;
     const problem = found.intake.run(new Uint8Array(0));
@@ -142,11 +144,11 @@ export class Imports {
   }
 
   /** Each attempt would otherwise fill the shard, whose own writes would fail meanwhile. */
-  #hasRoomFor(length: number): boolean {
+  #hasRoomFor(bytes: number): boolean {
     const { keyspace, memoryLimit } = this.#duties.shard.server.engine;
     const { excessBytes, limitBytes } = memoryLimit;
     if (limitBytes === 0 || keyspace.eviction.hasCandidates) return true;
-    return excessBytes + pieceGrowth * length + reservedShare * limitBytes <= 0;
+    return excessBytes + bytes + reservedShare * limitBytes <= 0;
   }
 
   /** SHARDLINK TAKE */

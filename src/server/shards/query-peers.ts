@@ -3,6 +3,7 @@ import type { GroupPeers } from '../../cluster/fan-out/fan-out.ts';
 import { slotsMoving } from '../../cluster/fan-out/shard.ts';
 import { overdue } from '../../cluster/redirects.ts';
 import { shardIdDigits } from '../../cluster/shards/map-text.ts';
+import { isRemoved } from '../../cluster/shards/shard-state.ts';
 import { relaySetting } from './outbox.ts';
 import type { Shard } from './shard.ts';
 
@@ -13,7 +14,7 @@ export function queryPeers(shard: Shard): GroupPeers {
   return {
     send(node, message, answered) {
       const { committed, duties } = shard;
-      if (duties !== undefined && committed?.map !== undefined) {
+      if (duties !== undefined && committed?.map !== undefined && !isRemoved(committed)) {
         duties.queries.send(node.shardId.slice(0, shardIdDigits), message, node.isVoter, answered);
         return;
       }

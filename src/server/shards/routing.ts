@@ -6,8 +6,8 @@
  *     that concerns all keys, until it knows. A follower answers READONLY clients as before.
  * (3) A write that names no key cannot be streamed to a target, so it aborts the moves. Search
  *     definitions reach the target in another way (definitions-copy.ts), and abort nothing.
- * (4) A removed shard passes queries and messages on only until the cluster's settings change,
- *     because it would still admit a revoked password.
+ * (4) A removed shard would still admit a revoked password. It passes no query on
+ *     (query-peers.ts), and messages only until it learns that the cluster's settings have changed.
  */
 import { slotCount } from '../../base/crc16.ts';
 import type { Handovers } from '../../cluster/cluster-view.ts';

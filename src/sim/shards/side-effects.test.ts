@@ -41,7 +41,7 @@ test('a move that does not fit leaves the target room for its own writes', () =>
   const source = cluster.add();
   cluster.balance();
   fill(cluster, staying, 4);
-  fill(cluster, moving, 4);
+  cluster.ask('SETRANGE', moving, 4_000_000, 'x');
   const memory = cluster.shardOf(target).server.engine.memoryLimit;
   assert.equal(cluster.ask('CONFIG', 'SET', 'maxmemory', memory.excessBytes + 3_500_000), 'OK');
   assert.equal(cluster.ask('SHARD', 'REMOVE', cluster.idOf(source)), 'OK');
@@ -132,9 +132,13 @@ test('a removed shard is no way around a new password', () => {
   const ask = (line: string): string => String(removed.ask(removed.leader, ...line.split(' ')));
   cluster.balance();
   cluster.ask('FT.CREATE', 'idx', ...schema);
+  cluster.ask('HSET', moving, 'n', 1);
   cluster.ask('SHARD', 'REMOVE', cluster.idOf(removed));
   cluster.balance();
+  assert.equal(cluster.shardOf(removed).server.engine.keyspace.databases[0].size, 0);
   assert.equal(ask('PUBLISH channel early'), '0');
+  assert.match(ask('FT.SEARCH idx *'), /CLUSTERDOWN/);
+  assert.match(ask('FT.DROPINDEX idx DD'), /CLUSTERDOWN/);
   cluster.ask('CONFIG', 'SET', 'requirepass', 'secret');
   first.advance(2000);
   for (const line of [

@@ -1,4 +1,4 @@
-/** `crc64.wat`, compiled by `npm run wat`. */
+/** `kernel.wat`, compiled by `npm run wat`. */
 export const moduleBytes: readonly number[] = [
   0, 97, 115, 109, 1, 0, 0, 0, 1, 8, 2, 96, 0, 0, 96, 1, 127, 0, 3, 3, 2, 0, 1, 5, 4, 1, 1, 1, 1, 7,
   29, 3, 6, 109, 101, 109, 111, 114, 121, 2, 0, 7, 112, 114, 101, 112, 97, 114, 101, 0, 0, 6, 117,

@@ -1,5 +1,5 @@
-/** Runs `crc64.wat`, which checksums long inputs about three times as fast as JavaScript. */
-import { moduleBytes } from './crc64-module.ts';
+/** Runs `kernel.wat`, which checksums long inputs about three times as fast as JavaScript. */
+import { moduleBytes } from './kernel-module.ts';
 
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
