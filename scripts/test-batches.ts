@@ -14,7 +14,7 @@ import { pathToFileURL } from 'node:url';
 import { pureDirectories } from './layers.ts';
 
 /** Larger batches would leave a core idle at the end of a run. */
-const filesMax = 16;
+const filesMax = 24;
 
 /**
  * Writes one script per batch to `dist/batches`. Returns the paths of these scripts, followed by

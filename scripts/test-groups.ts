@@ -64,14 +64,16 @@ export const groups: Readonly<Record<string, TestGroup>> = {
       'test/clients/ioredis',
       ...below(
         'test/system',
-        `append-only failover gone-clients half-closed hostile io-threads process raft-operations
-         tls`,
+        'append-only failover gone-clients half-closed io-threads process tls',
       ),
       ...extent(
         [],
         [
           ...below('test/clients', 'bullmq node-redis socket-io'),
-          ...below('test/system', 'address-views console embedded/open killed-primary sentinel'),
+          ...below(
+            'test/system',
+            'address-views console embedded/open hostile killed-primary raft-operations sentinel',
+          ),
         ],
       ),
     ],

@@ -85,7 +85,9 @@ const timeout = group.hasNoDeadlines ? [] : [`--test-timeout=${timeoutMs}`];
  * tests start.
  */
 const avoidExitDeadlock = '--no-concurrent-recompilation';
-const options = [avoidExitDeadlock, '--test', ...timeout, ...concurrencyOptions(group)];
+/** These save CPU time, at the cost of longer pauses. */
+const thrift = group.hasNoDeadlines ? ['--single-threaded-gc', '--max-semi-space-size=64'] : [];
+const options = [avoidExitDeadlock, ...thrift, '--test', ...timeout, ...concurrencyOptions(group)];
 const isDirect = name === 'direct';
 const node = isDirect ? await nodeWithDirectSockets() : process.execPath;
 const env = isDirect ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;

@@ -1,6 +1,6 @@
 /**
  * Runs a job on the calling thread, in slices between its other events. This suits a series of
- * short jobs: a new thread takes about 250 ms of CPU time to load the code, and compiles it again.
+ * short jobs: a new thread takes up to 250 ms of CPU time to load the code, and compiles it again.
  */
 import { Failure, failure } from '../platform/failure.ts';
 import type { Platform } from '../platform/platform.ts';

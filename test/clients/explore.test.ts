@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createSentinel } from 'redis';
 import type { RunningSentinelGroup } from 'starling';
 import { type Lab, lab } from 'starling/lab';
+import { extent } from '../../src/base/extent.conformance.ts';
 
 /** The client operations that a worker needs. */
 interface Locks {
@@ -65,7 +66,9 @@ async function workersTakeTurns(connect: Connect, world: Lab): Promise<void> {
 test('a lock that is held twice is found with node-redis, and replays identically', async () => {
   const play = (world: Lab): Promise<void> => workersTakeTurns(nodeRedis, world);
   const faults = ['split'] as const;
-  const found = await lab.explore(play, { faults, seeds: 1000 }).then(
+  // The search need not repeat the seeds that are known to pass.
+  const firstSeed = extent(17, 1);
+  const found = await lab.explore(play, { faults, firstSeed, seeds: 1000 }).then(
     () => assert.fail('no seed fails'),
     (error: Error) => error,
   );

@@ -138,7 +138,12 @@ await hasBeenReplaced(drained);
 await kubectl(`uncordon ${drained.map(({ spec }) => spec.nodeName).join(' ')}`);
 
 const [, withLostVolume] = await scheduled();
+const claim = () => api<Claim>('GET', `${core}/persistentvolumeclaims/data-db-1`);
+const lostUid = (await claim())?.metadata.uid;
 await kubectl('delete pvc/data-db-1 pod/db-1 --wait=false');
+await until(async () => (await claim())?.metadata.uid !== lostUid);
+// A pod that was created while the old claim still existed gets no new one for minutes.
+if ((await claim()) === undefined) await kubectl('delete pod --field-selector spec.nodeName=');
 await hasBeenReplaced([withLostVolume]);
 
 const upgrade = (set: string) =>

@@ -13,6 +13,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { repetitions } from '../../../src/base/extent.conformance.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { chunkName, nameLengthMax } from '../../../src/lua/chunk-name.ts';
 import { plain } from '../../../src/lua/library/arguments.ts';
@@ -23,7 +24,7 @@ import { ProgramWriter } from './programs.ts';
 const functionsPerProgram = 500;
 /** Functions per program when line events are compared. */
 const linedFunctions = 8;
-const programs = Number(process.env.LUA_PROGRAMS ?? 4);
+const programs = Number(process.env.LUA_PROGRAMS ?? repetitions(4));
 const firstSeed = Number(process.env.LUA_SEED ?? 1);
 /** The CPU time limit for PUC Lua, about 100 times what a program needs. */
 const secondsMax = 20;
