@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Endpoint } from '../../../test/system/raft/group.ts';
-import { untilPrecisely as until } from '../../../test/until.ts';
 import { Client, type Speaker } from './clients.ts';
 
 /** Clients that each send a batch as soon as the previous one is answered. */
@@ -65,6 +64,12 @@ export async function outageMs(
   const clients: Client[] = [];
   const idle: Client[] = [];
   let [acknowledged, countsFromMs, lastMs, longestMs] = [0, 0, 0, 0];
+  let wake = (): void => {};
+  // Polling would take a core from the servers just when they elect a leader.
+  const enoughWrites = (): Promise<void> =>
+    new Promise((resolve) => {
+      wake = resolve;
+    });
   const timer = setInterval(async () => {
     const sentMs = performance.now();
     const client = idle.pop() ?? (await Client.open(at, speaker));
@@ -73,13 +78,13 @@ export async function outageMs(
     idle.push(client);
     longestMs = Math.max(longestMs, performance.now() - lastMs);
     lastMs = performance.now();
-    if (sentMs >= countsFromMs) acknowledged++;
+    if (sentMs >= countsFromMs && ++acknowledged >= writesAround) wake();
   }, probePeriodMs);
-  await until('the first writes', () => acknowledged >= writesAround);
+  await enoughWrites();
   longestMs = 0;
   await fault();
   [acknowledged, countsFromMs] = [0, performance.now()];
-  await until('writes to resume', () => acknowledged >= writesAround);
+  await enoughWrites();
   clearInterval(timer);
   for (const client of clients) client.close();
   return longestMs;
