@@ -183,6 +183,7 @@ build_tree() { # ROOT
 #  5. For cluster and Sentinel files, take ports from the environment, print machine-readable
 #     results and retry a failed start 3 times.
 #  6. In external mode, do not turn on the AOF for a block, because Raft mode refuses that.
+#  7. Before picking a node as another primary, ask it for its role, which may not have spread yet.
 write_edits() { # DIR
 cat >"$1/edit.tcl" <<'TCL'
 proc slurp f {set h [open $f]; fconfigure $h -translation binary; set d [read $h]; close $h; return $d}
@@ -256,12 +257,14 @@ edit $I {FAILED: caught} after {
     unset -nocomplain ::suite_t0
     suite_result error "EXCEPTION in or after: $::suite_descr: [string range $err 0 200]"}
 edit $I {catch . source .test} before {set ::curfile $test}
+edit tests/support/cluster.tcl {eq "-"} part {eq "-" && [lindex [[dict get $node link] role] 0] eq "master"} notfor_slot
 if {$short ne ""} {
     foreach row [split [slurp $short] "\n"] {
         lassign [split $row "\t"] unit name rounds fewer
         if {$unit eq $file} {edit tests/$file.tcl "\\m$rounds\\M" part $fewer $name}
     }
-    if {[regexp {^cluster/(.*)} $file -> name] &&
+    # File 25 does not wait for the roles to spread, and relies on the time that 20 nodes take.
+    if {[regexp {^cluster/((?!25).*)} $file -> name] &&
         [regexp {create\w* (\d+) (\d+)} [slurp tests/cluster/tests/$name.tcl] -> primaries replicas]} {
         edit tests/cluster/run.tcl {instances_count 20} part "instances_count [expr {max(3, $primaries+$replicas)}]"
     }
