@@ -11,7 +11,7 @@ test('every file runs exactly once, and only those of one pure layer share a pro
   t.after(() => rmSync(dist, { recursive: true }));
   const inDirectory = (directory: string, length: number): string[] =>
     Array.from({ length }, (_, i) => join(dist, directory, `${i}.test.js`));
-  const commands = inDirectory('src/commands/hash', 33);
+  const commands = inDirectory('src/commands/hash', 49);
   const base = inDirectory('src/base', 2);
   const others = [...inDirectory('src/node', 2), ...inDirectory('test/types', 1)];
 
