@@ -167,18 +167,14 @@ test('both tools create, reshard and rebalance a cluster identically', async (t)
     await succeed(tool, 'add-node', fifth.place, first.place);
     members.push(fifth);
     await note();
-    // Each slot that moves takes several requests and fsyncs.
-    const weights = [
-      `${(await idOf(first)).slice(0, 10)}=${extent(1.05, 2.5)}`,
-      `${await idOf(fifth)}=${extent(0.05, 1)}`,
-    ];
+    const weight = `${(await idOf(first)).slice(0, 10)}=2.5`;
     await succeed(
       tool,
       'rebalance',
       first.place,
       '--cluster-use-empty-masters',
       '--cluster-weight',
-      ...weights,
+      weight,
     );
     await note();
     tables.push(seen);
