@@ -23,7 +23,7 @@ const programs = {
 } as const;
 
 /** Runs a program to completion. Its input and output have one character per byte. */
-function outcome(command: readonly string[], input = ''): Promise<Outcome> {
+function outcome(command: readonly string[], input?: string): Promise<Outcome> {
   return new Promise((done, failed) => {
     const child = spawn(command[0], command.slice(1));
     let output = '';
@@ -34,7 +34,9 @@ function outcome(command: readonly string[], input = ''): Promise<Outcome> {
     }
     child.on('error', failed);
     child.on('close', (code) => done({ code, output }));
-    child.stdin.end(latin1Bytes(input));
+    // Even an empty write fails with EPIPE if the program has already exited.
+    if (input !== undefined) child.stdin.write(latin1Bytes(input));
+    child.stdin.end();
   });
 }
 

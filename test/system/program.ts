@@ -88,7 +88,7 @@ export class Program {
     this.#child = spawn(command[0], all, { cwd: directory, env });
     assert(this.#child.pid !== undefined);
     this.pid = this.#child.pid;
-    this.#child.stdin?.end(options.input ?? '');
+    this.#child.stdin?.end(options.input);
     this.#child.stdout?.on('data', (bytes) => {
       this.#output += String(bytes);
       for (const look of [...this.#waiting]) look();
