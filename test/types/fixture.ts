@@ -66,13 +66,22 @@ export interface Started {
   readonly client: Client;
 }
 
-export class Fixture {
+interface SampledType {
   readonly type: TypeDescriptor;
   readonly samples: Samples;
+}
 
-  constructor(type: TypeDescriptor, samples: Samples) {
-    this.type = type;
-    this.samples = samples;
+/** The sample values of one or more types. */
+export class DataSet {
+  readonly parts: readonly (SampledType & { readonly keys: readonly string[] })[];
+  readonly keys: readonly string[];
+
+  constructor(types: readonly SampledType[]) {
+    this.parts = types.map(({ samples, type }) => {
+      const suffix = types.length === 1 ? '' : `:${type.name}`;
+      return { type, samples, keys: keys.map((key) => key + suffix) };
+    });
+    this.keys = this.parts.flatMap((part) => part.keys);
   }
 
   async empty(t: TestContext, directives: StartServerOptions['directives'] = {}): Promise<Started> {
@@ -89,22 +98,43 @@ export class Fixture {
     return { ...started, digest: await this.fill(started.client) };
   }
 
-  /** Creates `keys` and returns the digest of the data set. */
+  /** Creates the keys and returns the digest of the data set. */
   async fill(client: Client): Promise<unknown> {
-    const { large, small } = this.samples;
-    await client.runAll([...small(keys[0]), ...large(keys[1]), ...small(keys[2])]);
-    await client.run('EXPIRE', keys[2], 3600);
-    for (const key of keys) assert.equal(await client.run('TYPE', key), this.type.name);
+    for (const part of this.parts) {
+      const { large, small } = part.samples;
+      const [smallKey, largeKey, expiringKey] = part.keys;
+      await client.runAll([...small(smallKey), ...large(largeKey), ...small(expiringKey)]);
+      await client.run('EXPIRE', expiringKey, 3600);
+      for (const key of part.keys) assert.equal(await client.run('TYPE', key), part.type.name);
+    }
     return client.digest();
+  }
+
+  /** Returns a command for each key. */
+  changes(step: number): Words[] {
+    return this.parts.flatMap((part) => part.keys.map((key) => part.samples.change(key, step)));
   }
 
   /** Changes every sample value, checks that the digest has changed, and returns the new digest. */
   async change(client: Client, step: number): Promise<unknown> {
-    for (const key of keys) {
+    for (const [i, command] of this.changes(step).entries()) {
+      const key = this.keys[i];
       const before = await client.valueDigest(key);
-      await client.run(...this.samples.change(key, step));
-      assert.notEqual(await client.valueDigest(key), before);
+      await client.run(...command);
+      assert.notEqual(await client.valueDigest(key), before, key);
     }
     return client.digest();
+  }
+}
+
+/** The sample values of one type, under the names in `keys`. */
+export class Fixture extends DataSet implements SampledType {
+  readonly type: TypeDescriptor;
+  readonly samples: Samples;
+
+  constructor(type: TypeDescriptor, samples: Samples) {
+    super([{ type, samples }]);
+    this.type = type;
+    this.samples = samples;
   }
 }

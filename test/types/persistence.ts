@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { scratchDirectory } from '../system/program.ts';
-import { type Fixture, keys } from './fixture.ts';
+import { type DataSet, type Fixture, keys } from './fixture.ts';
 
-export function persistenceTests(fixture: Fixture): void {
+export function rdbTests(fixture: Fixture): void {
   test('DUMP and RESTORE; a truncated payload is refused', async (t) => {
     const { client } = await fixture.filled(t);
     for (const key of keys.slice(0, 2)) {
@@ -25,14 +25,16 @@ export function persistenceTests(fixture: Fixture): void {
     const { client, digest } = await fixture.filled(t, directives);
     await client.run('BGSAVE');
     for (let step = 1; step <= 20; step++) {
-      await client.runAll(keys.map((key) => fixture.samples.change(key, step)));
+      await client.runAll(fixture.changes(step));
     }
     await client.waitFor('rdb_bgsave_in_progress', '0');
     assert.equal(await client.info('rdb_last_bgsave_status'), 'ok');
     await client.run('DEBUG', 'RELOAD', 'NOSAVE');
     assert.equal(await client.digest(), digest);
   });
+}
 
+export function aofTests(data: DataSet): void {
   for (const preamble of ['yes', 'no']) {
     test(`the AOF, before and after a rewrite with aof-use-rdb-preamble ${preamble}`, async (t) => {
       const directives = {
@@ -40,13 +42,13 @@ export function persistenceTests(fixture: Fixture): void {
         appendonly: 'yes',
         'aof-use-rdb-preamble': preamble,
       };
-      const { client, digest } = await fixture.filled(t, directives);
+      const { client, digest } = await data.filled(t, directives);
       await client.run('DEBUG', 'LOADAOF');
       assert.equal(await client.digest(), digest);
       await client.run('BGREWRITEAOF');
       await client.waitFor('aof_rewrite_in_progress', '0');
       assert.equal(await client.info('aof_last_bgrewrite_status'), 'ok');
-      const changed = await fixture.change(client, 1);
+      const changed = await data.change(client, 1);
       await client.run('DEBUG', 'LOADAOF');
       assert.equal(await client.digest(), changed);
     });

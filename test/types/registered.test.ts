@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { registeredTypes } from '../../src/types/registry.ts';
 import { typeConformance } from './conformance.ts';
-import type { Samples, Words } from './fixture.ts';
+import { Fixture, type Samples, type Words } from './fixture.ts';
 
 function times(count: number, command: (i: number) => Words): Words[] {
   return Array.from({ length: count }, (_, i) => command(i));
@@ -104,5 +104,5 @@ const samples: Readonly<Record<string, Samples>> = {
 
 for (const type of registeredTypes) {
   assert(Object.hasOwn(samples, type.name), `type ${type.name} has no samples`);
-  typeConformance(type, samples[type.name]);
 }
+typeConformance(registeredTypes.map((type) => new Fixture(type, samples[type.name])));

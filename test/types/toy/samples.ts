@@ -13,7 +13,7 @@ const samples: Samples = {
 };
 const fixture = new Fixture(toyType, samples);
 
-typeConformance(toyType, samples);
+typeConformance([fixture]);
 
 test('auxiliary state is saved, rewritten, forked and cleared', async (t) => {
   const directives = { dir: scratchDirectory(t), appendonly: 'yes', 'aof-use-rdb-preamble': 'no' };
