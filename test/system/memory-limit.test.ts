@@ -2,20 +2,22 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { Redis } from 'ioredis';
 import { shippedProgram } from '../../scripts/bundle.ts';
+import { until } from '../until.ts';
 import { freePort } from './ports.ts';
 import { scratchDirectory } from './program.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux reports the limit';
 /** The address space that the server gets in addition to what Node.js itself takes. */
-const spareKiB = 640 * 1024;
+const usualSpareKiB = 640 * 1024;
 // Each further malloc arena would take 64 MiB of address space at an unpredictable time.
 const env = { ...process.env, MALLOC_ARENA_MAX: '1' };
 const outOfMemory = /^ReplyError: OOM /;
 
-async function startLimited(t: TestContext): Promise<Redis> {
+async function startLimited(t: TestContext, spareKiB = usualSpareKiB): Promise<Redis> {
   const script = "fs.readFileSync('/proc/self/status', 'utf8')";
   const status = spawnSync(process.execPath, ['-p', script], { env, encoding: 'utf8' }).stdout;
   const limitKiB = Number(/VmSize:\s+(\d+)/.exec(status)?.[1]) + spareKiB;
@@ -115,4 +117,19 @@ test('output, scripts and transactions that do not fit affect only their clients
   }, outOfMemory);
   await assert.rejects(admin.eval('local t = {} for i = 1, 1e9 do t[i] = { i } end', 0), /memory/);
   assert.equal(await admin.dbsize(), 3);
+});
+
+test('checksums and long replies leave the address space to the data', { skip }, async (t) => {
+  const wasmMemoryKiB = 8 * 1024 * 1024;
+  const redis = await startLimited(t, 2 * wasmMemoryKiB);
+  await redis.config('SET', 'rdbcompression', 'no');
+  await redis.set('long', Buffer.alloc(10_000_000));
+  await redis.rpush('list', ...Array(500).fill('element'));
+  await redis.lrange('list', 0, -1);
+  await redis.dumpBuffer('long');
+  await redis.bgsave();
+  await until(async () => (await redis.info()).includes('rdb_changes_since_last_save:0'));
+  const pid = /process_id:(\d+)/.exec(await redis.info('server'))?.[1];
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  assert.ok(Number(/VmPeak:\s+(\d+)/.exec(status)?.[1]) < wasmMemoryKiB, status);
 });
