@@ -62,8 +62,8 @@ export function nodeLine(
     shown(pongReceivedMs),
     node.head.configEpoch,
     link?.isOpen === true || node === myself ? 'connected' : 'disconnected',
-    ...node.slots.ranges().map(([first, last]) => (first === last ? first : `${first}-${last}`)),
   ];
+  if (node.slots.size > 0) words.push(node.slots.text());
   if (node === myself) words.push(...openSlotWords(cluster.slots));
   return words.join(' ');
 }

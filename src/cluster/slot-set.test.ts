@@ -35,3 +35,14 @@ test('adjacent slots form one range, including the first and last slots', () => 
     [16_382, 16_383],
   ]);
 });
+
+test('the text follows each change', () => {
+  const slots = new SlotSet();
+  assert.equal(slots.text(), '');
+  slots.addRange(8, 15);
+  assert.equal(slots.text(), '8-15');
+  slots.delete(9);
+  assert.equal(slots.text(), '8 10-15');
+  slots.add(9);
+  assert.equal(slots.text(), '8-15');
+});

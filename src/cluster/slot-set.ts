@@ -12,8 +12,9 @@ export class SlotSet {
   #bits: Uint8Array = noBits;
   #view: DataView | undefined;
   size = 0;
-  /** Cached result of `ranges`. */
+  /** The cached results of `ranges` and `text`. */
   #ranges: readonly (readonly [number, number])[] | undefined;
+  #text: string | undefined;
 
   constructor(bits?: Uint8Array) {
     if (bits === undefined) return;
@@ -33,6 +34,7 @@ export class SlotSet {
   add(slot: number): void {
     if (this.has(slot)) return;
     this.#ranges = undefined;
+    this.#text = undefined;
     if (this.#bits === noBits) {
       this.#bits = new Uint8Array(slotBytes);
       this.#view = undefined;
@@ -55,6 +57,7 @@ export class SlotSet {
   delete(slot: number): void {
     if (!this.has(slot)) return;
     this.#ranges = undefined;
+    this.#text = undefined;
     this.#bits[slot >> 3] &= ~(1 << (slot & 7));
     this.size--;
   }
@@ -75,6 +78,14 @@ export class SlotSet {
   ranges(): readonly (readonly [number, number])[] {
     this.#ranges ??= this.#findRanges();
     return this.#ranges;
+  }
+
+  /** Returns the ranges as in CLUSTER NODES. Each save of nodes.conf needs those of all nodes. */
+  text(): string {
+    this.#text ??= this.ranges()
+      .map(([first, last]) => (first === last ? first : `${first}-${last}`))
+      .join(' ');
+    return this.#text;
   }
 
   #findRanges(): [number, number][] {
