@@ -209,6 +209,8 @@ async function backUpCluster(t: TestContext, kind: string): Promise<void> {
   await second.peer.text('SET', 'a', '2');
   await settled([first, replica]);
   first.peer.kill();
+  // An outage between two of the tool's ticks leaves no gap, so no snapshot would follow it.
+  await until(async () => (await replica.peer.text('CLUSTER', 'NODES')).includes('fail?'));
   await replica.peer.text('CLUSTER', 'FAILOVER', 'TAKEOVER');
   await run.line(`The primary is now 127.0.0.1:${replica.port}`);
   await run.line('Backup done', 3);

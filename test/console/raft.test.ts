@@ -32,6 +32,7 @@ test('a group shows its members, elections and the loss of its majority', { skip
   await kill(third);
   await page.getByText(/^Commands cannot run: the Raft group has no majority/).waitFor();
   await page.goto(`${own.url}#/events`);
-  await page.getByText(`${own.address} cannot reach a majority`).waitFor();
+  // The member also logs this if it starts long before the others.
+  await page.getByText(`${own.address} cannot reach a majority`).first().waitFor();
   await page.getByText(`${third.address} is the leader in term`).first().waitFor();
 });
