@@ -259,13 +259,13 @@ edit $I {FAILED: caught} after {
 edit $I {catch . source .test} before {set ::curfile $test}
 edit tests/support/cluster.tcl {eq "-"} part {eq "-" && [lindex [[dict get $node link] role] 0] eq "master"} notfor_slot
 if {$short ne ""} {
+    set path tests/[regsub {^cluster/} $file {&tests/}].tcl
     foreach row [split [slurp $short] "\n"] {
         lassign [split $row "\t"] unit name rounds fewer
-        if {$unit eq $file} {edit tests/$file.tcl "\\m$rounds\\M" part $fewer $name}
+        if {$unit eq $file} {edit $path "\\m$rounds\\M" part $fewer $name}
     }
     # File 25 does not wait for the roles to spread, and relies on the time that 20 nodes take.
-    if {[regexp {^cluster/((?!25).*)} $file -> name] &&
-        [regexp {create\w* (\d+) (\d+)} [slurp tests/cluster/tests/$name.tcl] -> primaries replicas]} {
+    if {[regexp {^cluster/(?!25)} $file] && [regexp {create\w* (\d+) (\d+)} [slurp $path] -> primaries replicas]} {
         edit tests/cluster/run.tcl {instances_count 20} part "instances_count [expr {max(3, $primaries+$replicas)}]"
     }
 }
