@@ -7,7 +7,6 @@
  */
 
 import { extent } from '../src/base/extent.conformance.ts';
-import { pureDirectories } from './layers.ts';
 
 export interface TestGroup {
   /** Directories, or test files without the ending `.test.ts`. */
@@ -20,6 +19,8 @@ export interface TestGroup {
   readonly hasNoDeadlines?: true;
   /** The directory of a package with libraries that only this group needs. */
   readonly libraries?: string;
+  /** The release of Node.js that runs the tests, if not the current one. */
+  readonly node?: string;
 }
 
 function below(directory: string, names: string): string[] {
@@ -56,7 +57,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   windows: { paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.
   soak: { paths: ['test/soak'] },
-  // Runs on Node 26 with direct sockets. It has the tests in which the behavior of sockets matters.
+  // Runs with direct sockets. It has the tests in which the behavior of sockets matters.
   direct: {
     paths: [
       'src/node/io-threads/roaming-connection',
@@ -77,15 +78,15 @@ export const groups: Readonly<Record<string, TestGroup>> = {
         ],
       ),
     ],
+    node: '26',
     repeats: true,
     libraries: 'test/clients',
   },
   // CI takes these two groups out of the other steps, and runs them at the same time as those.
   computing: {
-    paths: [
-      ...pureDirectories().map((directory) => `src/${directory}`),
-      ...below('test', 'model compat/check-aof'),
-    ],
+    paths: [...below('src', 'sim types'), ...below('test', 'model compat/check-aof')],
+    // The simulator takes less CPU time there.
+    node: '26',
     repeats: true,
     isParallel: true,
     hasNoDeadlines: true,

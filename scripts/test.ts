@@ -42,8 +42,9 @@ function fail(complaint: string): never {
   process.exit(1);
 }
 
-async function nodeWithDirectSockets(): Promise<string> {
-  return (await import('../test/runtimes/installed.ts')).installNode('26');
+async function nodeOf({ node }: TestGroup): Promise<string> {
+  if (node === undefined) return process.execPath;
+  return (await import('../test/runtimes/installed.ts')).installNode(node);
 }
 
 /**
@@ -88,9 +89,8 @@ const avoidExitDeadlock = '--no-concurrent-recompilation';
 /** These save CPU time, at the cost of longer pauses. */
 const thrift = group.hasNoDeadlines ? ['--single-threaded-gc', '--max-semi-space-size=64'] : [];
 const options = [avoidExitDeadlock, ...thrift, '--test', ...timeout, ...concurrencyOptions(group)];
-const isDirect = name === 'direct';
-const node = isDirect ? await nodeWithDirectSockets() : process.execPath;
-const env = isDirect ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;
+const node = await nodeOf(group);
+const env = name === 'direct' ? { ...process.env, STARLING_DIRECT_SOCKETS: '1' } : process.env;
 const files = chosen.map((file) => join(dist, file.replace(/\.ts$/, '.js')));
 const entries = words.length === 0 ? batched(dist, files) : files;
 process.exit(spawnSync(node, [...options, ...entries], { env, stdio: 'inherit' }).status ?? 1);
