@@ -158,6 +158,14 @@ async function backUpSentinelGroup(t: TestContext, kind: string): Promise<void> 
   assert.equal(await (await Client.connect(t, replica.port)).run('GET', 'after'), '2');
 }
 
+async function untilUp(nodes: readonly Node[]): Promise<void> {
+  for (const { peer } of nodes) {
+    await until('the cluster is up', async () =>
+      /state:ok/.test(await peer.text('CLUSTER', 'INFO')),
+    );
+  }
+}
+
 /** Two primaries, and a replica of the first. */
 async function startCluster(t: TestContext, kind: string): Promise<readonly Node[]> {
   const nodes: Node[] = [];
@@ -184,11 +192,7 @@ async function startCluster(t: TestContext, kind: string): Promise<readonly Node
   ]) {
     await nodes[i].peer.text('CLUSTER', 'MEET', '127.0.0.1', `${nodes[j].port}`, busPorts[j]);
   }
-  for (const { peer } of nodes) {
-    await until('the cluster is up', async () =>
-      /state:ok/.test(await peer.text('CLUSTER', 'INFO')),
-    );
-  }
+  await untilUp(nodes);
   await nodes[2].peer.text('CLUSTER', 'REPLICATE', await nodes[0].peer.text('CLUSTER', 'MYID'));
   await until(
     'the replica is in sync',
@@ -214,6 +218,8 @@ async function backUpCluster(t: TestContext, kind: string): Promise<void> {
   await replica.peer.text('CLUSTER', 'FAILOVER', 'TAKEOVER');
   await run.line(`The primary is now 127.0.0.1:${replica.port}`);
   await run.line('Backup done', 3);
+  // A primary that was in a minority refuses commands for one more node timeout.
+  await untilUp([second, replica]);
   await replica.peer.text('SET', 'c', '3');
 
   const [from, to] = [
