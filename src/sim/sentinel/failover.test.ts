@@ -218,8 +218,10 @@ function handOver(group: Group): void {
   const writer = BlockingClient.connect(group.world, group.world.addMachine('writer').boot(), to);
   let answered = 0;
   let sent = 0;
+  const endUs = group.world.nowUs + 30_000_000;
   // Write until the server has become a replica or the connection closes.
   while (!writer.isClosed && group.primary === old) {
+    assert.ok(group.world.nowUs < endUs, 'the primary is replaced in time');
     writer.send(['SET', `key:${++sent}`, 'v']);
     if (sent === 50) {
       group.order(group.sentinels[0].machine, sentinelPort, ['SENTINEL', 'FAILOVER', primaryName]);
