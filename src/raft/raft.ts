@@ -283,6 +283,7 @@ export class Raft {
       this.leader === undefined &&
       leadership?.isEstablished === true &&
       applier.state === 'ready' &&
+      !this.contacts.isClockAhead &&
       applier.appliedIndex >= leadership.firstIndex &&
       host.engine.gates.busy === undefined &&
       log.membershipAt(commitIndex).awaited.length === 0;

@@ -21,12 +21,16 @@ export function simClock(simProcess: SimProcess): Clock {
         delayMs >= 0 && delayMs <= delayMsMax,
         'clock: a delay is in the range 0 … delayMsMax',
       );
+      // An event that came due during a pause has left the queue, but can still be cancelled.
+      let isCancelled = false;
       const event = simProcess.after(Math.max(delayUsMin, Math.ceil(delayMs * 1000)), () => {
+        if (isCancelled) return;
         world.note(machine.name, 'timer', delayMs);
         run();
       });
       return {
         cancel: () => {
+          isCancelled = true;
           event.run = undefined;
         },
       };

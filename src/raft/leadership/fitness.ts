@@ -4,6 +4,9 @@
  *
  * (1) A member that has won an election keeps the others from holding another one. If it does not
  *     get closer to serving, for whatever reason, it resigns and stays out of the next election.
+ * (2) A member whose clock is ahead may have the only log that can win. It campaigns when no other
+ *     member has won for a while, but never begins to serve, because it would expire keys early. It
+ *     only replicates its log until another member can take over.
  */
 
 import type { Drain } from '../clients/drain.ts';
@@ -17,8 +20,11 @@ const stalledTimeouts = 5;
 const applyTimeouts = 2;
 /** For how many election timeouts a member stays out of elections; see (1). */
 const abstainTimeouts = 3;
+/** After this many election timeouts without a leader, a wrong clock is no obstacle; see (2). */
+const leaderlessTimeouts = 4;
 /** Clients get at least this long for their last replies, even if `shutdown-timeout` is 0. */
 const drainMsMin = 1000;
+const clockAhead = "its clock is ahead of the majority's";
 const notServing = 'it was elected, but did not begin to serve';
 
 type FitnessContext = Pick<
@@ -57,6 +63,8 @@ export class Fitness {
   /** How far this member has got as a new leader, and since when; see (1). */
   #start = { progress: '', sinceMs: 0 };
   #abstainsUntilMs = 0;
+  /** When this member last knew a leader. */
+  #ledMs = 0;
 
   constructor(raft: FitnessContext) {
     this.#raft = raft;
@@ -85,6 +93,7 @@ export class Fitness {
   tick(): void {
     const { consensus, handover, host, log } = this.#raft;
     const { electionTimeoutMs, leadership, nowMs } = consensus;
+    if (consensus.leader !== undefined) this.#ledMs = nowMs;
     const obstacle = this.#findObstacle();
     if (this.obstacle === undefined) this.#unfitSinceMs = nowMs;
     this.obstacle = obstacle;
@@ -103,8 +112,18 @@ export class Fitness {
     if (this.#raft.leader !== undefined && nowMs - (leadership?.committedMs ?? 0) > timeoutMs) {
       this.#raft.perform(consensus.resign('a majority has stopped storing entries'));
     }
-    this.#checkStart();
+    if (obstacle === clockAhead && this.#raft.leader === undefined) this.#passOn();
+    else this.#checkStart();
     this.#checkLeaving(hasSuccessor, unfitMs);
+  }
+
+  /** See (2). */
+  #passOn(): void {
+    const { consensus, log, preference } = this.#raft;
+    const successor = preference.successors.find(
+      (id) => consensus.leadership?.peers.get(id)?.durableIndex === log.lastIndex,
+    );
+    if (successor !== undefined) this.#raft.perform(consensus.resign(clockAhead, successor));
   }
 
   /** See (1). */
@@ -161,7 +180,9 @@ export class Fitness {
     if (this.#raft.elections.conflict !== undefined) return this.#raft.elections.conflict;
     if (consensus.nowMs < this.#abstainsUntilMs) return notServing;
     if (this.#mayBeOutdated) return 'its directory may be out of date';
-    return contacts.isClockAhead ? "its clock is ahead of the majority's" : undefined;
+    const isNeeded =
+      consensus.nowMs - this.#ledMs > leaderlessTimeouts * consensus.electionTimeoutMs;
+    return contacts.isClockAhead && !isNeeded ? clockAhead : undefined;
   }
 
   /**

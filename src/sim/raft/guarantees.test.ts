@@ -178,6 +178,24 @@ test("a member whose clock is far ahead of the others' does not stay leader", ()
   assert.notEqual(group.leader, old);
 });
 
+test('a member whose clock is ahead passes on the only complete log, and expires nothing', () => {
+  const group = new Group(9);
+  const old = group.leader;
+  const [ahead, behind] = group.followers;
+  ahead.machine.clockSkewMs = 3_600_000;
+  group.advance(3000);
+  group.isolate(behind, [old]);
+  assert.equal(group.ask(old, 'SET', 'k', 'v', 'EX', 600), 'OK');
+  old.machine.stop();
+  old.corrupt('snapshot-', 0.5);
+  old.boot();
+  group.advance(1000);
+  group.world.wire.healAll();
+  group.advance(8000);
+  assert.notEqual(group.leader, ahead);
+  assert.equal(group.ask(group.leader, 'GET', 'k'), 'v');
+});
+
 test('users, functions, scripts, indexes and shared directives are the same on all members', () => {
   const group = new Group(10, { args: ['--raft-log-size', '4096'] });
   const [follower, late] = group.followers;
@@ -281,6 +299,12 @@ test('no client sees some of the deletions of FT.DROPINDEX without the others', 
   });
   assert.deepEqual([...sizes], [3000, 0]);
   assert.equal(group.ask(reader, 'DBSIZE'), 0);
+});
+
+test('the scenarios that once failed violate no invariant', () => {
+  // A full disk, and a timer that is cancelled during a pause.
+  for (const seed of [97_000_018, 97_000_398])
+    assert.deepEqual(playSeed(raftGroup, seed).violations, []);
 });
 
 test('random scenarios violate no invariant, and a seed always gives the same run', () => {

@@ -34,6 +34,8 @@ const scannedNames = Array.from({ length: 150 }, (_, i) => `e${i}`);
 
 export class SessionClients {
   isStopped = false;
+  /** A write that is sent before this time may be refused for lack of disk space. */
+  noSpaceUntilUs = 0;
   /** The tokens that clients have seen in the list `log`, with their positions where known. */
   readonly seen = new Map<string, number | undefined>();
   readonly #failed = new Set<string>();
@@ -152,6 +154,7 @@ export class SessionClients {
     const script = newScript();
     const waiting: Request[] = [];
     let isBegun = false;
+    let sentUs = 0;
     let timer = clock.after(silenceMsMax, () => end());
     const end = (): void => {
       timer.cancel();
@@ -160,6 +163,7 @@ export class SessionClients {
       if (!this.isStopped) clock.after(100, () => this.#connect(setUp, newScript));
     };
     const send = (batch: readonly Request[]): void => {
+      sentUs = this.#stage.world.nowUs;
       waiting.push(...batch);
       client.send(...batch.map(([words]) => words));
     };
@@ -171,7 +175,7 @@ export class SessionClients {
         }
         const [words, replied] = waiting.shift() ?? [['nothing']];
         const isError = typeof answer === 'string' && answer.startsWith('-');
-        const isExpected = !isError || /NOLEADER|^-EXECABORT|^-LOADING/.test(answer);
+        const isExpected = !isError || this.#isJustified(answer, sentUs);
         if (words[0] === 'nothing' || !isExpected) observer.report('S', `${words} got ${answer}`);
         replied?.(answer);
         if (isError && (words[0] === 'SELECT' || setUp.some(([one]) => one === words))) {
@@ -190,6 +194,11 @@ export class SessionClients {
       else if (!isBegun) send([[['SELECT', '1']], ...setUp]);
       isBegun = true;
     };
+  }
+
+  #isJustified(error: string, sentUs: number): boolean {
+    if (error.includes('MISCONF')) return sentUs < this.noSpaceUntilUs;
+    return /NOLEADER|^-EXECABORT|^-LOADING/.test(error);
   }
 
   /** Checks the replies against the final lists. */

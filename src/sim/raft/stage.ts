@@ -45,6 +45,8 @@ interface RaftScenario extends Scenario<Own> {
 }
 
 const troubleMs = 8000;
+/** A member finds that its disk has space again within this time, or the longer one after EIO. */
+const [spaceRetryUs, syncRetryUs] = [1_500_000, 6_500_000];
 const settleUsMax = 60_000_000;
 const rareLines = [
   ...['Rolling back', 'Received the Raft snapshot', 'incomplete write', 'log is damaged'],
@@ -83,6 +85,8 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
   #users: UserClients | undefined;
   /** True from a loss of data or a removal until the group has recovered from it. */
   #isFragile = false;
+  /** Until when each member may consider its disk full. */
+  readonly #fullUntilUs = new Map<RaftMember, number>();
 
   #createMembers(): RaftMember[] {
     const { logBytes, size } = this.scenario;
@@ -172,7 +176,22 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
     const { disk } = member.machine;
     if (how === 'full') disk.quotaBytes = disk.usedBytes + (forMs % 500);
     else member.isSyncFailing = true;
+    this.#noteFullDisks();
     this.later(forMs * usPerMs, () => this.#repairDisk(member));
+  }
+
+  /** MISCONF is justified while a disk is full, and until its member has been able to retry. */
+  #noteFullDisks(): void {
+    const { nowUs } = this.world;
+    for (const member of this.members) {
+      const { isSyncFailing, machine } = member;
+      const untilUs = this.#fullUntilUs.get(member) ?? 0;
+      const isDelayed = nowUs < untilUs && (machine.isPaused || isSyncFailing);
+      if (!Number.isFinite(machine.disk.quotaBytes) && !isDelayed) continue;
+      const retryUs = isSyncFailing ? syncRetryUs : spaceRetryUs;
+      this.#fullUntilUs.set(member, Math.max(untilUs, nowUs + retryUs));
+      (this.#sessions as SessionClients).noSpaceUntilUs = Math.max(...this.#fullUntilUs.values());
+    }
   }
 
   #repairDisk(member: RaftMember): void {
@@ -193,6 +212,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
   }
 
   protected override sample(): void {
+    this.#noteFullDisks();
     if (this.#isFragile && this.#problem(false) === undefined) this.#isFragile = false;
     const { committedOffset } = this.observer;
     const offset = this.#replica.server?.replication.offset ?? 0;
@@ -242,7 +262,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
       return this.#problem();
     };
     this.#history?.finish();
-    this.advance(3_000_000);
+    this.advance(Math.max(3_000_000, sessions.noSpaceUntilUs - this.world.nowUs));
     if (!this.expect('L', problem, settleUsMax, 100_000)) return;
     const leader = this.#leader as RaftMember;
     const { membership } = (leader.raft as Raft).log;
@@ -251,6 +271,8 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
     const lists = ['log', 'queue', 'done'].map((key) => ['LRANGE', key, '0', '-1']);
     const [, log, queue, done] = this.#ask(leader, [['SELECT', '1'], ...lists]) as string[][];
     sessions.check(log, queue, done);
+    const [written] = this.#ask(leader, [['SET', 'last', 'write']]);
+    if (written !== 'OK') observer.report('L', `the final write got ${written}`);
     const digestOf = (member: ServerMember): Answer => this.#ask(member, [['DEBUG', 'DIGEST']])[0];
     const isReplicated = members.includes(this.members[0]);
     const replicaProblem = (): string | undefined => {
