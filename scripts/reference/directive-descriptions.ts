@@ -110,6 +110,8 @@ export const ownDirectives: Descriptions = {
     'Selects the mechanism that reads from and writes to sockets. `io_uring` and `aio` need Linux and Node.js 26. The server tries `io_uring`, `aio` and `libuv` in that order, starting with the backend that this directive names. `multiplexing_api` in INFO names the backend in use. Only `libuv` works without the experimental FFI module of Node.js.',
   'rdb-listpack-backlen':
     'The encoding of stream fields and values of exactly 16,378, 2,097,146 or 268,435,450 bytes in RDB files and DUMP payloads. Set it to `short` if Redis 8.8, Redis 8.10 or Valkey 9.1 will read them; see [back-lengths](../formats/listpack.md#two-forms).',
+  'previous-data-copies':
+    'How many copies to keep of data sets that a full sync, a save or an AOF rewrite would otherwise destroy. 0 keeps none. See [Previous data sets](../operations/persistence.md#previous-data-sets).',
   'rdb-expansion-limit':
     'How much data an RDB file, a full sync or a `RESTORE` payload may expand to beyond what its size explains. This stops a small file with sparse bitmaps or extreme compression from exhausting memory. See [the RDB format](../formats/rdb.md#expansion).',
   'rdb-version':

@@ -28,6 +28,7 @@ export interface ReplicationHost {
   readonly clients: HostClients;
   readonly aof: HostAof;
   readonly saving: HostSaving;
+  readonly previousData: HostPreviousData;
   /** Undefined on a standalone server. */
   readonly cluster: HostCluster | undefined;
   readonly backups: { readonly isOn: boolean };
@@ -77,6 +78,13 @@ interface HostSaving {
   /** Returns `started`, or the reason why the save did not start. */
   saveInBackground(done: (isSaved: boolean) => void, receiver: RdbReceiver): string;
   cancel(): void;
+}
+
+interface HostPreviousData {
+  /** The path of the copy that the last call of `keep` wrote, if it wrote one. */
+  readonly latest: string | undefined;
+  /** Saves the data before `successor` replaces it. Returns an error if it must not be dropped. */
+  keep(successor: string, keepAlive?: () => void): string | undefined;
 }
 
 interface HostCluster {

@@ -32,6 +32,7 @@ import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
 import { ServerAof } from './persistence/append-only.ts';
 import { loadDataSet } from './persistence/data-loading.ts';
+import { PreviousData } from './persistence/previous-data.ts';
 import { rdbFormat } from './persistence/rdb-format.ts';
 import { Saving } from './persistence/saving.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
@@ -63,6 +64,7 @@ export class Server extends Runtime {
   /** Delivers every data change to its consumers, such as the AOF and the replicas. */
   readonly feed = new ChangeFeed();
   readonly saving: Saving;
+  readonly previousData: PreviousData = new PreviousData(this);
   readonly replication: Replication;
   readonly shutdown: Shutdown;
   readonly oomScore: OomScore;

@@ -397,6 +397,7 @@ tls-groups
 
 const hiddenLines = [
   ...newest.trim().split('\n'),
+  'previous-data-copies 3',
   'rdb-expansion-limit 1073741824',
   'rdb-listpack-backlen auto',
   ...hidden.trim().split('\n'),

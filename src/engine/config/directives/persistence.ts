@@ -39,6 +39,8 @@ export const persistenceDirectives = {
     unit: 'memory',
     flags: ['hidden'],
   },
+  /** Starling only. */
+  'previous-data-copies': { kind: 'integer', default: 3, max: 100, flags: ['hidden'] },
   'rdb-del-sync-files': { kind: 'bool', default: false },
   'rdb-save-incremental-fsync': { kind: 'bool', default: true },
   'rdb-key-save-delay': { kind: 'integer', default: 0, min: int32Min, flags: ['hidden'] },

@@ -1,0 +1,27 @@
+/** Which copies of earlier data sets are deleted. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type KeptCopy, surplusCopies } from './kept-copies.ts';
+
+/** Adds copies of these sizes one by one, and returns the sizes that remain. */
+function remaining(sizes: readonly number[], copiesMax: number): number[] {
+  let copies: KeptCopy[] = [];
+  for (const sizeBytes of sizes) {
+    copies.push({ path: '', sizeBytes });
+    const surplus = surplusCopies(copies, copiesMax);
+    copies = copies.filter((copy) => !surplus.includes(copy));
+  }
+  return copies.map(({ sizeBytes }) => sizeBytes);
+}
+
+test('of copies with similar sizes, the newest remain', () => {
+  assert.deepEqual(remaining([1000, 990, 1010, 980, 970], 3), [1010, 980, 970]);
+  assert.deepEqual(remaining([1000, 990], 1), [990]);
+});
+
+test('small copies never displace full ones', () => {
+  assert.deepEqual(remaining([9000, 1000, 10, 11, 12, 13], 3), [9000, 1000, 13]);
+  assert.deepEqual(remaining([1000, 990, 980, 10, 11, 13], 3), [990, 980, 13]);
+  assert.deepEqual(remaining([9000, 1000, 100, 10], 3), [9000, 1000, 10]);
+  assert.deepEqual(remaining([1000, 10, 11, 1], 1), [1000, 1]);
+});
