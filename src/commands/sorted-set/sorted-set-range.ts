@@ -10,6 +10,7 @@ import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { encodingOf, encodings, types } from '../../values/value.ts';
 import type { Zsets } from '../../values/zset/zset.ts';
 import { replyKeys } from '../reply-elements.ts';
+import { propagateValue } from '../propagate-value.ts';
 import { lexRange, readLexRange, readScoreRange, scoreRange } from './sorted-set-arguments.ts';
 import { beginMembers, replyMember, replyScored, store } from './sorted-set-changes.ts';
 
@@ -126,9 +127,11 @@ export function zrangestore(ctx: Context): void {
   const start = args.start(1);
   const end = args.end(1);
   const stored = records.createCollection(args.bytes, start, end, types.zset, small, root);
+  let isRepeatable = true;
   if (ref !== 0) {
     resolve(zsets, ref);
     let left = zsets.end - zsets.first;
+    isRepeatable = query.kind !== 'lex' || zsets.hasOneScore(ref);
     if (left > 0) cursor.seek(ref, zsets.first);
     // Redis presizes the result only for ranges by rank. Presizing can give the result the skiplist
     // encoding before any member is added. Clients can see the difference, because a listpack
@@ -140,6 +143,7 @@ export function zrangestore(ctx: Context): void {
     }
   }
   store(ctx, 1, stored, 'zrangestore');
+  if (ctx.isFed && !isRepeatable) propagateValue(ctx, 1);
 }
 
 /**

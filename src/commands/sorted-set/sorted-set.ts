@@ -256,7 +256,13 @@ function zremrangebyscore(ctx: Context): void {
 function zremrangebylex(ctx: Context): void {
   readLexRange(ctx.args, 2, 3);
   const ref = ctx.writeType(1, types.zset);
-  if (ref !== 0) ctx.keyspace.values.zsets.rangeByLex(ref, lexRange, false);
+  const { zsets } = ctx.keyspace.values;
+  if (ref !== 0) {
+    zsets.rangeByLex(ref, lexRange, false);
+    if (ctx.isFed && zsets.end > zsets.first && !zsets.hasOneScore(ref)) {
+      ctx.propagateAs('ZREMRANGEBYRANK', ctx.args.slice(1), `${zsets.first}`, `${zsets.end - 1}`);
+    }
+  }
   removeRange(ctx, ref, 'zremrangebylex');
 }
 

@@ -265,6 +265,18 @@ export class Zsets {
     }
   }
 
+  /**
+   * Returns true if all scores are equal. Otherwise the result of `rangeByLex` depends on the
+   * encoding, which can differ on a replica, so a write must propagate its effect. Moves `cursor`.
+   */
+  hasOneScore(ref: number): boolean {
+    const { cursor } = this;
+    cursor.seek(ref, 0);
+    const lowest = cursor.score();
+    cursor.seek(ref, this.length(ref) - 1);
+    return cursor.score() === lowest;
+  }
+
   #rankOfBound(tree: number, bound: LexBound, withEqual: boolean): number {
     if (bound.infinite < 0) return 0;
     if (bound.infinite > 0) return treeCount(this.#arena, tree);
