@@ -47,8 +47,6 @@ export interface ClusterReader {
   /** Number of links closed because their send buffer exceeded the limit. */
   readonly linksOverLimit: number;
   viewOf(session: Session): ClientView;
-  /** Returns true if not even the commands that inspect a slot may show its keys. */
-  conceals?(slot: number): boolean;
 }
 
 /** The server's interface to its cluster state machine. */
@@ -242,18 +240,18 @@ function atMost({ args }: Context, count: number): void {
 
 // Slots.
 
-function countKeys({ args, db, reply }: Context, reader: ClusterReader): void {
+function countKeys({ args, db, keyspace, reply }: Context): void {
   const slot = args.integer(2);
   if (slot < 0 || slot >= slotCount) fail('ERR Invalid slot');
-  reply.integer(reader.conceals?.(slot) ? 0 : db.sizeOfSlot(slot));
+  reply.integer(keyspace.hidesSlot(slot) ? 0 : db.sizeOfSlot(slot));
 }
 
-function listKeys({ args, db, keyspace, reply }: Context, reader: ClusterReader): void {
+function listKeys({ args, db, keyspace, reply }: Context): void {
   const slot = args.integer(2);
   const count = args.integer(3);
   if (slot < 0 || slot >= slotCount || count < 0) fail('ERR Invalid slot or number of keys');
   const found: number[] = [];
-  if (!reader.conceals?.(slot)) db.collectSlot(slot, count, found);
+  db.collectSlot(slot, count, found);
   const keys = found.map((ref) => keyspace.keyOf(ref));
   reply.array(keys.length);
   for (const key of keys) reply.bulk(key, 0, key.length);

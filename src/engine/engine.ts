@@ -480,7 +480,8 @@ export class Engine implements KeyspaceListener {
     end: number,
   ): void {
     if ((this.notifyFlags & eventClass) === 0) return;
-    if (!this.pubsub.isQuiet) publishKeyEvent(this, event, database, key, start, end);
+    if (this.pubsub.isQuiet || this.keyspace.isSilent(key, start, end)) return;
+    publishKeyEvent(this, event, database, key, start, end);
   }
 
   /** True if hash field events are enabled. */
@@ -496,7 +497,7 @@ export class Engine implements KeyspaceListener {
     fields: readonly Uint8Array[],
   ): void {
     if ((this.notifyFlags & eventClass) === 0 || this.pubsub.isQuiet) return;
-    if (!this.notifiesFieldEvents) return;
+    if (!this.notifiesFieldEvents || this.keyspace.isSilent(key, 0, key.length)) return;
     publishFieldEvent(this, event, database, key, fields);
   }
 

@@ -11,6 +11,7 @@
  * (3) Nothing here reads the clock. keyspace.ts decides whether a key has expired.
  * (4) A new key gets the initial access clock (LRU or LFU data). Its `new` event is published
  *     before any other event of the command that created it.
+ * (5) Traversals skip hidden keys (keyspace.ts), unless the caller asks for all `stored` keys.
  */
 import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -55,7 +56,16 @@ export interface DatabaseHost {
   readonly ownKeys: OwnKeys | undefined;
   /** True if keys are indexed by hash slot. */
   readonly knowsSlots: boolean;
+  readonly hiddenSlots: Uint8Array | undefined;
+  hidesSlot(slot: number): boolean;
+  isHidden(ref: number): boolean;
 }
+
+/** Which keys a traversal finds. See (5). */
+type Scope = 'visible' | 'stored';
+
+/** After this many hidden keys in a row, `randomKey` takes the slower way through the slots. */
+const randomTriesMax = 16;
 
 /** The main table and index tables that `Database.take` returns for `Reclaimer` to free. */
 export interface TakenKeys {
@@ -95,6 +105,11 @@ export class Database {
   /** The number of keys, including expired keys that have not been deleted yet. */
   get size(): number {
     return this.#host.tables.count(this.#keys);
+  }
+
+  /** How many of the keys are in hidden slots. */
+  get hiddenSize(): number {
+    return this.#slots === undefined ? 0 : this.#slots.hiddenSize;
   }
 
   /** The number of keys with an expiry. */
@@ -174,17 +189,27 @@ export class Database {
    * Pushes the records of the hash table segment at position `place`, which is 0 in the first call.
    * Returns the next position, or -1 at the end. Do not add or remove keys during the traversal.
    */
-  collect(place: number, found: number[]): number {
+  collect(place: number, found: number[], scope: Scope = 'visible'): number {
     const { tables } = this.#host;
+    const first = found.length;
     const next = tables.recordsOfSegment(this.#keys, place, found);
+    if (scope === 'visible') this.#dropHidden(found, first);
     return next < tables.directorySize(this.#keys) ? next : -1;
   }
 
   /**
    * Runs one SCAN call, pushing about `count` records. Returns the next cursor, or 0 at the end.
    */
-  scan(cursor: number, count: number, found: number[]): number {
-    return scanTable(this.#host.tables, this.#keys, cursor, count, found);
+  scan(cursor: number, count: number, found: number[], scope: Scope = 'visible'): number {
+    const first = found.length;
+    const next = scanTable(this.#host.tables, this.#keys, cursor, count, found);
+    if (scope === 'visible') this.#dropHidden(found, first);
+    return next;
+  }
+
+  #dropHidden(found: number[], first: number): void {
+    if (this.hiddenSize === 0) return;
+    for (const ref of found.splice(first)) if (!this.#host.isHidden(ref)) found.push(ref);
   }
 
   /**
@@ -204,6 +229,7 @@ export class Database {
     let cursor = 0;
     do cursor = tables.sweep(this.#expiring, cursor, found);
     while (cursor !== 0);
+    this.#dropHidden(found, 0);
     return found.reduce((ms, ref) => Math.min(ms, expiryOf(arena, ref)), Number.POSITIVE_INFINITY);
   }
 
@@ -211,7 +237,7 @@ export class Database {
 
   /** Returns the hash with the earliest field expiry if that is before `beforeMs`, or else 0. */
   nextTimedHash(beforeMs: number): number {
-    return this.#fields.next(beforeMs);
+    return this.hiddenSize === 0 ? this.#fields.next(beforeMs) : this.#fields.nextVisible(beforeMs);
   }
 
   /** Must be called after a hash's field expiries were added, changed or removed. */
@@ -221,20 +247,26 @@ export class Database {
 
   // Hash slots, in cluster mode.
 
-  /** Keys in a hash slot. */
+  /** Must be called when `hiddenSlots` has changed. */
+  countHidden(): void {
+    this.#slots?.hide(this.#host.hiddenSlots);
+  }
+
+  /** The stored keys in a hash slot. */
   sizeOfSlot(slot: number): number {
     return this.#slots?.count(slot) ?? 0;
   }
 
   /** Pushes the records of up to `limit` keys of a hash slot. */
-  collectSlot(slot: number, limit: number, found: number[]): void {
-    this.#slots?.collect(slot, limit, found);
+  collectSlot(slot: number, limit: number, found: number[], scope: Scope = 'visible'): void {
+    if (scope === 'stored' || !this.#host.hidesSlot(slot)) this.#slots?.collect(slot, limit, found);
   }
 
   /** As `scan`, for the keys of one slot. */
   scanSlot(slot: number, cursor: number, count: number, found: number[]): number {
     const root = this.#slots?.rootOf(slot) ?? 0;
-    return root === 0 ? 0 : scanTable(this.#host.tables, root, cursor, count, found);
+    if (root === 0 || this.#host.hidesSlot(slot)) return 0;
+    return scanTable(this.#host.tables, root, cursor, count, found);
   }
 
   /** Returns the table locations that a `KeyWalk` needs to visit only the keys of these slots. */
@@ -496,7 +528,13 @@ export class Database {
 
   /** A key chosen uniformly, or 0 when there is none. */
   randomKey(prng: Prng): number {
-    return this.#host.tables.random(this.#keys, prng);
+    const { hiddenSize, size } = this;
+    if (hiddenSize === size) return 0;
+    for (let i = 0; i < randomTriesMax; i++) {
+      const ref = this.#host.tables.random(this.#keys, prng);
+      if (hiddenSize === 0 || !this.#host.isHidden(ref)) return ref;
+    }
+    return this.#slots?.randomVisible(size - hiddenSize, prng) ?? 0;
   }
 
   /** Returns a uniformly random key that has an expiry, or 0. */
@@ -548,6 +586,8 @@ export class Database {
     [this.#fields, other.#fields] = [other.#fields, this.#fields];
     [this.sizes, other.sizes] = [other.sizes, this.sizes];
     [this.#slots, other.#slots] = [other.#slots, this.#slots];
+    this.countHidden();
+    other.countHidden();
   }
 
   /** Adopts the contents of `other`. Our arena must already be a copy of the arena of `other`. */

@@ -166,9 +166,7 @@ export class ActiveExpiry {
     const { fieldExpiry, nowMs } = this.#host;
     for (let steps = 1; ; steps++) {
       const ref = db.nextTimedHash(nowMs);
-      // If the next hash is in a hidden slot, field expiry in this database waits until that hash
-      // is visible again or deleted.
-      if (ref === 0 || this.#host.isHidden(ref)) return false;
+      if (ref === 0) return false;
       const before = fieldExpiry.expired;
       fieldExpiry.deleteOldest(db, ref, fieldsPerStep);
       this.expiredFields += fieldExpiry.expired - before;

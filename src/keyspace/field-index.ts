@@ -10,7 +10,7 @@
  */
 import type { Arena } from '../memory/arena.ts';
 import type { Relocator, Walk } from '../memory/relocator.ts';
-import { lowestScore, count as treeCount } from '../structures/ordered-tree.ts';
+import { lowestScore, TreeCursor, count as treeCount } from '../structures/ordered-tree.ts';
 import { OrderedTrees } from '../structures/ordered-tree-editor.ts';
 import { relocateOrderedTree } from '../structures/relocation.ts';
 import { nextTime } from '../values/timed-fields.ts';
@@ -21,7 +21,11 @@ import type { Values } from '../values/values.ts';
 interface FieldIndexHost {
   readonly arena: Arena;
   readonly values: Values;
+  isHidden(ref: number): boolean;
 }
+
+/** The number of hidden keys that one call of `nextVisible` may skip. */
+const skipsMax = 10_000;
 
 export class FieldIndex {
   /** How many of the indexed keys are sets. */
@@ -31,6 +35,8 @@ export class FieldIndex {
   /** 0 while the index is empty. */
   #root = 0;
   readonly #first = new Int32Array(1);
+  /** The rank at which `nextVisible` resumes. */
+  #skipped = 0;
 
   constructor(host: FieldIndexHost) {
     this.#host = host;
@@ -47,6 +53,21 @@ export class FieldIndex {
     if (this.size === 0 || lowestScore(this.#host.arena, this.#root) >= beforeMs) return 0;
     this.#trees.peekEnd(this.#root, false, 1, this.#first);
     return this.#first[0];
+  }
+
+  /**
+   * Like `next`, but skips hidden keys. Among many of those, it takes several calls to find one.
+   */
+  nextVisible(beforeMs: number): number {
+    const cursor = new TreeCursor(this.#host.arena);
+    let isThere = this.#root !== 0 && cursor.seek(this.#root, this.#skipped);
+    for (let skips = 0; isThere && cursor.score() < beforeMs; isThere = cursor.next()) {
+      if (!this.#host.isHidden(cursor.record())) return cursor.record();
+      this.#skipped++;
+      if (++skips === skipsMax) return 0;
+    }
+    this.#skipped = 0;
+    return 0;
   }
 
   /** Reindexes a key that was added, or whose fields or field expiries have changed. */

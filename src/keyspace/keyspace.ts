@@ -10,8 +10,13 @@
  * (2) `nowMs` does not change while a command runs.
  * (3) Access clocks are not updated while a snapshot is active, because the snapshot is
  *     copy-on-write and each update could force a page to be copied.
+ * (4) The keys of a *hidden* slot belong to another node: the slot is being imported, is being
+ *     handed over, or has gone. Reads and traversals do not find them, they neither expire nor are
+ *     evicted, and they cause no keyspace events. Only replicated commands, which run with expiry
+ *     `off`, see them. A client's write never names one, because it is redirected.
  */
 import { assert } from '../base/assert.ts';
+import { keySlot, slotCount } from '../base/crc16.ts';
 import type { Prng } from '../base/prng.ts';
 import { Arena } from '../memory/arena.ts';
 import { Hasher } from '../structures/hasher.ts';
@@ -28,7 +33,6 @@ import { eventClasses, type KeyspaceListener } from './events.ts';
 import { Eviction } from './eviction.ts';
 import { ActiveExpiry } from './expiry.ts';
 import { FieldExpiry } from './field-expiry.ts';
-import { HiddenSlots } from './hidden-slots.ts';
 import { KeyObservers } from './observers.ts';
 import { OwnKeys } from './own-keys.ts';
 import { Reclaimer } from './reclaim.ts';
@@ -84,7 +88,7 @@ export class Keyspace {
   #isNoTouch = false;
   #seesExpired = false;
   readonly #ownKeys = new OwnKeys();
-  #hidden: HiddenSlots | undefined;
+  #hiddenSlots: Uint8Array | undefined;
   hits = 0;
   misses = 0;
   expiredKeys = 0;
@@ -135,8 +139,7 @@ export class Keyspace {
 
   /** Looks up a key for a command that reads it. Returns the key's record, or 0. */
   read(db: Database, key: Uint8Array, start: number, end: number): number {
-    const found = db.find(key, start, end);
-    const ref = found === 0 || this.#expired(db, found, key, start, end) ? 0 : found;
+    const ref = this.peek(db, key, start, end);
     if (ref !== 0 && !this.settings.usesLrm && !this.isKept) {
       if (this.onRead === undefined) this.#touch(ref);
       else this.#touchAndReport(db, ref);
@@ -282,7 +285,14 @@ export class Keyspace {
   /** Returns the key's record, or 0, without updating the access clock or the statistics. */
   peek(db: Database, key: Uint8Array, start: number, end: number): number {
     const ref = db.find(key, start, end);
-    return ref === 0 || this.#expired(db, ref, key, start, end) ? 0 : ref;
+    if (ref === 0 || (db.hiddenSize > 0 && this.isHidden(ref))) return 0;
+    return this.#expired(db, ref, key, start, end) ? 0 : ref;
+  }
+
+  /** Like `peek`, but deletes nothing, so it is safe while an index is being traversed. */
+  find(db: Database, key: Uint8Array, start: number, end: number): number {
+    const ref = db.find(key, start, end);
+    return ref === 0 || this.isHidden(ref) || this.isExpired(ref) ? 0 : ref;
   }
 
   /** Returns true if the record has expired and expiry is not off. */
@@ -297,28 +307,47 @@ export class Keyspace {
    * is deleted if the expiry mode allows it.
    */
   isLive(db: Database, ref: number): boolean {
-    if (this.isHidden(ref)) return false;
     if (!this.isExpired(ref)) return true;
     if (this.expiryMode === 'delete') this.expire(db, ref);
     return false;
   }
 
-  /**
-   * Hides the keys of these hash slots from traversals, active expiry and eviction. A slot is
-   * hidden while it is being imported, and while its keys are being deleted because the import
-   * failed or another node has taken the slot.
-   */
+  /** Replaces the set of hidden slots. See (4). */
   hideSlots(slots: readonly number[]): void {
-    this.#hidden = slots.length === 0 ? undefined : new HiddenSlots(slots);
+    const marks = new Uint8Array(slotCount);
+    for (const slot of slots) marks[slot] = 1;
+    this.#hiddenSlots = slots.length === 0 ? undefined : marks;
+    for (const db of this.databases) db.countHidden();
   }
 
+  /** Has a 1 for each hidden slot, or is undefined if there is none. */
+  get hiddenSlots(): Uint8Array | undefined {
+    return this.#hiddenSlots;
+  }
+
+  /** Returns true if the slot is hidden from the running command. */
+  hidesSlot(slot: number): boolean {
+    return this.#hiddenSlots?.[slot] === 1 && this.settings.expiry !== 'off';
+  }
+
+  /**
+   * For the parts of the keyspace. Other code never gets a hidden record unless it asks for one.
+   */
   isHidden(ref: number): boolean {
-    return this.#hidden?.has(this.arena, ref) === true;
+    if (this.#hiddenSlots === undefined) return false;
+    const { arena } = this;
+    const start = arena.base(ref) + keyAt(arena, ref);
+    return this.hidesSlot(keySlot(arena.bytes(ref), start, start + keyLength(arena, ref)));
+  }
+
+  /** Returns true if events about the key must not be published, whichever command causes them. */
+  isSilent(key: Uint8Array, start: number, end: number): boolean {
+    return this.#hiddenSlots?.[keySlot(key, start, end)] === 1;
   }
 
   /** Returns the number of keys in the database, excluding those in hidden slots. */
   sizeOf(db: Database): number {
-    return db.size - (this.#hidden?.countIn(db) ?? 0);
+    return db.size - db.hiddenSize;
   }
 
   /** Deletes an expired key, and propagates and publishes the deletion. */
@@ -372,7 +401,7 @@ export class Keyspace {
    */
   emptySlot(db: Database, slot: number, limit: number): number {
     const found: number[] = [];
-    db.collectSlot(slot, limit, found);
+    db.collectSlot(slot, limit, found, 'stored');
     const isLazy = this.settings.lazyServerDel;
     for (const ref of found) {
       const key = this.keyOf(ref);

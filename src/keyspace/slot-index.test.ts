@@ -111,3 +111,26 @@ test('emptying a database frees the index with it', () => {
     assert.equal(db.sizeOfSlot(slotOf('key:1')), 0);
   }
 });
+
+test('the keys of a hidden slot exist only for replicated commands', () => {
+  const keyspace = clusterKeyspace();
+  const [db] = keyspace.databases;
+  const key = latin1Bytes('{a}0');
+  put(keyspace, db, '{a}0');
+  const hidden = db.setExpiry(db.find(key, 0, key.length), 5);
+  keyspace.hideSlots([slotOf('a')]);
+  for (let i = 1; i < 2000; i++) put(keyspace, db, `{a}${i}`);
+  keyspace.setTime(10);
+  assert.equal(keyspace.read(db, key, 0, key.length), 0);
+  assert.equal(db.randomKey(keyspace.random), 0);
+  assert.deepEqual(namesIn(keyspace, db, slotOf('a')), []);
+  put(keyspace, db, '{b}');
+  const found: number[] = [];
+  db.scan(0, 10_000, found);
+  assert.deepEqual(found, [db.randomKey(keyspace.random)]);
+  assert.deepEqual([keyspace.sizeOf(db), db.size], [1, 2001]);
+  keyspace.settings.expiry = 'off';
+  assert.equal(keyspace.read(db, key, 0, key.length), hidden);
+  keyspace.emptySlot(db, slotOf('a'), 500);
+  assert.equal(db.hiddenSize, 1500);
+});

@@ -4,8 +4,11 @@
  * cluster mode.
  *
  * (1) The database notifies the index of every record that is added, removed or moved.
+ * (2) `hiddenSize` is the number of keys in hidden slots (keyspace.ts). While it is 0, no lookup
+ *     needs to compute a slot.
  */
 import { keySlot, slotCount } from '../base/crc16.ts';
+import type { Prng } from '../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Relocator, Walk } from '../memory/relocator.ts';
 import { keyAt, keyLength } from '../structures/record.ts';
@@ -13,6 +16,8 @@ import { relocateTable } from '../structures/relocation.ts';
 import type { Tables } from '../structures/table.ts';
 
 export class SlotIndex {
+  hiddenSize = 0;
+  #hidden: Uint8Array | undefined;
   readonly #arena: Arena;
   readonly #tables: Tables;
   /** The reference to each slot's table, or 0 if the slot is empty. */
@@ -27,6 +32,26 @@ export class SlotIndex {
   count(slot: number): number {
     const root = this.#roots[slot];
     return root === 0 ? 0 : this.#tables.count(root);
+  }
+
+  /** `hidden` has a 1 for each hidden slot. */
+  hide(hidden: Uint8Array | undefined): void {
+    this.#hidden = hidden;
+    this.hiddenSize = 0;
+    if (hidden === undefined) return;
+    for (let slot = 0; slot < slotCount; slot++) {
+      if (hidden[slot] === 1) this.hiddenSize += this.count(slot);
+    }
+  }
+
+  /** Chooses uniformly among the keys that are not hidden, of which there are `size`. */
+  randomVisible(size: number, prng: Prng): number {
+    let left = prng.below(size);
+    for (let slot = 0; slot < slotCount; slot++) {
+      if (this.#hidden?.[slot] !== 1) left -= this.count(slot);
+      if (left < 0) return this.#tables.random(this.#roots[slot], prng);
+    }
+    return 0;
   }
 
   /** Returns the slot's table, or 0 if the slot is empty. */
@@ -50,12 +75,14 @@ export class SlotIndex {
     const slot = this.#slotOf(ref);
     if (this.#roots[slot] === 0) this.#roots[slot] = this.#tables.create();
     this.#tables.insert(this.#roots[slot], hash, ref);
+    if (this.#hidden !== undefined) this.hiddenSize += this.#hidden[slot];
   }
 
   remove(hash: number, ref: number): void {
     const slot = this.#slotOf(ref);
     const root = this.#roots[slot];
     this.#tables.remove(root, hash, ref);
+    if (this.#hidden !== undefined) this.hiddenSize -= this.#hidden[slot];
     if (this.#tables.count(root) > 0) return;
     this.#tables.free(root);
     this.#roots[slot] = 0;
@@ -86,6 +113,7 @@ export class SlotIndex {
       if (this.#roots[slot] !== 0) roots.push(this.#roots[slot]);
     }
     this.#roots.fill(0);
+    this.hiddenSize = 0;
     return roots;
   }
 
@@ -95,6 +123,7 @@ export class SlotIndex {
    */
   become(other: SlotIndex): void {
     this.#roots.set(other.#roots);
+    this.hide(this.#hidden);
   }
 
   #slotOf(ref: number): number {

@@ -35,6 +35,7 @@ const clusterDown = 'The cluster is down';
 export class Imports {
   readonly #cluster: Cluster;
   readonly #jobs: SlotJob[];
+  #hiddenCount = 0;
 
   constructor(cluster: Cluster, jobs: SlotJob[]) {
     this.#cluster = cluster;
@@ -83,6 +84,11 @@ export class Imports {
   #begin(job: SlotJob): void {
     this.#jobs.unshift(job);
     if (!job.isCleanupOnly) this.#cluster.log('notice', `Slot migration ${job.shown} started`);
+    this.#hide();
+  }
+
+  #hide(): void {
+    this.#hiddenCount = this.hidden.length;
     this.#cluster.migrate({ is: 'hide' });
   }
 
@@ -215,6 +221,8 @@ export class Imports {
   /** Updates the jobs after a change of role or slot ownership. */
   check(): void {
     const { dataState, members, myself, slots } = this.#cluster;
+    // A slot can be assigned to this shard while its job is still open.
+    if (this.hidden.length !== this.#hiddenCount) this.#hide();
     for (const job of this.open) {
       if (myself.isReplica) {
         if (job.isTold && job.state !== 'cleaning-up') continue;
@@ -241,7 +249,7 @@ export class Imports {
       job.become('failed', this.#cluster.wallMs);
       this.#cluster.migrate({ is: 'close', job });
     }
-    this.#cluster.migrate({ is: 'hide' });
+    this.#hide();
   }
 
   tick(): void {
@@ -280,7 +288,7 @@ export class Imports {
       cluster.log(level, `Slot migration ${job.shown} ends: ${words}`);
     }
     cluster.migrate({ is: 'close', job });
-    cluster.migrate({ is: 'hide' });
+    this.#hide();
     if (cluster.myself.isReplica || cluster.dataState.isLoading) return;
     const message = job.message === '' ? [] : ['MESSAGE', job.message];
     const announcement = [

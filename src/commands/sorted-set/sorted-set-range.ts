@@ -9,8 +9,8 @@ import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { encodingOf, encodings, types } from '../../values/value.ts';
 import type { Zsets } from '../../values/zset/zset.ts';
-import { replyKeys } from '../reply-elements.ts';
 import { propagateValue } from '../propagate-value.ts';
+import { replyKeys } from '../reply-elements.ts';
 import { lexRange, readLexRange, readScoreRange, scoreRange } from './sorted-set-arguments.ts';
 import { beginMembers, replyMember, replyScored, store } from './sorted-set-changes.ts';
 

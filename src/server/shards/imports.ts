@@ -130,14 +130,10 @@ export class Imports {
   /** Runs the piece that the stream holds. */
   #run(found: Import, length: number): string | undefined {
     const { engine } = this.#duties.shard.server;
-    const { notifyFlags } = engine;
     if (engine.gates.busy !== undefined) return engine.gates.busy;
     const neededBytes = found.intake.stream.pendingBytes + pieceGrowth * length;
     if (!this.#hasRoomFor(neededBytes)) return 'OOM the target is too close to maxmemory';
-    // The source has published these events, or may not have committed them yet.
-    engine.notifyFlags = 0;
     const problem = found.intake.run(new Uint8Array(0));
-    engine.notifyFlags = notifyFlags;
     found.pieces++;
     found.heardMs = this.#duties.nowMs;
     return problem && `ERR ${problem}`;

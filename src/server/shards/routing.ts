@@ -98,11 +98,6 @@ export class Routing implements ClusterReader, Handovers {
     return this.cluster.myself.head.slots.has(slot);
   }
 
-  /** The source of an import may not have committed its keys. */
-  conceals(slot: number): boolean {
-    return !this.owns(slot);
-  }
-
   holds(slot: number): 'all' | 'overdue' | undefined {
     if (!this.#frozen.has(slot)) return undefined;
     return this.isOverdue ? 'overdue' : 'all';

@@ -144,9 +144,8 @@ function collect(keyspace: Keyspace, scope: KeyScope, collection: Collection): F
   if (!keyspace.values.has(timeSeriesTag)) return found;
   for (const name of labelIndexOf(keyspace).candidates(db, matchers)) {
     const key = latin1Bytes(name);
-    const ref = db.find(key, 0, key.length);
+    const ref = keyspace.find(db, key, 0, key.length);
     if (ref === 0 || typeOf(arena, ref) !== timeSeriesTag) continue;
-    if (keyspace.isExpired(ref) || keyspace.isHidden(ref)) continue;
     const root = rootOf(arena, ref);
     const labels = labelsOf(arena, root);
     if (!matches(labels, matchers)) continue;

@@ -126,7 +126,10 @@ function get(ctx: Context, isMany: boolean): void {
   const keys = args.texts(2);
   checkMayRead(ctx, keys);
   if (isMany) reply.array(keys.length);
-  for (const key of keys) replyFields(reply, fieldsOf(index, key));
+  for (const key of keys) {
+    const exists = ctx.keyspace.find(ctx.db, latin1Bytes(key), 0, key.length) !== 0;
+    replyFields(reply, exists ? fieldsOf(index, key) : undefined);
+  }
 }
 
 export function checkMayRead(ctx: QueryContext, keys: readonly string[]): void {

@@ -39,7 +39,9 @@ export class Scan {
     if (entry.subset !== undefined) return entry.subset.pop() ?? this.#nextDocument(entry);
     if (this.#fetched.length === 0 && this.#cursor >= 0) {
       const found: number[] = [];
-      this.#cursor = databases[entry.database].scan(this.#cursor, keysPerStep, found) || -1;
+      // Imported keys must be in the index by the time that their slots are served.
+      const db = databases[entry.database];
+      this.#cursor = db.scan(this.#cursor, keysPerStep, found, 'stored') || -1;
       this.visited += found.length;
       for (const ref of found) {
         const bytes = arena.bytes(ref);
