@@ -5,22 +5,21 @@
  *     Direct sockets and I/O threads bypass that, so they are not used. On the application's
  *     thread, `Resources` does the same.
  */
-import { randomBytes } from 'node:crypto';
 import { byteText, unicodeText } from '../../base/byte-text.ts';
 import { builtin } from '../../node/builtin.ts';
 import { trimCHeap } from '../../node/direct/system.ts';
 import { attemptVoid } from '../../node/failures.ts';
+import { guestHost, guestLog } from '../../node/guest/process.ts';
+import { Resources } from '../../node/guest/resources.ts';
 import { useGarbageCollector } from '../../node/host.ts';
 import { releaseLocks } from '../../node/locks/locks.ts';
 import { skipProbeIfTested } from '../../node/network/socket-internals-probe.ts';
 import { nodePlatform } from '../../node/platform.ts';
 import { guestDirectory } from '../../node/working-directory.ts';
-import { type Done, Failure, failure } from '../../platform/failure.ts';
+import { type Done, Failure } from '../../platform/failure.ts';
 import type { Host } from '../../platform/host.ts';
-import type { Log } from '../../platform/log.ts';
 import type { Connection, Listening, Network } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { Resources } from './resources.ts';
 import { SocketFile } from './socket-file.ts';
 
 export interface PlatformOptions {
@@ -49,7 +48,7 @@ export class EmbeddedPlatform {
     const own = {
       ...real,
       network: this.#network(real),
-      log: logOf(real.log, options),
+      log: guestLog(real.log, options.log),
       host: hostOf(real.host, options),
     };
     if (soon === undefined) {
@@ -129,38 +128,9 @@ export class EmbeddedPlatform {
   }
 }
 
-/** A configured `logfile` is written in addition to the events. */
-function logOf(real: Log, options: PlatformOptions): Log {
-  let isInFile = false;
-  return {
-    toFile(path) {
-      const failed = real.toFile(path);
-      if (failed === undefined) isInFile = path !== '';
-      return failed;
-    },
-    write(line) {
-      if (isInFile) real.write(line);
-      options.log(line);
-    },
-  };
-}
-
 function hostOf(real: Host, options: PlatformOptions): Host {
   return {
-    ...real,
-    args: [],
-    // A job of this process's previous server may still be writing its temporary file.
-    fileMark: `${real.pid}-${randomBytes(4).toString('hex')}`,
-    kernelSetting: () => undefined,
-    isTerminal: false,
-    isDaemon: false,
-    readInputNow: () => '',
-    setOomScoreAdj: () => undefined,
-    setUmask: () => 0,
-    setTitle: () => {},
-    daemonize: (_input, done) => done(failure('EPERM')),
-    suspend: () => {},
-    onSignal: () => {},
+    ...guestHost(real, options.exit),
     onCrash: (run) => {
       if (options.soon !== undefined) return;
       real.onCrash((report) => {
@@ -168,7 +138,6 @@ function hostOf(real: Host, options: PlatformOptions): Host {
         run(report);
       });
     },
-    exit: options.exit,
   };
 }
 

@@ -1,37 +1,18 @@
 /** The simulated server object that a lab test receives. */
 
 import type { Session } from '../../engine/session.ts';
-import { checkOptions } from '../../options/check.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Server } from '../../server/server.ts';
 import { start } from '../../server/startup.ts';
 import { keepFile } from '../../sim/sentinel/group.ts';
-import { type Holder, refuseRaftMember, refuseReplica, type Turns } from '../data/change.ts';
-import {
-  copyTo,
-  optionsOfFork,
-  promote,
-  resetServer,
-  restoreTo,
-  snapshotOf,
-} from '../data/fork.ts';
-import { failToSave, saveAgain } from '../data/full-disk.ts';
-import { loadInto } from '../data/load.ts';
+import type { Turns } from '../data/change.ts';
+import { optionsOfFork } from '../data/fork.ts';
 import { type ArenaSource, newArenas } from '../data/spare-memory.ts';
-import { CommandFaults } from '../failing-commands.ts';
 import type { Directives } from '../groups/group-host.ts';
-import { keepScripts } from '../groups/group-reset.ts';
-import { isFollower, noteElections } from '../groups/raft-members.ts';
-import type {
-  LoadOptions,
-  LoadSource,
-  RunningServer,
-  Snapshot,
-  StartServerOptions,
-} from '../index.ts';
+import { isFollower } from '../groups/raft-members.ts';
+import type { RunningServer, StartServerOptions } from '../index.ts';
 import { planOf, shutDown } from '../live/launch.ts';
-import { forkOptions, loadOptions } from '../option-tables.ts';
-import { Recorder } from '../recorder.ts';
+import { withServerMethods } from '../server-methods.ts';
 import type { ExecutedCommand, Target } from './faults.ts';
 import { type Home, SimNode } from './nodes.ts';
 
@@ -54,14 +35,10 @@ export interface ServerPlan {
   readonly startServer: (options: StartServerOptions) => Promise<SimServer>;
 }
 
-export class SimServer extends SimNode<Server> implements RunningServer, Holder {
+export class SimServer extends withServerMethods(SimNode<Server>) implements RunningServer {
   readonly #plan: ServerPlan;
   readonly #files: readonly (readonly [path: string, text: string])[];
   readonly #hasOwnPersistence: boolean;
-  readonly #recorder = new Recorder((session) => this.isClient(session));
-  /** The ACL users at start-up. */
-  #users: string | undefined;
-  #commandFaults: CommandFaults | undefined;
 
   constructor(home: Home, plan: ServerPlan) {
     super(home);
@@ -74,7 +51,7 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     const config = [...own, ...(isDurable ? [] : [savesAll]), ...lines, ''].join('\n');
     this.#hasOwnPersistence = hasOwnPersistence;
     this.#files = [[configFile, config], ...(nodesText ? [[nodesFile, nodesText] as const] : [])];
-    home.run.onEnd(() => this.#commandFaults?.clear());
+    home.run.onEnd(() => this.clearCommandFaults());
     this.boot();
   }
 
@@ -100,11 +77,8 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
       reportError: (text) => platform.log.write(text),
       started: (server) => {
         started(server);
-        this.#users ??= server.engine.acl.users.text;
-        noteElections(server, this);
-        this.#commandFaults?.clear();
-        this.#commandFaults = new CommandFaults(server, (session) => this.isClient(session));
-        server.engine.monitors.addObserver(this.#recorder.take);
+        this.attach(server);
+        server.engine.monitors.addObserver(this.recorder.take);
       },
     });
   }
@@ -133,7 +107,7 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
 
   onCommand(listener: (command: ExecutedCommand) => void): void {
     let changes = this.server.engine.stats.dirty;
-    this.#recorder.listener = (name, { carrier }) => {
+    this.recorder.listener = (name, { carrier }) => {
       const { dirty } = this.server.engine.stats;
       // A script is reported before it runs, so its changes are unknown. Count it as a write.
       const isWrite = dirty > changes || /^(?:EVAL|EVALSHA|FCALL)$/.test(name);
@@ -147,61 +121,6 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     return this.server.raft?.leader?.remote.clientOf(session) === undefined;
   }
 
-  // Command log and faults.
-
-  get commands(): string[][] {
-    return this.#recorder.commands;
-  }
-
-  clearCommands(): void {
-    this.#recorder.clear();
-  }
-
-  async failNext(command: string, error = 'ERR failed by a test', times = 1): Promise<void> {
-    this.#commandFaults?.failNext(command, error, times);
-    this.record(`failNext ${command}`);
-  }
-
-  async loseNextReply(command: string, times = 1): Promise<void> {
-    this.#commandFaults?.loseNextReply(command, times);
-    this.record(`loseNextReply ${command}`);
-  }
-
-  override note(event: string): void {
-    super.note(event);
-    this.#recorder.note(event);
-  }
-
-  journal(): string {
-    return this.#recorder.log;
-  }
-
-  override async clearFaults(): Promise<void> {
-    this.#commandFaults?.clear();
-    await super.clearFaults();
-    if (this.machine.disk.quotaBytes !== Number.POSITIVE_INFINITY) await this.freeDisk();
-  }
-
-  override clearLog(): void {
-    super.clearLog();
-    this.#recorder.clear();
-  }
-
-  async fillDisk(): Promise<void> {
-    this.record('disk full');
-    const { disk } = this.machine;
-    disk.quotaBytes = disk.usedBytes;
-    await failToSave(this);
-  }
-
-  async freeDisk(): Promise<void> {
-    this.record('disk freed');
-    this.machine.disk.quotaBytes = Number.POSITIVE_INFINITY;
-    if (this.isStarted) saveAgain(this.server);
-  }
-
-  // Data: see ../data/.
-
   get arenas(): ArenaSource {
     return newArenas;
   }
@@ -214,52 +133,36 @@ export class SimServer extends SimNode<Server> implements RunningServer, Holder 
     return this.run;
   }
 
-  async fork(options: StartServerOptions = {}): Promise<RunningServer> {
-    checkOptions(forkOptions, options);
-    if (this.server.engine.isClusterMode) throw new Error('fork: a cluster node cannot be forked');
+  protected get isStandalone(): boolean {
+    return this.#plan.isStandalone === true && !('replicaof' in this.#plan.directives);
+  }
+
+  protected get isDiskFull(): boolean {
+    return this.machine.disk.quotaBytes !== Number.POSITIVE_INFINITY;
+  }
+
+  protected set isDiskFull(isFull: boolean) {
+    const { disk } = this.machine;
+    disk.quotaBytes = isFull ? disk.usedBytes : Number.POSITIVE_INFINITY;
+  }
+
+  protected isOfApplication(session: Session): boolean {
+    return this.isClient(session);
+  }
+
+  protected override noteFault(event: string): void {
+    this.record(event);
+  }
+
+  protected async startFork(options: StartServerOptions): Promise<SimServer> {
     const { directives, startServer } = this.#plan;
     const fork = await startServer(optionsOfFork({ directives }, options));
     fork.clock.beginAs(this.clock);
-    await copyTo(fork, this);
     return fork;
   }
 
-  snapshot(): Promise<Snapshot> {
-    return snapshotOf(this);
-  }
-
-  restore(snapshot: Snapshot): Promise<void> {
-    return restoreTo(this, snapshot);
-  }
-
-  async reset(): Promise<void> {
-    if (this.isClosed) throw new Error('reset: the server is closed');
-    const { directives, isStandalone } = this.#plan;
-    refuseRaftMember(this.server);
-    if (isStandalone !== true || 'replicaof' in directives) refuseReplica(this.server);
-    const before = this.server;
-    await this.clearFaults();
-    if (!this.isRunning) await this.restart();
-    keepScripts(before, this.server);
-    this.clock.reset();
-    promote(this.server);
-    await this.resetData();
-    this.clearLog();
-  }
-
-  /**
-   * Resets the data, settings, ACL users and statistics to their initial state. A replica's data is
-   * left alone, because it comes from the primary.
-   */
-  async resetData(): Promise<void> {
-    await resetServer(this, this.#users ?? '');
-    // A later restart must not load what an earlier test saved.
+  protected removeDump(): void {
     this.machine.disk.unlink('/dump.rdb');
-  }
-
-  async load(source: LoadSource, options: LoadOptions = {}): Promise<void> {
-    checkOptions(loadOptions, options);
-    await loadInto(this, source, options);
   }
 }
 

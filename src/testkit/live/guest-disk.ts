@@ -4,8 +4,6 @@
  * (1) If the server uses a temporary (scratch) directory, its files are never fsynced, because
  *     nothing reads them after a machine crash.
  * (2) While the disk is full, writes fail and all other operations succeed.
- * (3) Open files are closed when the server stops, because the host process keeps running and would
- *     otherwise leave them open.
  */
 import type { Disk, File, OpenHow } from '../../platform/disk.ts';
 import { type Done, Failure, failure } from '../../platform/failure.ts';
@@ -17,7 +15,6 @@ export class GuestDisk {
   readonly #keepsFiles: boolean;
   readonly #scratch: Pick<ScratchDirectory, 'has'> | undefined;
   readonly #soon: (run: () => void) => void;
-  readonly #open = new Set<GuestFile>();
 
   /** `scratch` is the server's temporary directory, or undefined if the server's files persist. */
   constructor(
@@ -68,111 +65,20 @@ export class GuestDisk {
     return real.openNow(path, how);
   }
 
+  /** `real` comes from `Resources`, so its methods are its own properties. */
   #file(real: File): File {
-    const file = new GuestFile(real, {
-      isFull: () => this.isFull,
-      sync: (done, sync) => this.#sync(done, sync),
-      isSynced: this.#keepsFiles,
-      soon: this.#soon,
-      closed: () => this.#open.delete(file),
-    });
-    this.#open.add(file);
-    return file;
-  }
-
-  /** Closes all open files, as a process exit would. */
-  end(): void {
-    for (const file of this.#open) file.end();
-  }
-}
-
-interface Owner {
-  isFull(): boolean;
-  sync(done: Done<undefined>, sync: () => void): void;
-  readonly isSynced: boolean;
-  soon(run: () => void): void;
-  closed(): void;
-}
-
-class GuestFile implements File {
-  readonly #real: File;
-  readonly #owner: Owner;
-  /**
-   * The number of system calls in progress. The file descriptor must not be reused until they
-   * complete.
-   */
-  #pending = 0;
-  #ends = false;
-
-  constructor(real: File, owner: Owner) {
-    this.#real = real;
-    this.#owner = owner;
-  }
-
-  #during<Result>(done: Done<Result>): Done<Result> {
-    this.#pending++;
-    return (result) => {
-      this.#pending--;
-      done(result);
-      if (this.#ends && this.#pending === 0) this.closeNow();
+    return {
+      ...real,
+      write: (bytes, start, end, done) => {
+        if (this.isFull) this.#soon(() => done(full()));
+        else real.write(bytes, start, end, done);
+      },
+      writeNow: (bytes, start, end) => (this.isFull ? full() : real.writeNow(bytes, start, end)),
+      sync: (done) => this.#sync(done, () => real.sync(done)),
+      syncNow: () => (this.#keepsFiles ? real.syncNow() : undefined),
+      datasync: (done) => this.#sync(done, () => real.datasync(done)),
+      datasyncNow: () => (this.#keepsFiles ? real.datasyncNow() : undefined),
     };
-  }
-
-  write(bytes: Uint8Array, start: number, end: number, done: Done<undefined>): void {
-    if (this.#owner.isFull()) this.#owner.soon(() => done(full()));
-    else this.#real.write(bytes, start, end, this.#during(done));
-  }
-
-  writeNow(bytes: Uint8Array, start: number, end: number): number | Failure {
-    return this.#owner.isFull() ? full() : this.#real.writeNow(bytes, start, end);
-  }
-
-  readAt(position: number, bytes: Uint8Array, start: number, end: number, done: Done<number>) {
-    this.#real.readAt(position, bytes, start, end, this.#during(done));
-  }
-
-  readAtNow(position: number, bytes: Uint8Array, start: number, end: number): number | Failure {
-    return this.#real.readAtNow(position, bytes, start, end);
-  }
-
-  sync(done: Done<undefined>): void {
-    this.#owner.sync(done, () => this.#real.sync(this.#during(done)));
-  }
-
-  syncNow(): Failure | undefined {
-    return this.#owner.isSynced ? this.#real.syncNow() : undefined;
-  }
-
-  datasync(done: Done<undefined>): void {
-    this.#owner.sync(done, () => this.#real.datasync(this.#during(done)));
-  }
-
-  datasyncNow(): Failure | undefined {
-    return this.#owner.isSynced ? this.#real.datasyncNow() : undefined;
-  }
-
-  truncate(sizeBytes: number, done: Done<undefined>): void {
-    this.#real.truncate(sizeBytes, this.#during(done));
-  }
-
-  truncateNow(sizeBytes: number): Failure | undefined {
-    return this.#real.truncateNow(sizeBytes);
-  }
-
-  close(done: Done<undefined>): void {
-    this.#owner.closed();
-    this.#real.close(done);
-  }
-
-  closeNow(): Failure | undefined {
-    this.#owner.closed();
-    return this.#real.closeNow();
-  }
-
-  /** Closes the file once no operation is in progress. */
-  end(): void {
-    this.#ends = true;
-    if (this.#pending === 0) this.closeNow();
   }
 }
 

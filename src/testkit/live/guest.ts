@@ -1,28 +1,24 @@
 /**
- * A guest is a server that runs inside an application's process. This file provides its platform,
- * the interface through which a server uses the clock, disk, network and threads. The guest's
- * platform wraps the real one and removes all process-wide effects. A guest does not change the
- * working directory or the process title, and does not handle signals. `exit` stops only the guest.
+ * The platform of a test's in-process server. `node/guest/` confines the server, and this file adds
+ * what a test controls: the clock, pauses, and faults of the network and the disk.
  *
- * (1) After the guest has stopped, none of its timers, jobs or callbacks run and no connection is
- *     accepted. The server must close its existing connections before the guest stops.
- * (2) An internal error in the guest is thrown in the application's process like any other error.
+ * (1) An internal error in the guest is thrown in the application's process like any other error.
  */
 import { unicodeText } from '../../base/byte-text.ts';
+import { guestHost, guestLog } from '../../node/guest/process.ts';
+import { Resources } from '../../node/guest/resources.ts';
 import { nodePlatform } from '../../node/platform.ts';
 import { monotonicMs } from '../../node/timers.ts';
 import { guestDirectory } from '../../node/working-directory.ts';
-import type { Clock, Timer } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import { Failure, failure } from '../../platform/failure.ts';
 import type { Host } from '../../platform/host.ts';
-import type { Lock, Locks } from '../../platform/locks.ts';
-import type { Log } from '../../platform/log.ts';
-import type { Listening, Network } from '../../platform/network.ts';
+import type { Network } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
-import type { RunningJob, Threads } from '../../platform/threads.ts';
+import type { Threads } from '../../platform/threads.ts';
 import { GuestDisk } from './guest-disk.ts';
 import { ScratchDirectory } from './scratch-directory.ts';
-import { abandon, NetworkHost } from './wires.ts';
+import { NetworkHost } from './wires.ts';
 import type { World } from './world.ts';
 
 export interface GuestOptions {
@@ -70,24 +66,14 @@ function mayRelease(): boolean {
   return true;
 }
 
-/**
- * The number of guests created so far. Guests share a PID and can share a directory. To keep the
- * names of their temporary files unique, each guest appends its sequence number to `fileMark`, the
- * ID in those names.
- */
-let guests = 0;
-
 export class Guest {
   readonly platform: Platform;
   readonly place: NetworkHost;
   readonly disk: GuestDisk;
-  /** Resolves when the guest has stopped and its last thread has exited. */
+  /** Resolves when the guest has stopped and its threads and disk operations have ended. */
   readonly left: Promise<void>;
   readonly #options: GuestOptions;
-  readonly #timers = new Set<Timer>();
-  readonly #listening = new Set<Listening>();
-  readonly #locks = new Set<Lock>();
-  readonly #jobs = new Set<RunningJob>();
+  readonly #resources = new Resources();
   /** The temporary directory for the guest's files. Undefined if its files persist. */
   readonly scratch: ScratchDirectory | undefined;
   /** If true, the guest does not remove `scratch` when it stops, and its owner must do so. */
@@ -95,7 +81,6 @@ export class Guest {
   #left: () => void = () => {};
   /** The first address that the guest listened on. */
   #address: { readonly host: string; readonly port: number } | undefined;
-  #isOver = false;
 
   constructor(options: GuestOptions) {
     this.#options = options;
@@ -106,19 +91,20 @@ export class Guest {
     this.scratch = options.keepsFiles ? undefined : (options.scratch ?? new ScratchDirectory());
     const system = nodePlatform(this.scratch ?? guestDirectory(), options.keepsProcess);
     const real = options.world.memory?.platformOf(system) ?? system;
-    const clock = this.#clock(real.clock);
-    this.disk = new GuestDisk(real.disk, this.scratch, clock.soon);
-    this.platform = {
+    const tracked = this.#resources.track({
       ...real,
       beacon: undefined,
-      clock,
-      disk: this.disk.disk,
-      locks: this.#guardedLocks(real.locks),
+      clock: this.#clock(real.clock),
       network: this.#network(real.network),
-      threads: this.#threads(real.threads),
-      log: this.#log(real.log),
+      threads: this.#counted(real.threads),
+      log: guestLog(real.log, (line, isInFile) => {
+        if (!isInFile) options.log(unicodeText(line));
+      }),
       host: this.#host(real.host),
-    };
+    });
+    // These faults wrap the tracked platform, so that `end` never waits for a stalled callback.
+    this.disk = new GuestDisk(tracked.disk, this.scratch, tracked.clock.soon);
+    this.platform = { ...tracked, disk: this.disk.disk, threads: this.#threads(tracked.threads) };
   }
 
   get address(): { readonly host: string; readonly port: number } | undefined {
@@ -126,26 +112,14 @@ export class Guest {
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#resources.isOver;
   }
 
-  /** Stops the guest; see (1). */
   end(): void {
-    this.#isOver = true;
-    for (const timer of this.#timers) timer.cancel();
-    this.#timers.clear();
-    for (const listening of this.#listening) listening.close();
-    this.#listening.clear();
-    for (const job of this.#jobs) job.cancel();
-    this.#leave();
-  }
-
-  #leave(): void {
-    if (!this.#isOver || this.#jobs.size > 0) return;
-    this.disk.end();
-    for (const lock of this.#locks) lock.release();
-    if (!this.keepsScratch) this.scratch?.remove();
-    this.#left();
+    this.#resources.stop(() => {
+      if (!this.keepsScratch) this.scratch?.remove();
+      this.#left();
+    });
   }
 
   #clock(real: Clock): Clock {
@@ -155,27 +129,13 @@ export class Guest {
       nowMs: hasEvenDay === true ? time.evenDay() : time.nowMs,
       monotonicUs: time.monotonicUs,
       utcOffsetMs: real.utcOffsetMs,
-      after: (delayMs, run) => {
-        const timer = time.after(delayMs, () => {
-          this.place.run(() => {
-            if (!this.#timers.delete(timer) || this.#isOver) return;
-            run();
-          });
-        });
-        this.#timers.add(timer);
-        return {
-          cancel: () => {
-            this.#timers.delete(timer);
-            timer.cancel();
-          },
-        };
-      },
+      after: (delayMs, run) => time.after(delayMs, () => this.place.run(run)),
       soon: (run) => {
         wires.pending++;
         real.soon(() => {
           wires.pending--;
           this.place.run(() => {
-            if (this.#isOver) return;
+            if (this.isOver) return;
             run();
             time.rests();
           });
@@ -184,48 +144,18 @@ export class Guest {
     };
   }
 
-  /** The process outlives the guest, so the guest's locks are released when it stops. */
-  #guardedLocks(real: Locks): Locks {
-    const kept = (result: Lock | Failure): Lock | Failure => {
-      if (result instanceof Failure) return result;
-      if (this.#isOver) result.release();
-      else this.#locks.add(result);
-      return result;
-    };
-    return {
-      take: (path, detail, done) => {
-        real.take(path, detail, (result) => {
-          kept(result);
-          if (!this.#isOver) done(result);
-        });
-      },
-      takeNow: (path, detail) => kept(real.takeNow(path, detail)),
-    };
-  }
-
   #network(real: Network): Network {
     const wired = this.#options.world.wires.networkOf(this.place, real);
     return {
       listen: (at, accepted, done) => {
         wired.listen(at, accepted, (result) => {
-          if (result instanceof Failure) {
-            if (!this.#isOver) done(result);
-            return;
+          if (!(result instanceof Failure) && 'host' in at) {
+            this.#address ??= { host: at.host, port: result.port };
           }
-          const listening = this.#owned(result);
-          if (this.#isOver) {
-            listening.close();
-            return;
-          }
-          if ('host' in at) this.#address ??= { host: at.host, port: result.port };
-          done(listening);
+          done(result);
         });
       },
-      connect: (to, handler, done) =>
-        wired.connect(to, handler, (result) => {
-          if (!this.#isOver) done(result);
-          else if (!(result instanceof Failure)) abandon(result);
-        }),
+      connect: wired.connect,
       resolve: (name, done) => real.resolve(name, done),
       secure: (settings) => real.secure(settings),
       batchWrites: (work) => real.batchWrites(work),
@@ -235,55 +165,32 @@ export class Guest {
   #threads(real: Threads): Threads {
     return {
       run: (kind, data, owner, done) => {
-        const guarded: typeof owner = {
-          reported: (message) => {
-            if (!this.#isOver) owner.reported(message);
-          },
-        };
         this.scratch?.make();
         if (this.disk.isFull && fileJobs.has(kind.module)) {
           const job = { send: () => {}, cancel: () => {} };
           this.platform.clock.soon(() => done(failure('ENOSPC')));
           return job;
         }
-        const { wires } = this.#options.world;
-        const job = real.run(kind, data, guarded, (result) => {
-          wires.pending--;
-          if (!(job instanceof Failure)) this.#jobs.delete(job);
-          if (this.#isOver) this.#leave();
-          else this.place.run(() => done(result));
+        return real.run(kind, data, owner, (result) => {
+          this.place.run(() => {
+            if (!this.isOver) done(result);
+          });
         });
-        if (job instanceof Failure) return job;
-        this.#jobs.add(job);
-        wires.pending++;
-        return job;
       },
     };
   }
 
-  #owned(real: Listening): Listening {
-    const listening = {
-      port: real.port,
-      close: () => {
-        if (this.#listening.delete(listening)) real.close();
-      },
-    };
-    this.#listening.add(listening);
-    return listening;
-  }
-
-  /** A configured `logfile` is written as usual. Otherwise lines go to the `log` option. */
-  #log(real: Log): Log {
-    let isInFile = false;
+  /** The world is not idle while a job runs. */
+  #counted(real: Threads): Threads {
+    const { wires } = this.#options.world;
     return {
-      toFile: (path) => {
-        const failed = real.toFile(path);
-        if (failed === undefined) isInFile = path !== '';
-        return failed;
-      },
-      write: (line) => {
-        if (isInFile) real.write(line);
-        else this.#options.log(unicodeText(line));
+      run: (kind, data, owner, done) => {
+        const job = real.run(kind, data, owner, (result) => {
+          wires.pending--;
+          done(result);
+        });
+        if (!(job instanceof Failure)) wires.pending++;
+        return job;
       },
     };
   }
@@ -291,31 +198,16 @@ export class Guest {
   #host(real: Host): Host {
     const { world } = this.#options;
     return {
-      ...real,
-      args: [],
-      fileMark: `${real.pid}.${++guests}`,
-      // Warnings about kernel settings are noise in tests, and reading the settings is slow.
-      kernelSetting: () => undefined,
-      isTerminal: false,
-      isDaemon: false,
-      readInputNow: () => '',
+      ...guestHost(real, (code) => {
+        if (this.isOver) return;
+        this.end();
+        this.#options.exited(code);
+      }),
       releaseMemory: () => {
         if (!world.isPassing && mayRelease()) real.releaseMemory();
       },
       releaseMemorySoon: () => {
         if (!world.isPassing && mayRelease()) real.releaseMemorySoon();
-      },
-      setOomScoreAdj: () => undefined,
-      setUmask: () => process.umask(),
-      setTitle: () => {},
-      daemonize: (_input, done) => done(failure('EPERM')),
-      suspend: () => {},
-      onSignal: () => {},
-      onCrash: () => {},
-      exit: (code) => {
-        if (this.#isOver) return;
-        this.end();
-        this.#options.exited(code);
       },
     };
   }

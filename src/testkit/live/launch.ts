@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import { unicodeText } from '../../base/byte-text.ts';
 import type { RunQueue } from '../../in-process/run-queue.ts';
+import { abandon } from '../../node/guest/resources.ts';
 import { setImmediate } from '../../node/timers.ts';
 import { directiveArgument } from '../../options/directives.ts';
 import type { LaunchOptions } from '../../server/launch.ts';
@@ -16,7 +17,7 @@ import { spareArenas } from '../data/spare-memory.ts';
 import type { StartServerOptions } from '../index.ts';
 import { Guest } from './guest.ts';
 import type { ScratchDirectory } from './scratch-directory.ts';
-import { abandon, type NetworkHost } from './wires.ts';
+import type { NetworkHost } from './wires.ts';
 import type { World } from './world.ts';
 
 const portTriesMax = 10;
@@ -215,8 +216,8 @@ function startFailure(errorText: string, lines: readonly string[], code: number)
 export function end({ guest, node }: NodeRun<Runtime>): void {
   if (guest.isOver) return;
   closeConnections({ guest, node });
-  guest.end();
   if (node instanceof Server) node.saving.abandon();
+  guest.end();
 }
 
 /**

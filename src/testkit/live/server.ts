@@ -1,39 +1,13 @@
 /** The in-process server object that `startServer` returns. */
+import { existsSync } from 'node:fs';
 import type { Session } from '../../engine/session.ts';
 import { held } from '../../node/held.ts';
-import { checkOptions } from '../../options/check.ts';
-import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../../server/server.ts';
-import {
-  type Holder,
-  nodeTurns,
-  refuseRaftMember,
-  refuseReplica,
-  type Turns,
-} from '../data/change.ts';
-import {
-  copyTo,
-  optionsOfFork,
-  promote,
-  resetServer,
-  restoreTo,
-  snapshotOf,
-} from '../data/fork.ts';
-import { failToSave, saveAgain } from '../data/full-disk.ts';
-import { loadInto } from '../data/load.ts';
+import { nodeTurns, type Turns } from '../data/change.ts';
+import { optionsOfFork } from '../data/fork.ts';
 import { type ArenaSource, spareArenas } from '../data/spare-memory.ts';
-import { CommandFaults } from '../failing-commands.ts';
-import { keepScripts } from '../groups/group-reset.ts';
-import { noteElections } from '../groups/raft-members.ts';
-import type {
-  LoadOptions,
-  LoadSource,
-  RunningServer,
-  Snapshot,
-  StartServerOptions,
-} from '../index.ts';
-import { forkOptions, loadOptions } from '../option-tables.ts';
-import { Recorder } from '../recorder.ts';
+import type { RunningServer, StartServerOptions } from '../index.ts';
+import { withServerMethods } from '../server-methods.ts';
 import {
   attempt,
   end as endRun,
@@ -97,38 +71,26 @@ async function shown(
  */
 const configurationFiles = ['nodes.conf', 'redis.conf'];
 
-export class LiveServer extends LiveNode<Server> implements RunningServer, Holder {
+export class LiveServer extends withServerMethods(LiveNode<Server>) implements RunningServer {
   readonly #plan: Plan;
-  readonly #recorder: Recorder;
-  /** The ACL users at start-up. */
-  readonly #users: string;
-  /**
-   * True if the server started as a primary outside any group. Only on such a server does `reset`
-   * undo REPLICAOF.
-   */
   readonly #isStandalone: boolean;
-  #commandFaults: CommandFaults;
 
   constructor(world: World, plan: Plan, nodeRun: NodeRun) {
     super(world, nodeRun);
     this.#plan = plan;
-    this.#recorder = new Recorder((session) => this.#isClient(session));
-    this.#users = nodeRun.node.engine.acl.users.text;
     this.#isStandalone = plan.historyId === undefined && !nodeRun.node.replication.isReplica;
-    this.#commandFaults = this.#began(nodeRun);
-    world.clockListeners.add((event) => this.#recorder.note(event));
+    this.#began(nodeRun);
+    world.clockListeners.add((event) => this.recorder.note(event));
   }
 
-  #began({ node }: NodeRun): CommandFaults {
-    if (!this.#plan.keepsProcess) node.engine.monitors.addObserver(this.#recorder.take);
+  #began({ node }: NodeRun): void {
+    if (!this.#plan.keepsProcess) node.engine.monitors.addObserver(this.recorder.take);
     this.world.memory?.clock.attach(node, this.place);
     this.#plan.prepare?.(node);
-    noteElections(node, this);
-    return new CommandFaults(node, (session) => this.#isClient(session));
+    this.attach(node);
   }
 
-  /** Returns true if the session belongs to an application, not to another node or the console. */
-  #isClient(session: Session): boolean {
+  protected isOfApplication(session: Session): boolean {
     const { clients, http } = this.server;
     if (clients.connectionOf(session) === undefined) return false;
     if (http?.console.consoleLogins.has(session) === true) return false;
@@ -143,7 +105,7 @@ export class LiveServer extends LiveNode<Server> implements RunningServer, Holde
       environment.scratch.empty(configurationFiles);
     }
     const nodeRun = await attempt(this.#plan, environment, disk !== 'original');
-    this.#commandFaults = this.#began(nodeRun);
+    this.#began(nodeRun);
     return nodeRun;
   }
 
@@ -164,72 +126,17 @@ export class LiveServer extends LiveNode<Server> implements RunningServer, Holde
   }
 
   protected override lost({ node }: NodeRun): string | undefined {
-    const { disk } = node.platform;
     // If the test has removed the data directory, it does not need the data, so ignore a failed
     // save.
-    const isWanted = !(disk.statNow(node.config.directory()) instanceof Failure);
+    const isWanted = existsSync(Buffer.from(node.config.directory(), 'latin1'));
     return isWanted ? node.shutdown.lost : undefined;
   }
 
   protected over({ node }: NodeRun): void {
     this.world.memory?.clock.detach();
-    this.#commandFaults.clear();
+    this.clearCommandFaults();
     spareArenas.giveBack(node.engine.keyspace.arena);
   }
-
-  // Command log and faults.
-
-  get commands(): string[][] {
-    return this.#recorder.commands;
-  }
-
-  clearCommands(): void {
-    this.#recorder.clear();
-  }
-
-  async failNext(command: string, error = 'ERR failed by a test', times = 1): Promise<void> {
-    this.#commandFaults.failNext(command, error, times);
-    this.note(`failNext ${command}`);
-  }
-
-  async loseNextReply(command: string, times = 1): Promise<void> {
-    this.#commandFaults.loseNextReply(command, times);
-    this.note(`loseNextReply ${command}`);
-  }
-
-  override note(event: string): void {
-    super.note(event);
-    this.#recorder.note(event);
-  }
-
-  journal(): string {
-    return this.#recorder.log;
-  }
-
-  override async clearFaults(): Promise<void> {
-    await super.clearFaults();
-    this.#commandFaults.clear();
-    if (this.isRunning && this.disk.isFull) await this.freeDisk();
-  }
-
-  override clearLog(): void {
-    super.clearLog();
-    this.#recorder.clear();
-  }
-
-  async fillDisk(): Promise<void> {
-    this.note('disk full');
-    this.disk.isFull = true;
-    await held(failToSave(this));
-  }
-
-  async freeDisk(): Promise<void> {
-    this.note('disk freed');
-    this.disk.isFull = false;
-    saveAgain(this.server);
-  }
-
-  // Data operations. They are implemented in the data/ directory.
 
   get arenas(): ArenaSource {
     return spareArenas;
@@ -239,52 +146,31 @@ export class LiveServer extends LiveNode<Server> implements RunningServer, Holde
     return nodeTurns;
   }
 
-  async fork(options: StartServerOptions = {}): Promise<RunningServer> {
-    checkOptions(forkOptions, options);
-    if (this.server.engine.isClusterMode) throw new Error('fork: a cluster node cannot be forked');
-    const fork = await startLive(optionsOfFork(this.#plan.options, options), this.world.time);
-    try {
-      await copyTo(fork, this);
-    } catch (error) {
-      await fork.close();
-      throw error;
-    }
-    return fork;
+  protected get isStandalone(): boolean {
+    return this.#isStandalone;
   }
 
-  snapshot(): Promise<Snapshot> {
-    return held(snapshotOf(this));
+  protected get isDiskFull(): boolean {
+    return this.isRunning && this.disk.isFull;
   }
 
-  restore(snapshot: Snapshot): Promise<void> {
-    return held(restoreTo(this, snapshot));
+  protected set isDiskFull(isFull: boolean) {
+    this.disk.isFull = isFull;
   }
 
-  async reset(): Promise<void> {
-    if (this.isClosed) throw new Error('reset: the server is closed');
-    refuseRaftMember(this.server);
-    if (!this.#isStandalone) refuseReplica(this.server);
-    const before = this.server;
-    await this.clearFaults();
-    if (!this.isRunning) await this.restart();
-    keepScripts(before, this.server);
-    // Let requests that a fault delayed run first, so that the reset also undoes their effects.
-    await held(this.world.idle());
-    this.clock.reset();
-    if (this.#isStandalone) promote(this.server);
-    await this.resetData();
-    this.clearLog();
+  protected startFork(options: StartServerOptions): Promise<LiveServer> {
+    return startLive(optionsOfFork(this.#plan.options, options), this.world.time);
   }
 
-  /** Restores data, settings, users and statistics. */
-  async resetData(): Promise<void> {
-    await held(resetServer(this, this.#users));
-    // A later restart must not load what an earlier test saved.
+  protected removeDump(): void {
     if (!this.server.saving.isRunning) this.scratch?.removeFile('dump.rdb');
   }
 
-  async load(source: LoadSource, options: LoadOptions = {}): Promise<void> {
-    checkOptions(loadOptions, options);
-    return held(loadInto(this, source, options));
+  protected override waitFor<Result>(work: Promise<Result>): Promise<Result> {
+    return held(work);
+  }
+
+  protected override drain(): Promise<void> {
+    return held(this.world.idle());
   }
 }

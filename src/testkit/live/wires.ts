@@ -95,12 +95,6 @@ interface Waiting {
 
 const noHandler: ConnectionHandler = { received() {}, drained() {}, closed() {} };
 
-/** Closes a connection of a node that has stopped, without calling that node's code. */
-export function abandon(connection: Connection): void {
-  connection.handler = noHandler;
-  connection.destroy();
-}
-
 export class Wires {
   readonly time: Time;
   /** The listening host for each port. */

@@ -1,7 +1,9 @@
 /**
- * Ends a server that shares the application's thread, as the exit of a thread would.
+ * Ends a server that shares the application's thread, as the exit of a thread would. The test kit
+ * and `open` both use it.
  *
- * (1) After `stop`, no timer or disk callback of the server runs, and it starts no disk operation.
+ * (1) After `stop`, no timer, job or disk callback of the server runs, and it starts no disk
+ *     operation.
  * (2) Its locks are released only when its jobs and disk operations have ended.
  */
 import type { Clock } from '../../platform/clock.ts';
@@ -30,6 +32,10 @@ export class Resources {
   #isOver = false;
   #stopped: (() => void) | undefined;
 
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
   track(real: Platform): Platform {
     const { http } = real;
     return {
@@ -45,15 +51,15 @@ export class Resources {
     };
   }
 
-  /** Returns a function that undoes this call. */
-  add(close: () => void): () => void {
+  /** Returns a function that undoes this call, and returns false if it is too late for that. */
+  add(close: () => void): () => boolean {
     if (this.#isOver) close();
     else this.#closers.add(close);
-    return () => void this.#closers.delete(close);
+    return () => this.#closers.delete(close) && !this.#isOver;
   }
 
   keep(connection: Connection): void {
-    if (this.#isOver) connection.destroy();
+    if (this.#isOver) abandon(connection);
     if (this.#connections.push(new WeakRef(connection)) < this.#connectionsMax) return;
     this.#connections = this.#connections.filter((one) => one.deref() !== undefined);
     this.#connectionsMax = connectionsMin + 2 * this.#connections.length;
@@ -97,10 +103,9 @@ export class Resources {
       ...real,
       after: (delayMs, run) => {
         const timer = real.after(delayMs, () => {
-          forget();
-          run();
+          if (forget()) run();
         });
-        const forget = this.add(timer.cancel);
+        const forget = this.add(() => timer.cancel());
         return {
           cancel() {
             forget();
@@ -172,8 +177,7 @@ export class Resources {
       }
       const forget = this.add(() => result.close());
       const close = (): void => {
-        forget();
-        if (!this.#isOver) result.close();
+        if (forget()) result.close();
       };
       if (!this.#isOver) done({ port: result.port, close });
     };
@@ -202,7 +206,10 @@ export class Resources {
       run: (kind, data, owner, done) => {
         if (this.#isOver) return failure('ECANCELED');
         const ended = this.#awaited(done);
-        const job = real.run(kind, data, owner, (result) => {
+        const reported: typeof owner.reported = (message) => {
+          if (!this.#isOver) owner.reported(message);
+        };
+        const job = real.run(kind, data, { reported }, (result) => {
           forget();
           ended(result);
         });
@@ -212,4 +219,10 @@ export class Resources {
       },
     };
   }
+}
+
+/** Closes a connection of a server that has stopped, without calling that server's code. */
+export function abandon(connection: Connection): void {
+  connection.handler = { received() {}, drained() {}, closed() {} };
+  connection.destroy();
 }
