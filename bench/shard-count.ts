@@ -47,7 +47,7 @@ function spread(expected: number, factsOf: (map: ShardMap) => readonly string[])
   const timesMs: number[] = [];
   first.until('all shards have the map', () => {
     const group = world.acting && groupOf.get(world.acting);
-    const leader = group?.members.find(({ raft }) => raft?.router.isLeading);
+    const leader = group?.members.find(({ raft }) => raft?.isLeading);
     const map = leader?.server?.shard?.committed?.map;
     if (group === undefined || map === undefined || seen.get(group) === map) return false;
     seen.set(group, map);

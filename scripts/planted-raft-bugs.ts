@@ -50,8 +50,8 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     name: 'a vote is not saved',
     about: 'Jepsen: split brain',
     file: 'raft/storage/state-file.ts',
-    text: 'JSON.stringify(rest)',
-    by: "JSON.stringify({ ...rest, votedFor: '' })",
+    text: 'standing: integrity }',
+    by: "standing: integrity, votedFor: '' }",
   },
   {
     name: 'a member votes for a shorter log',
@@ -162,8 +162,8 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a member with a corrupt log votes',
     about: 'Protocol-Aware Recovery for Consensus-Based Storage',
-    file: 'raft/storage/directory.ts',
-    text: "state.standing = 'damaged';",
+    file: 'raft/storage/storage.ts',
+    text: "state.integrity = 'damaged';",
     by: ';',
     test: 'sim/raft/damage.test.ts',
   },

@@ -10,6 +10,7 @@
  *     snapshot. It keeps its log, so it can still vote and acknowledge entries.
  * (3) A member that meets an entry of a later release exits. No snapshot could help it.
  */
+
 import { assert } from '../base/assert.ts';
 import { noCarrier } from '../engine/no-carrier.ts';
 import { Session } from '../engine/session.ts';
@@ -21,9 +22,11 @@ import { Failure } from '../platform/failure.ts';
 import { PrimaryStream } from '../replication/replica/stream.ts';
 import { ReplyBuffers } from '../resp/reply-buffers.ts';
 import { ReplyWriter } from '../resp/reply-writer.ts';
+import type { Comparison } from './comparison/comparison.ts';
 import type { Entry } from './core/protocol.ts';
 import { shardSetting } from './host.ts';
-import type { Raft } from './raft.ts';
+import type { LocalMember } from './local-member.ts';
+import type { SharedSettings } from './settings/shared-settings.ts';
 import { type Changes, changesOf } from './storage/record.ts';
 import type { Snapshot } from './storage/snapshot-store.ts';
 
@@ -31,19 +34,14 @@ import type { Snapshot } from './storage/snapshot-store.ts';
 const sliceUs = 5000;
 const sliceBytes = 256 * 1024;
 
-type ApplierContext = Pick<
-  Raft,
-  | 'comparison'
-  | 'consensus'
-  | 'event'
-  | 'failLeader'
-  | 'host'
-  | 'leader'
-  | 'log'
-  | 'settings'
-  | 'snapshots'
-  | 'state'
->;
+export interface ApplierHost extends LocalMember {
+  readonly comparison: Pick<Comparison, 'applied' | 'refused'>;
+  readonly settings: Pick<
+    SharedSettings,
+    'committed' | 'record' | 'reset' | 'setDirectives' | 'sync' | 'unknownIn'
+  >;
+  readonly leader: object | undefined;
+}
 
 export class Applier {
   state: 'empty' | 'loading' | 'ready' | 'broken' = 'empty';
@@ -55,7 +53,7 @@ export class Applier {
   neededIndex = 0;
   /** The number of times that uncommitted changes were rolled back. */
   rollbacks = 0;
-  readonly #raft: ApplierContext;
+  readonly #raft: ApplierHost;
   readonly #session: Session;
   readonly #stream: PrimaryStream;
   /** Counts the loads, so that a slice of an abandoned one does nothing. */
@@ -63,7 +61,7 @@ export class Applier {
   #isScheduled = false;
   #waiting: { readonly index: number; readonly done: (isCommitted: boolean) => void }[] = [];
 
-  constructor(raft: ApplierContext) {
+  constructor(raft: ApplierHost) {
     const { batch, clients, engine, log, replication } = raft.host;
     const reply = new ReplyWriter(new ReplyBuffers());
     const session = new Session(clients.nextId(), reply, noCarrier, engine.keyspace.nowMs);
@@ -287,9 +285,9 @@ export class Applier {
 
   /** Replaces the data set with the current snapshot. */
   load(): void {
-    const { host, settings, snapshots } = this.#raft;
+    const { host, settings, storage } = this.#raft;
     const { config, engine, loading, log, platform, scripting } = host;
-    const snapshot = snapshots.store.current as Snapshot;
+    const snapshot = storage.snapshots.current as Snapshot;
     const { keyspace } = engine;
     const unknown = settings.unknownIn(snapshot.settings, true);
     if (unknown !== undefined) {
@@ -304,7 +302,7 @@ export class Applier {
     scripting.functions.clear();
     // Directives also decide how the snapshot's values are stored and indexed.
     if (!this.#check(snapshot.index, settings.reset(snapshot.settings))) return;
-    const load = RdbLoad.open(platform.disk, snapshots.store.pathOf(snapshot.name), {
+    const load = RdbLoad.open(platform.disk, storage.snapshots.pathOf(snapshot.name), {
       ...loadOptions(engine),
       // The member wrote this file itself, from data that fitted.
       expansionBytes: Number.MAX_SAFE_INTEGER,

@@ -1,44 +1,37 @@
 /**
  * What the rest of the server asks of Raft mode: which commands to refuse, and what WAIT counts.
  */
+
 import type { Args } from '../engine/args.ts';
 import type { Command } from '../engine/command.ts';
 import type { RaftHooks } from '../engine/gates/raft.ts';
 import type { InfoSection } from '../engine/info/info.ts';
 import type { Session } from '../engine/session.ts';
 import type { ReplyWriter } from '../resp/reply-writer.ts';
+import type { StatusHost } from './admin/status.ts';
+import type { Applier } from './applier.ts';
 import { isPaged, pageRefusal } from './clients/paging.ts';
+import type { Router } from './clients/router.ts';
 import { isEventChannel } from './discovery/events.ts';
-import {
-  replyRole,
-  type SentinelPortContext,
-  sentinelSections,
-} from './discovery/sentinel-port.ts';
-import type { Raft } from './raft.ts';
+import { replyRole, sentinelSections } from './discovery/sentinel-port.ts';
+import { hasFeature } from './features.ts';
+import type { Sharding } from './host.ts';
 import { isSharedDirective } from './settings/shared-directives.ts';
 
 const unloggedDebugCommands = ['change-repl-id', 'loadaof', 'replicate'];
 
 const refused = (why: string): string => `ERR Not allowed in Raft mode: ${why}`;
 
-type GuardContext = SentinelPortContext &
-  Pick<
-    Raft,
-    | 'applier'
-    | 'consensus'
-    | 'host'
-    | 'leader'
-    | 'log'
-    | 'router'
-    | 'sharding'
-    | 'transfers'
-    | 'version'
-  >;
+type GuardHost = StatusHost & {
+  readonly applier: Pick<Applier, 'dataIndex' | 'isReadable' | 'session' | 'whenCommitted'>;
+  readonly router: Pick<Router, 'routeOf'>;
+  readonly sharding: Pick<Sharding, 'intercept' | 'layout'> | undefined;
+};
 
 export class RaftGuard implements RaftHooks {
-  readonly #raft: GuardContext;
+  readonly #raft: GuardHost;
 
-  constructor(raft: GuardContext) {
+  constructor(raft: GuardHost) {
     this.#raft = raft;
   }
 
@@ -56,12 +49,13 @@ export class RaftGuard implements RaftHooks {
       return isUnlogged ? refused("it would change only this member's data") : undefined;
     }
     if (name === 'acl|save') {
-      const isForwarded = this.#raft.leader?.remote.clientOf(session) !== undefined;
+      const isForwarded = this.#raft.leaderRole.leader?.remote.clientOf(session) !== undefined;
       return isForwarded ? refused('a follower runs ACL SAVE only outside MULTI') : undefined;
     }
     if (name === 'config|set') return this.#configRefusal(session, args);
     const { applier } = this.#raft;
-    const isComplete = applier.state === 'ready' && (this.#raft.leader || applier.isReadable);
+    const isComplete =
+      applier.state === 'ready' && (this.#raft.leaderRole.leader || applier.isReadable);
     if (isComplete) return undefined;
     return `${name === 'bgsave' ? 'ERR' : 'NOMASTERLINK'} This Raft member has not caught up yet`;
   }
@@ -72,14 +66,15 @@ export class RaftGuard implements RaftHooks {
 
   /** Names this member's copy of the data set. Loading or moving data makes a new copy. */
   get #dataCopy(): string {
-    const { applier, host, sharding, transfers } = this.#raft;
+    const { applier, host, sharding } = this.#raft;
+    const { transfers } = this.#raft.snapshots;
     const changes = applier.rollbacks + transfers.received + (sharding?.layout ?? 0);
     return `${host.runId.slice(0, 12)}-${changes}`;
   }
 
   logsForVersion1(session: Session): boolean {
-    const { applier, version } = this.#raft;
-    return version.current < 2 && session !== applier.session;
+    const { applier } = this.#raft;
+    return !hasFeature(this.#raft.version, 'newCommands') && session !== applier.session;
   }
 
   publishRefusal(args: Args): string | undefined {
@@ -103,8 +98,7 @@ export class RaftGuard implements RaftHooks {
       const isOff = ['no', '0', ''].includes(args.word(i + 1));
       if (name === 'appendonly' && !isOff) return refused('the Raft log replaces the AOF');
       if (name === 'repl-sync-replicas' && !isOff) return refused('writes wait for a majority');
-      if (name !== undefined)
-        shared.add(isSharedDirective(config, name, this.#raft.version.current));
+      if (name !== undefined) shared.add(isSharedDirective(config, name, this.#raft.version));
     }
     // A forwarded command would change the local directives of the wrong server.
     const isForwarded = this.#raft.router.routeOf(session) === undefined;

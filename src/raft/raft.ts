@@ -1,6 +1,7 @@
 /**
  * Raft mode: this server as a member of a group. The class connects the consensus core, which only
- * decides, to the log, the other members, the data set and the clients, and performs its effects.
+ * decides, to the owners of the member's state. It routes messages, effects and ticks, and holds no
+ * state of the group itself.
  *
  *   turn ends ──▶ `settle`: changes become an entry ──▶ output reaches the commit barrier
  *             ──▶ `afterFlush`: entries are sent, and written and fsynced at the same time
@@ -9,14 +10,13 @@
  * (2) Time in which this process was stalled does not count toward timeouts, because the messages
  *     that arrived meanwhile have not been read yet.
  */
+
 import { Prng } from '../base/prng.ts';
-import { denials } from '../engine/acl/selector.ts';
-import type { User } from '../engine/acl/user.ts';
-import { Args } from '../engine/args.ts';
 import type { InfoField } from '../engine/info/info.ts';
 import { ExpirySightings } from '../keyspace/sightings.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
+import { RaftJournal } from './admin/journal.ts';
 import { Orders } from './admin/orders.ts';
 import {
   type GroupStatus,
@@ -26,108 +26,82 @@ import {
   whyUnready,
 } from './admin/status.ts';
 import { Applier } from './applier.ts';
-import { GroupPause } from './clients/group-pause.ts';
+import { checkClientFrame } from './clients/frame-checks.ts';
 import { Router } from './clients/router.ts';
 import { Comparison } from './comparison/comparison.ts';
 import { Consensus } from './core/consensus.ts';
 import { type MemberId, memberOf } from './core/membership.ts';
 import type { Effect, RoleChange } from './core/protocol.ts';
+import { because } from './core/protocol.ts';
 import { Discovery } from './discovery/discovery.ts';
+import { hasFeature } from './features.ts';
 import { RaftGuard } from './guard.ts';
 import type { InitialData, RaftHost, Sharding } from './host.ts';
 import { Import } from './import/import.ts';
-import { RaftJournal } from './journal.ts';
-import { Lag } from './lag.ts';
-import { Elections } from './leadership/elections.ts';
-import { Fitness } from './leadership/fitness.ts';
-import { Handover } from './leadership/handover.ts';
-import { Leader } from './leadership/leader.ts';
-import { Preference } from './leadership/preference.ts';
-import { Zones } from './leadership/zones.ts';
-import { Formation } from './membership/formation.ts';
-import { GroupKey } from './membership/group-key.ts';
-import { MembershipChanges } from './membership/membership-changes.ts';
-import { GroupVersion } from './membership/version.ts';
+import type { Leader } from './leadership/leader.ts';
+import { LeaderRole } from './leadership/leader-role.ts';
+import type { LocalMember } from './local-member.ts';
+import { Members } from './membership/members.ts';
 import { ReadReports } from './read-reports.ts';
-import { AclFiles } from './settings/acl-files.ts';
-import { GroupBackup } from './settings/group-backup.ts';
-import { OwnConfiguration } from './settings/own-configuration.ts';
+import { versionSetting } from './settings/names.ts';
 import { SharedSettings } from './settings/shared-settings.ts';
-import { Room } from './snapshots/room.ts';
-import { SnapshotTransfers } from './snapshots/snapshot-transfer.ts';
+import { free } from './snapshots/backpressure.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
-import { type OpenDirectory, openDirectory } from './storage/directory.ts';
-import { FieldReader } from './storage/fields.ts';
+import { FieldReader, Malformed } from './storage/fields.ts';
 import type { LogReader } from './storage/log.ts';
 import { readSettings } from './storage/record.ts';
-import { SnapshotStore } from './storage/snapshot-store.ts';
-import { type MemberState, saveState } from './storage/state-file.ts';
+import type { MemberState } from './storage/state-file.ts';
+import { Storage } from './storage/storage.ts';
 import type { Channel } from './transport/channel.ts';
-import { Contacts } from './transport/contacts.ts';
 import type { Message } from './transport/messages.ts';
 import { classifyConnection } from './transport/new-connection.ts';
-import { Peers } from './transport/peers.ts';
+import type { Announcement } from './transport/transport.ts';
+import { Transport } from './transport/transport.ts';
 
 const tickMs = 20;
 /** Housekeeping runs on every fifth tick. */
 const slowTickMs = 100;
 const segmentsPerLog = 4;
 
-export class Raft {
+/** What only a current member may ask for. A removed one may not know that it was removed. */
+const forLeader = new Set<Message['type']>([
+  'attach',
+  'compareAll',
+  'configure',
+  'order',
+  'wantSnapshot',
+]);
+
+export class Raft implements LocalMember {
   readonly host: RaftHost;
-  readonly state: MemberState;
-  readonly log: LogReader;
   readonly consensus: Consensus;
-  readonly peers: Peers;
-  readonly contacts: Contacts;
-  readonly settings: SharedSettings;
-  readonly configuration: OwnConfiguration;
-  readonly key: GroupKey;
-  readonly backup: GroupBackup;
+  readonly storage: Storage;
+  readonly transport: Transport;
+  readonly members: Members;
   readonly applier: Applier;
+  readonly settings: SharedSettings;
   readonly snapshots: Snapshots;
-  readonly room: Room;
-  readonly transfers: SnapshotTransfers;
+  readonly leaderRole: LeaderRole;
   readonly router: Router;
-  readonly pause: GroupPause;
-  readonly formation: Formation;
-  readonly changes: MembershipChanges;
-  readonly handover: Handover;
-  readonly orders: Orders;
-  readonly elections: Elections;
-  readonly discovery = new Discovery(this);
-  readonly journal = new RaftJournal(this);
-  readonly lag = new Lag(this);
-  readonly preference: Preference = new Preference(this);
-  readonly zones: Zones = new Zones(this);
-  readonly aclFiles = new AclFiles(this);
-  readonly version = new GroupVersion(this);
-  readonly fitness: Fitness;
   readonly import: Import;
   readonly comparison: Comparison;
-  /** Set while this member leads and has applied its whole log. */
-  leader: Leader | undefined;
+  readonly orders: Orders = new Orders(this);
+  readonly discovery: Discovery = new Discovery(this);
+  readonly journal: RaftJournal = new RaftJournal(this);
   sharding: Sharding | undefined;
-  /** The error of the latest attempt to save `state`, if it failed; see (1). */
-  unsaved: Failure | undefined;
-  /** The members' requests to attach that arrived before this leader was ready. */
-  readonly #attaching = new Map<Channel, number>();
   readonly #reads: ReadReports;
   readonly #sightings: ExpirySightings;
   #isInEvent = false;
   #tickedUs = 0;
   #slowTickMs = 0;
   #isSnapshotDue = false;
-  #announcedMembership = 0;
 
   /** Opens the member's directory, which the caller has locked. */
   static open(host: RaftHost, directory: string): Raft | Failure {
     let raft: Raft | undefined;
-    const store = new SnapshotStore(host.platform.disk, directory);
-    const opened = openDirectory({
+    const opened = Storage.open({
       disk: host.platform.disk,
       directory,
-      store,
       newId: () => host.randomId().slice(0, 16),
       log: (level, text) => host.log.write(level, text),
       segmentBytes: () => host.config.integer('raft-log-size') / segmentsPerLog,
@@ -135,40 +109,29 @@ export class Raft {
       written: () => raft?.event(() => raft?.perform(raft.consensus.synced())),
     });
     if (opened instanceof Failure) return opened;
-    raft = new Raft(host, opened, store);
+    raft = new Raft(host, opened);
     return raft;
   }
 
-  private constructor(host: RaftHost, opened: OpenDirectory, store: SnapshotStore) {
+  private constructor(host: RaftHost, storage: Storage) {
     const { config, engine, platform } = host;
-    const { commitIndex, hardState, log, state } = opened;
+    const { log, state } = storage;
+    const { commitIndex, hardState } = storage.recovered;
     const random = new Prng(platform.random.next32());
     const electionTimeoutMs = config.integer('raft-election-timeout');
     this.host = host;
-    this.state = state;
-    this.log = log;
+    this.storage = storage;
     const options = { id: state.id, hardState, log, commitIndex, electionTimeoutMs, random };
     this.consensus = new Consensus(options);
     // A client keeps its ID on every leader, so each process numbers its clients from its own base.
     host.clients.numberFrom((1 + random.below(2 ** 20 - 1)) * 2 ** 32);
-    this.contacts = new Contacts(this);
-    this.peers = new Peers(this.contacts);
+    this.transport = new Transport(this);
     this.settings = new SharedSettings(this);
-    this.configuration = new OwnConfiguration(this);
-    this.key = new GroupKey(this);
-    this.backup = new GroupBackup(this);
+    this.members = new Members(this);
     this.applier = new Applier(this);
-    this.snapshots = new Snapshots(this, store);
-    this.room = new Room(this, store.directory);
-    this.transfers = new SnapshotTransfers(this);
+    this.snapshots = new Snapshots(this);
     this.router = new Router(this);
-    this.pause = new GroupPause(this);
-    this.formation = new Formation(this);
-    this.changes = new MembershipChanges(this);
-    this.handover = new Handover(this);
-    this.orders = new Orders(this);
-    this.elections = new Elections(this);
-    this.fitness = new Fitness(this);
+    this.leaderRole = new LeaderRole(this);
     this.import = new Import(this);
     this.comparison = new Comparison(this);
     this.#reads = new ReadReports(this);
@@ -183,7 +146,7 @@ export class Raft {
     };
     config.watch(['raft-election-timeout'], () => {
       this.consensus.electionTimeoutMs = config.integer('raft-election-timeout');
-      this.contacts.aimBeacon();
+      this.transport.aimBeacon();
     });
     log.onUnreadable = (index, why) => {
       host.log.write('warning', `Can't read entry ${index} of the Raft log: ${why}`);
@@ -195,12 +158,12 @@ export class Raft {
   start(initial: InitialData): void {
     const { host, state } = this;
     host.replication.becomeFollower();
-    this.formation.begin(initial);
+    this.members.formation.begin(initial);
     if (state.group !== '') {
       host.log.write('notice', `This server is member ${state.id} of Raft group ${state.group}`);
       this.saveState();
     }
-    if (this.snapshots.store.current === undefined) host.loading.end();
+    if (this.storage.snapshots.current === undefined) host.loading.end();
     else this.applier.load();
     this.#tickedUs = host.engine.monotonicUs();
     host.platform.clock.after(0, this.#tick);
@@ -210,13 +173,32 @@ export class Raft {
   accept(connection: Connection, isLocal: boolean, asClient: () => void): void {
     classifyConnection(connection, this.host.platform.clock, {
       client: asClient,
-      member: () => this.peers.accept(connection, isLocal),
+      member: () => this.transport.accept(connection, isLocal),
     });
   }
 
-  /** Returns the member's address, or its ID if that is unknown. */
+  get state(): MemberState {
+    return this.storage.state;
+  }
+
+  get log(): LogReader {
+    return this.storage.log;
+  }
+
+  get version(): number {
+    return Number(this.settings.get(versionSetting) ?? 1);
+  }
+
+  get leader(): Leader | undefined {
+    return this.leaderRole.leader;
+  }
+
+  get isLeading(): boolean {
+    return this.leaderRole.leader?.isServing === true;
+  }
+
   nameOf(id: MemberId): string {
-    const address = this.peers.inbound(id)?.peer?.address;
+    const address = this.transport.inbound(id)?.peer?.address;
     return memberOf(this.log.membership, id)?.address ?? (address || id);
   }
 
@@ -236,23 +218,8 @@ export class Raft {
     return infoFields(this);
   }
 
-  isAdministrator(user: User): boolean {
-    const { acl, registry } = this.host.engine;
-    const args = new Args();
-    args.set(
-      Uint8Array.from('raftadd', (one) => one.charCodeAt(0)),
-      Int32Array.of(0, 4, 4, 7),
-      2,
-    );
-    const container = registry.find(args.bytes, 0, 4);
-    const command = container && registry.findSubcommand(container, args.bytes, 4, 7);
-    if (command === undefined) return user.isFree;
-    return user.check(command, args, acl.placeIn(0)) === denials.none;
-  }
-
   // Events.
 
-  /** Runs `work` as a server event, and then whatever has become possible. */
   event(work: () => void): void {
     if (this.#isInEvent) {
       work();
@@ -261,7 +228,10 @@ export class Raft {
     this.host.event(() => {
       this.withinEvent(() => {
         work();
-        this.#advance();
+        this.applier.advance();
+        this.leaderRole.advance();
+        this.router.update();
+        this.import.advance();
       });
       this.host.endTurnSoon(true);
     });
@@ -275,38 +245,50 @@ export class Raft {
     this.#isInEvent = wasInEvent;
   }
 
-  #advance(): void {
-    const { applier, consensus, host, log } = this;
-    const { commitIndex, leadership } = consensus;
-    applier.advance();
-    const isReady =
-      this.leader === undefined &&
-      leadership?.isEstablished === true &&
-      applier.state === 'ready' &&
-      !this.contacts.isClockAhead &&
-      applier.appliedIndex >= leadership.firstIndex &&
-      host.engine.gates.busy === undefined &&
-      log.membershipAt(commitIndex).awaited.length === 0;
-    if (leadership?.isEstablished === true) this.perform(consensus.verifyLeader());
-    if (isReady) {
-      this.leader = new Leader(this, leadership);
-      this.sharding?.leaderChanged();
-      this.leader.begin();
-      for (const [channel, request] of this.#attaching) this.#attach(channel, request);
-      this.#attaching.clear();
+  // Messages.
+
+  announcement(channel: Channel): Announcement {
+    const { leaderRole, members, snapshots, state } = this;
+    return {
+      readyVersion: members.upgrade.ready,
+      priority: leaderRole.preference.announced,
+      zone: members.zones.announced,
+      pressure: hasFeature(state.version, 'backpressure') ? snapshots.backpressure.own : free,
+      keyProof: members.key.proofOn(channel),
+      endpoints: this.sharding?.announced ?? '',
+    };
+  }
+
+  disconnected(channel: Channel): void {
+    this.snapshots.transfers.cancel(channel);
+    this.router.disconnected(channel);
+    if (channel.dialed !== undefined) this.leader?.remote.drop(channel.id);
+  }
+
+  deliver(channel: Channel, message: Message): void {
+    checkClientFrame(message);
+    if (forLeader.has(message.type) && !this.members.isMember(channel.id)) channel.close('', true);
+    else if (message.type === 'request') this.leader?.remote.request(channel, message);
+    else if (message.type === 'reply' || message.type === 'withheld') {
+      // These come in long runs, and change nothing but one client's held output.
+      this.router.receive(channel, message);
+      this.host.endTurnSoon(false);
+    } else this.event(() => this.#receiveChecked(channel, message));
+  }
+
+  /** An event must run to its end, so an invalid message is dealt with inside it. */
+  #receiveChecked(channel: Channel, message: Message): void {
+    try {
+      this.receive(channel, message);
+    } catch (error) {
+      if (!(error instanceof Malformed)) throw error;
+      channel.close(`it sent an invalid message: ${error.message}`);
     }
-    if (log.membershipIndex <= commitIndex && log.membershipIndex !== this.#announcedMembership) {
-      this.#announcedMembership = log.membershipIndex;
-      this.announceCommit();
-    }
-    this.leader?.serveIfReady();
-    this.leader?.release();
-    this.router.update();
-    this.import.advance();
   }
 
   receive(channel: Channel, message: Message): void {
-    const { consensus, leader, transfers } = this;
+    const { consensus, leader, members } = this;
+    const { transfers } = this.snapshots;
     const { id } = channel;
     switch (message.type) {
       case 'requestVote':
@@ -317,13 +299,16 @@ export class Raft {
         this.perform(consensus.receive(id, message));
         return;
       case 'ping':
-        if (channel.isMember) this.contacts.pinged(channel, message);
+        members.upgrade.pinged(channel, message);
+        if (channel.isClosed) return;
+        members.key.pinged(channel, message.keyProof);
+        this.transport.pinged(channel, message);
         return;
       case 'join':
-        this.changes.invite(message.address, false);
+        this.members.invite(message.address, false);
         return;
       case 'adopt':
-        this.formation.adopted(channel, message);
+        this.members.formation.adopted(channel, message);
         return;
       case 'installSnapshot':
         transfers.piece(channel, message);
@@ -335,10 +320,10 @@ export class Raft {
         if (consensus.leadership !== undefined) transfers.repair(id, message.index);
         return;
       case 'configure':
-        this.configuration.accept(id, readSettings(new FieldReader(message.settings)));
+        this.settings.ownConfiguration.accept(id, readSettings(new FieldReader(message.settings)));
         return;
       case 'aclFile':
-        this.aclFiles.received(channel, message);
+        this.router.aclFiles.received(channel, message);
         return;
       case 'order':
       case 'orderRefused':
@@ -355,18 +340,12 @@ export class Raft {
         this.#reads.receive(message.keys);
         return;
       case 'attach':
-        if (message.term === consensus.term) this.#attach(channel, message.attachment);
+        if (message.term === consensus.term) this.leaderRole.attach(channel, message.attachment);
         return;
       default:
         if (channel.dialed === undefined) this.router.receive(channel, message);
         else leader?.remote.receive(channel, message);
     }
-  }
-
-  #attach(channel: Channel, request: number): void {
-    if (channel.isClosed || this.consensus.leadership === undefined) return;
-    if (this.leader === undefined) this.#attaching.set(channel, request);
-    else this.leader.remote.attach(channel, request);
   }
 
   perform(effects: readonly Effect[]): void {
@@ -375,60 +354,36 @@ export class Raft {
         const { message, to } = effect;
         const isReply =
           message.type === 'requestVoteReply' || message.type === 'appendEntriesReply';
-        const channel = isReply ? this.peers.inbound(to) : this.peers.outbound(to);
-        if (this.unsaved === undefined) channel?.send(message);
+        const channel = isReply ? this.transport.inbound(to) : this.transport.outbound(to);
+        if (this.storage.unsaved === undefined) channel?.send(message);
       } else if (effect.do === 'save') this.saveState();
-      else if (effect.do === 'sendSnapshot') this.transfers.send(effect.to);
+      else if (effect.do === 'sendSnapshot') this.snapshots.transfers.send(effect.to);
       else if (effect.do === 'truncated') this.applier.truncated(effect.index);
-      else if (effect.do === 'refused') this.elections.refused(effect.from, effect.why);
+      else if (effect.do === 'refused') this.leaderRole.elections.refused(effect.from, effect.why);
       else this.#roleChanged(effect);
     }
   }
 
   #roleChanged(change: RoleChange): void {
-    const { consensus, leader } = this;
-    this.elections.roleChanged(change);
-    this.contacts.aimBeacon();
-    this.#attaching.clear();
-    this.transfers.cancel();
-    if (leader !== undefined && leader.leadership !== consensus.leadership) {
-      this.leader = undefined;
-      this.sharding?.leaderChanged();
-      leader.end();
-      this.handover.end();
-    }
-    this.room.update();
+    this.leaderRole.elections.roleChanged(change);
+    this.transport.aimBeacon();
+    this.snapshots.transfers.cancel();
+    this.leaderRole.roleChanged();
+    this.snapshots.backpressure.update();
   }
 
-  /** Returns false if the state could not be saved. */
   saveState(hardState = this.consensus.hardState): boolean {
-    const { host, snapshots, state } = this;
-    const failed = saveState(host.platform.disk, snapshots.store.directory, {
-      ...state,
-      ...hardState,
-    });
-    if (failed !== undefined && this.unsaved === undefined) {
-      host.log.write('warning', `Can't save the Raft state: ${failed.message}`);
-    }
-    this.unsaved = failed;
-    return failed === undefined;
+    return this.storage.save(hardState);
   }
 
-  /** Makes this member step down soon, if it leads. */
   failLeader(reason: string): void {
     const { consensus, host } = this;
     const { leadership } = consensus;
     host.platform.clock.soon(() => {
       if (leadership !== undefined && consensus.leadership === leadership) {
-        this.event(() => this.perform(consensus.resign(reason)));
+        this.event(() => this.perform(consensus.resign(because(reason))));
       }
     });
-  }
-
-  /** Tells the members the commit index at the end of the turn. */
-  announceCommit(): void {
-    const { leadership } = this.consensus;
-    for (const id of leadership?.peers.keys() ?? []) leadership?.announceCommit(id);
   }
 
   // The end of a turn.
@@ -459,13 +414,13 @@ export class Raft {
       this.snapshots.tick();
     }
     this.comparison.afterFlush();
-    if (this.handover.isRunning) this.#reads.send();
-    this.room.afterFlush();
-    this.handover.advance();
+    if (this.leaderRole.transfer.isRunning) this.#reads.send();
+    this.snapshots.backpressure.afterFlush();
+    this.leaderRole.transfer.advance();
     this.perform(consensus.replicate());
     // In a group of one, starting a round confirms it.
     this.leader?.release();
-    this.peers.flush();
+    this.transport.peers.flush();
     log.files.flush();
   };
 
@@ -477,16 +432,15 @@ export class Raft {
     const elapsedMs = Math.min((nowUs - this.#tickedUs) / 1000, 3 * tickMs);
     this.#tickedUs = nowUs;
     this.event(() => {
-      this.peers.tick(elapsedMs);
+      this.transport.peers.tick(elapsedMs);
       this.comparison.tick();
       this.#reads.send();
-      this.room.tick();
-      this.fitness.tick();
-      this.preference.tick();
+      this.snapshots.backpressure.tick();
+      this.leaderRole.eligibility.tick();
+      this.leaderRole.preference.tick();
       this.perform(consensus.tick(elapsedMs));
-      this.contacts.tick();
-      this.formation.tick();
-      this.changes.tick();
+      this.transport.tick(this.snapshots.backpressure.own);
+      this.members.tick();
       this.orders.tick();
       this.discovery.tick();
       this.router.tick();
@@ -497,24 +451,24 @@ export class Raft {
 
   #slowTick(): void {
     const { applier, consensus, log, state } = this;
-    const channel = this.peers.inbound(consensus.leader ?? '');
+    const channel = this.transport.inbound(consensus.leader ?? '');
     this.#slowTickMs = consensus.nowMs;
     this.#isSnapshotDue = true;
     this.leader?.reportReleases(true);
     if (state.group === '') return;
-    this.lag.tick();
-    this.zones.tick();
+    this.leaderRole.lag.tick();
+    this.members.zones.tick();
     this.journal.tick();
-    if (this.unsaved !== undefined) this.saveState();
+    if (this.storage.unsaved !== undefined) this.saveState();
     if (log.lastIndex > 0) log.tick();
-    const isDelayed = this.transfers.isReceiving || this.comparison.repair.isDelayed;
+    const isDelayed = this.snapshots.transfers.isReceiving || this.comparison.repair.isDelayed;
     if (applier.state === 'broken' && !isDelayed) {
       channel?.send({ type: 'wantSnapshot', index: applier.neededIndex });
     }
-    this.version.tick();
-    this.key.tick();
-    this.backup.tick();
-    this.configuration.tick();
+    this.members.upgrade.tick();
+    this.members.key.tick();
+    this.settings.backup.tick();
+    this.settings.ownConfiguration.tick();
     this.sharding?.tick();
   }
 }

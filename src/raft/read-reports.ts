@@ -15,21 +15,15 @@ import type { Database } from '../keyspace/database.ts';
 import { Element } from '../structures/element.ts';
 import { readKey } from '../structures/record.ts';
 import { accessClock, setAccessClock } from '../values/value.ts';
-import type { MemberId, Membership } from './core/membership.ts';
-import type { RaftHost } from './host.ts';
+import { hasFeature } from './features.ts';
+import type { LocalMember } from './local-member.ts';
 import { FieldReader, FieldWriter, Malformed } from './storage/fields.ts';
-import type { Peers } from './transport/peers.ts';
+import type { Transport } from './transport/transport.ts';
 
-export interface ReadReportsHost {
-  readonly host: Pick<RaftHost, 'config' | 'engine'>;
-  readonly log: { readonly membership: Membership };
-  readonly peers: Pick<Peers, 'outbound'>;
-  readonly contacts: { isResponsive(id: MemberId): boolean };
-  readonly version: { readonly current: number };
+export interface ReadReportsHost extends LocalMember {
+  readonly transport: Pick<Transport, 'isResponsive' | 'outbound'>;
 }
 
-/** The group version from which reads are reported. */
-const firstVersion = 2;
 const bytesPerTickMax = 64 * 1024;
 /** Under LFU, one of this many reads is reported in any case. It is prime to avoid resonance. */
 const sampledReads = 61;
@@ -66,12 +60,14 @@ export class ReadReports {
 
   /** Called on each tick, and during a handover at the end of each turn. */
   send(): void {
-    const { contacts, log, peers, version } = this.#raft;
+    const { log, transport } = this.#raft;
     const report = this.#report;
     if (report.length === 0) return;
     const keys = report.bytes.subarray(0, report.length);
-    for (const { id } of version.current >= firstVersion ? log.membership.members : []) {
-      if (contacts.isResponsive(id)) peers.outbound(id)?.send({ type: 'keysRead', keys });
+    for (const { id } of hasFeature(this.#raft.version, 'readReports')
+      ? log.membership.members
+      : []) {
+      if (transport.isResponsive(id)) transport.outbound(id)?.send({ type: 'keysRead', keys });
     }
     report.clear();
   }

@@ -6,7 +6,7 @@ import type { LoadedLines } from '../engine/config/config-file.ts';
 import type { Context } from '../engine/context.ts';
 import type { Session } from '../engine/session.ts';
 import { Failure } from '../platform/failure.ts';
-import type { AclFileText } from '../raft/settings/acl-files.ts';
+import type { AclFileText } from '../raft/clients/acl-files.ts';
 import type { Runtime } from './runtime.ts';
 
 const bothGiven =
@@ -45,7 +45,7 @@ export class ServerAcl implements AclMachine {
     const { config, engine, log, platform, raft } = this.#server();
     const failed = platform.disk.replaceTextNow(config.text('aclfile'), engine.acl.users.text);
     if (failed === undefined) {
-      raft?.configuration.written({ directives: false, users: true });
+      raft?.settings.ownConfiguration.written({ directives: false, users: true });
       return true;
     }
     log.write('warning', `Writing ACL file for ACL SAVE: ${failed.message}`);
@@ -55,7 +55,7 @@ export class ServerAcl implements AclMachine {
 
 /** Returns the file that this client's ACL LOAD reads. */
 export function aclFileOf(server: Runtime, session: Session): AclFileText {
-  return server.raft?.aclFiles.of(session) ?? ownFile(server);
+  return server.raft?.router.aclFiles.of(session) ?? ownFile(server);
 }
 
 function ownFile({ config, platform }: Runtime): AclFileText {

@@ -53,7 +53,7 @@ export class ServerConfig implements ConfigMachine {
         ? old
         : disk.replaceTextNow(configFile, rewriteConfig(old, config, options));
     if (failure === undefined) {
-      raft?.configuration.written({ directives: true, users: users.length > 0 });
+      raft?.settings.ownConfiguration.written({ directives: true, users: users.length > 0 });
       log.write('notice', 'CONFIG REWRITE executed with success.');
       return undefined;
     }

@@ -114,7 +114,7 @@ export class Shutdown {
     if (this.#failsOver(options)) return;
     const { engine, raft } = this.#server;
     if (raft !== undefined && !options.now && engine.gates.busy === undefined) {
-      raft.fitness.leave(() => this.#end(options));
+      raft.leaderRole.eligibility.leave(() => this.#end(options));
     } else if (!this.#isSafe(options)) this.#stay();
     else if (!this.#waitsForReplicas(options)) this.#end(options);
   }
@@ -310,7 +310,7 @@ export class Shutdown {
     this.#isInProgress = false;
     this.#asked = undefined;
     for (const failed of this.#waiting.splice(0)) failed(failedReply);
-    this.#server.raft?.fitness.stay();
+    this.#server.raft?.leaderRole.eligibility.stay();
     engine.thaw();
   }
 

@@ -2,7 +2,6 @@
 import { type CommandDefinition, family, type Handler } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
-import type { Raft } from '../raft.ts';
 import * as deferred from './handlers.ts';
 import { raftRows } from './rows.ts';
 
@@ -30,7 +29,7 @@ const help = [
 ];
 
 export function raftFamily(
-  member: () => Raft | undefined,
+  member: () => deferred.AdminHost | undefined,
   replyHelp: (ctx: Context, lines: readonly string[]) => void,
 ): CommandDefinition[] {
   const handler = (name: keyof typeof deferred.handlers): Handler => {

@@ -1,28 +1,36 @@
 /** The subcommands of RAFT. Each runs on the member that the client is connected to. */
+
 import { isoText } from '../../base/calendar.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
+import type { Comparison } from '../comparison/comparison.ts';
 import type { MemberId } from '../core/membership.ts';
+import type { RecoveryHost } from '../membership/recover.ts';
 import { recover, recoveryRefusal, recoveryReport } from '../membership/recover.ts';
-import type { Raft } from '../raft.ts';
-import { isServing, membersOf, type StatusContext, stopRisk } from './status.ts';
+import type { Orders } from './orders.ts';
+import type { StatusHost } from './status.ts';
+import { isServing, membersOf, stopRisk } from './status.ts';
 
-type AdminContext = StatusContext & Pick<Raft, 'nameOf' | 'orders' | 'version' | 'withinEvent'>;
+export interface AdminHost extends RecoveryHost {
+  readonly comparison: StatusHost['comparison'] & Pick<Comparison, 'isSupported' | 'requests'>;
+  readonly orders: Pick<Orders, 'give'>;
+  withinEvent(work: () => void): void;
+}
 
 export const handlers = {
-  add({ args, session }: Context, raft: AdminContext): void {
+  add({ args, session }: Context, raft: AdminHost): void {
     const subject = args.word(2);
     if (parseMemberAddress(subject) === undefined) fail('ERR The address must be host:port');
     raft.orders.give(session, { kind: 'add', subject });
   },
 
-  remove(ctx: Context, raft: AdminContext): void {
+  remove(ctx: Context, raft: AdminHost): void {
     raft.orders.give(ctx.session, { kind: 'remove', subject: memberAt(ctx, raft) });
   },
 
-  transfer(ctx: Context, raft: AdminContext): void {
+  transfer(ctx: Context, raft: AdminHost): void {
     const { leader } = raft.consensus;
     if (ctx.args.count > 2) {
       raft.orders.give(ctx.session, { kind: 'transfer', subject: memberAt(ctx, raft) });
@@ -30,28 +38,28 @@ export const handlers = {
     else raft.orders.give(ctx.session, { kind: 'leave', subject: leader });
   },
 
-  upgrade({ reply, session }: Context, raft: AdminContext): void {
+  upgrade({ reply, session }: Context, raft: AdminHost): void {
     let refusal: string | undefined;
     raft.withinEvent(() => {
-      refusal = raft.version.upgrade();
+      refusal = raft.members.upgrade.begin();
     });
     if (refusal !== undefined) fail(`ERR Can't upgrade: ${refusal}`);
-    if (raft.version.isNewest) reply.ok();
+    if (raft.members.upgrade.isNewest) reply.ok();
     else raft.orders.give(session, { kind: 'upgrade', subject: '' });
   },
 
-  canstop(ctx: Context, raft: AdminContext): void {
+  canstop(ctx: Context, raft: AdminHost): void {
     const risk = stopRisk(raft, ctx.args.count > 2 ? memberAt(ctx, raft) : raft.state.id);
     if (risk !== undefined) fail(`ERR Not safe to stop: ${risk}`);
     ctx.reply.ok();
   },
 
-  compare({ session }: Context, { comparison }: Raft): void {
+  compare({ session }: Context, { comparison }: AdminHost): void {
     if (!comparison.isSupported) fail("ERR Can't compare: the group needs RAFT UPGRADE first");
     comparison.requests.add(session);
   },
 
-  members({ reply }: Context, raft: AdminContext): void {
+  members({ reply }: Context, raft: AdminHost): void {
     const members = membersOf(raft);
     reply.array(members.length);
     for (const { address, id, lagBytes, offset, role, silentMs, state } of members) {
@@ -61,19 +69,19 @@ export const handlers = {
     }
   },
 
-  elections({ reply }: Context, raft: AdminContext): void {
-    const { recent } = raft.elections;
+  elections({ reply }: Context, raft: AdminHost): void {
+    const { recent } = raft.leaderRole.elections;
     reply.array(recent.length);
     for (const { atMs, leader, leaderlessMs, reason, term } of recent.toReversed()) {
       replyMap(reply, { time: atMs, term, leader, reason, 'leaderless-ms': leaderlessMs });
     }
   },
 
-  status({ reply }: Context, raft: AdminContext): void {
+  status({ reply }: Context, raft: AdminHost): void {
     replyLines(reply, statusLines(raft));
   },
 
-  recover({ args, reply }: Context, raft: AdminContext & Parameters<typeof recover>[0]): void {
+  recover({ args, reply }: Context, raft: AdminHost): void {
     const isForced = args.count === 3 && args.is(2, 'force');
     if (args.count > 2 && !isForced) fail(replyErrors.syntax);
     const refusal = recoveryRefusal(raft);
@@ -94,7 +102,7 @@ export const handlers = {
 };
 
 /** Finds the member that argument 2 names by its ID or its address. */
-function memberAt({ args }: Context, raft: AdminContext): MemberId {
+function memberAt({ args }: Context, raft: AdminHost): MemberId {
   if (args.count > 3) fail(replyErrors.syntax);
   const word = args.word(2);
   const found = raft.log.membership.members.filter((one) => [one.id, one.address].includes(word));
@@ -102,8 +110,9 @@ function memberAt({ args }: Context, raft: AdminContext): MemberId {
   return found[0]?.id ?? fail('ERR No such member; see RAFT MEMBERS');
 }
 
-function statusLines(raft: AdminContext): string[] {
-  const { consensus, elections, state } = raft;
+function statusLines(raft: AdminHost): string[] {
+  const { consensus, state } = raft;
+  const { elections } = raft.leaderRole;
   const leader = raft.nameOf(consensus.leader ?? '');
   const rows = membersOf(raft).map(({ address, id, lagBytes, role, state: health }) => [
     id === state.id ? `${address} (this one)` : address,

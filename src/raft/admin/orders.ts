@@ -4,11 +4,16 @@
  * and replies when it sees that the goal is reached. RAFT UPGRADE only waits here, because
  * pings carry it to the leader.
  */
+
 import type { Session } from '../../engine/session.ts';
+import type { Router } from '../clients/router.ts';
 import { memberOf } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
+import type { LeaderRole } from '../leadership/leader-role.ts';
+import type { LocalMember } from '../local-member.ts';
+import type { Members } from '../membership/members.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
+import type { Transport } from '../transport/transport.ts';
 
 const timeoutMs = 10_000;
 const repeatMs = 200;
@@ -21,19 +26,13 @@ export interface Order {
   readonly subject: string;
 }
 
-type OrdersContext = Pick<
-  Raft,
-  | 'changes'
-  | 'consensus'
-  | 'handover'
-  | 'host'
-  | 'log'
-  | 'peers'
-  | 'router'
-  | 'state'
-  | 'version'
-  | 'whyUnavailable'
->;
+export interface OrdersHost extends LocalMember {
+  readonly members: Pick<Members, 'invite' | 'remove' | 'upgrade'>;
+  readonly leaderRole: Pick<LeaderRole, 'transfer'>;
+  readonly transport: Pick<Transport, 'inbound' | 'peers'>;
+  readonly router: Pick<Router, 'isAttached' | 'isLeading'>;
+  readonly whyUnavailable: string;
+}
 
 interface Pending extends Order {
   readonly session: Session;
@@ -43,10 +42,10 @@ interface Pending extends Order {
 }
 
 export class Orders {
-  readonly #raft: OrdersContext;
+  readonly #raft: OrdersHost;
   readonly #pending = new Set<Pending>();
 
-  constructor(raft: OrdersContext) {
+  constructor(raft: OrdersHost) {
     this.#raft = raft;
   }
 
@@ -60,7 +59,7 @@ export class Orders {
   }
 
   tick(): void {
-    const { consensus, peers } = this.#raft;
+    const { consensus, transport } = this.#raft;
     for (const order of [...this.#pending]) {
       const { kind, subject } = order;
       if (order.session.blocked?.ended !== order.ended) this.#pending.delete(order);
@@ -70,7 +69,7 @@ export class Orders {
       else if (kind === 'upgrade') continue;
       else if (consensus.leader !== undefined && consensus.nowMs - order.sentMs >= repeatMs) {
         order.sentMs = consensus.nowMs;
-        peers.inbound(consensus.leader)?.send({ type: 'order', kind, subject });
+        transport.inbound(consensus.leader)?.send({ type: 'order', kind, subject });
         const refusal = consensus.leadership === undefined ? undefined : this.#carryOut(order);
         if (refusal !== undefined) this.#finish(order, refusal);
       }
@@ -80,7 +79,7 @@ export class Orders {
   #isDone({ kind, subject }: Order): boolean {
     const { consensus, log, router } = this.#raft;
     const membership = log.membershipAt(consensus.commitIndex);
-    if (kind === 'upgrade') return this.#raft.version.isNewest;
+    if (kind === 'upgrade') return this.#raft.members.upgrade.isNewest;
     if (kind === 'add') return membership.members.some(({ address }) => address === subject);
     if (kind === 'remove') return memberOf(membership, subject) === undefined;
     const isServed = router.isAttached || router.isLeading;
@@ -88,7 +87,8 @@ export class Orders {
   }
 
   #lateText({ kind, subject }: Order): string {
-    const { consensus, peers } = this.#raft;
+    const { consensus } = this.#raft;
+    const { peers } = this.#raft.transport;
     const problem = kind === 'add' ? peers.problemAt(subject) : '';
     const why = consensus.leader === undefined ? this.#raft.whyUnavailable : problem;
     const text = `not done within ${timeoutMs / 1000} seconds${why === '' ? '' : ` (${why})`}`;
@@ -104,11 +104,12 @@ export class Orders {
 
   /** On the leader. Returns an error message if the order cannot be carried out. */
   #carryOut({ kind, subject }: { kind: string; subject: string }): string | undefined {
-    const { changes, handover, state } = this.#raft;
-    if (kind === 'add') return changes.invite(subject, true);
-    if (kind === 'remove') return changes.remove(subject);
-    if (kind === 'transfer') return handover.begin('an operator asked for it', subject);
-    return subject === state.id ? handover.begin('an operator asked for it') : undefined;
+    const { members, state } = this.#raft;
+    const { transfer } = this.#raft.leaderRole;
+    if (kind === 'add') return members.invite(subject, true);
+    if (kind === 'remove') return members.remove(subject);
+    if (kind === 'transfer') return transfer.begin('an operator asked for it', subject);
+    return subject === state.id ? transfer.begin('an operator asked for it') : undefined;
   }
 
   receive(channel: Channel, message: MessageOf<'order'> | MessageOf<'orderRefused'>): void {

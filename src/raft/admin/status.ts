@@ -1,47 +1,44 @@
 /** The state of the group as this member sees it, for INFO, RAFT STATUS and health probes. */
+
 import type { InfoField } from '../../engine/info/info.ts';
+import type { Applier } from '../applier.ts';
+import type { Router } from '../clients/router.ts';
+import type { Comparison } from '../comparison/comparison.ts';
 import {
+  type Integrity,
   isQuorum,
   isVoter,
   type MemberId,
   memberOf,
-  type Standing,
   votersOf,
 } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
-import { roomNames } from '../snapshots/room.ts';
+import type { LeaderRole } from '../leadership/leader-role.ts';
+import type { LocalMember } from '../local-member.ts';
+import type { Members } from '../membership/members.ts';
+import { pressureNames } from '../snapshots/backpressure.ts';
+import type { Snapshots } from '../snapshots/snapshots.ts';
 import { hostAndPort } from '../transport/address.ts';
+import type { Transport } from '../transport/transport.ts';
 
-export type StatusContext = Pick<
-  Raft,
-  | 'applier'
-  | 'consensus'
-  | 'contacts'
-  | 'elections'
-  | 'fitness'
-  | 'formation'
-  | 'lag'
-  | 'log'
-  | 'peers'
-  | 'router'
-  | 'state'
-  | 'whyUnavailable'
->;
-
-type InfoContext = StatusContext &
-  Pick<
-    Raft,
-    | 'comparison'
-    | 'host'
-    | 'leader'
-    | 'nameOf'
-    | 'preference'
-    | 'room'
-    | 'snapshots'
-    | 'transfers'
-    | 'version'
-    | 'zones'
+export interface StatusHost extends LocalMember {
+  readonly applier: Pick<Applier, 'appliedIndex' | 'rollbacks' | 'state'>;
+  readonly transport: Pick<Transport, 'isResponsive' | 'of' | 'ownAddress' | 'peers' | 'timeoutMs'>;
+  readonly members: Pick<Members, 'formation' | 'upgrade' | 'zones'>;
+  readonly leaderRole: Pick<
+    LeaderRole,
+    'elections' | 'eligibility' | 'lag' | 'leader' | 'preference'
   >;
+  readonly router: Pick<
+    Router,
+    'abandoned' | 'forwarded' | 'interrupted' | 'isAttached' | 'refusal'
+  >;
+  readonly snapshots: Pick<
+    Snapshots,
+    'backlogBytes' | 'backpressure' | 'isTaking' | 'problem' | 'taken' | 'transfers'
+  >;
+  readonly comparison: Pick<Comparison, 'differences' | 'isAlarmed' | 'passes' | 'repair'>;
+  readonly whyUnavailable: string;
+}
 
 export interface MemberStatus {
   readonly id: MemberId;
@@ -49,7 +46,7 @@ export interface MemberStatus {
   readonly role: 'leader' | 'follower' | 'learner';
   /** `syncing`: it is up, but loads its data, lags, or may not vote yet. */
   readonly state: 'up' | 'syncing' | 'down';
-  readonly standing: Standing;
+  readonly integrity: Integrity;
   /** The end of the member's log, and how far that is behind the most advanced member's. */
   readonly offset: number;
   readonly lagBytes: number;
@@ -71,7 +68,7 @@ export interface GroupStatus {
   })[];
 }
 
-export function statusOf(raft: StatusContext): GroupStatus {
+export function statusOf(raft: StatusHost): GroupStatus {
   return {
     term: raft.consensus.term,
     problem: isServing(raft) ? undefined : whyUnavailable(raft),
@@ -85,30 +82,30 @@ export function statusOf(raft: StatusContext): GroupStatus {
 }
 
 /** Returns true if this member can get commands to a leader. */
-export function isServing({ consensus, router }: StatusContext): boolean {
+export function isServing({ consensus, isLeading, router }: StatusHost): boolean {
   // An attachment outlasts a silent leader until the connection times out.
-  return (router.isAttached && consensus.leader !== undefined) || router.isLeading;
+  return (router.isAttached && consensus.leader !== undefined) || isLeading;
 }
 
 export function roleOf({
   consensus,
   log,
-}: StatusContext): 'leader' | 'follower' | 'candidate' | 'learner' {
+}: StatusHost): 'leader' | 'follower' | 'candidate' | 'learner' {
   const { id, role } = consensus;
   return role === 'follower' && !isVoter(log.membership, id) ? 'learner' : role;
 }
 
-export function membersOf(raft: StatusContext): MemberStatus[] {
-  const { consensus, contacts, log, state } = raft;
-  const { dueIndex } = raft.lag;
+export function membersOf(raft: StatusHost): MemberStatus[] {
+  const { consensus, log, state, transport } = raft;
+  const { dueIndex } = raft.leaderRole.lag;
   const views = log.membership.members.map((member) => {
-    const contact = contacts.of(member.id);
+    const contact = transport.of(member.id);
     const progress = consensus.leadership?.peers.get(member.id);
     const { lastIndex: index, lastOffset: offset } = log;
     if (member.id === state.id) {
-      const { standing } = consensus;
+      const { integrity } = consensus;
       const mayLead = consensus.mayLead && hasCaughtUp(raft);
-      return { member, index, offset, standing, mayLead, isUp: true, contact };
+      return { member, index, offset, integrity, mayLead, isUp: true, contact };
     }
     // The leader has newer figures than the pings give.
     const acknowledged = progress?.heardMs === undefined ? undefined : progress.durableIndex;
@@ -117,16 +114,16 @@ export function membersOf(raft: StatusContext): MemberStatus[] {
       member,
       index: acknowledged ?? contact?.ping.lastIndex ?? 0,
       offset: log.offsetAt(acknowledged ?? -1) ?? contact?.ping.offset ?? 0,
-      standing: contact?.ping.standing ?? 'sound',
+      integrity: contact?.ping.integrity ?? 'sound',
       mayLead: contact?.ping.mayLead === true && storedIndex >= dueIndex,
-      isUp: contact !== undefined && contacts.isResponsive(member.id),
+      isUp: contact !== undefined && transport.isResponsive(member.id),
       contact,
     };
   });
   const index = Math.max(...views.map((view) => view.index));
   const offset = Math.max(...views.map((view) => view.offset));
-  return views.map(({ contact, isUp, mayLead, member, standing, ...view }) => {
-    const isReady = mayLead && standing === 'sound';
+  return views.map(({ contact, isUp, mayLead, member, integrity, ...view }) => {
+    const isReady = mayLead && integrity === 'sound';
     const silentMs = contact === undefined ? -1 : Math.round(consensus.nowMs - contact.atMs);
     const role = member.isVoter ? 'follower' : 'learner';
     // The leader lacks nothing, even if its latest ping is older than this member's log.
@@ -136,7 +133,7 @@ export function membersOf(raft: StatusContext): MemberStatus[] {
       address: member.address,
       role: member.id === consensus.leader ? 'leader' : role,
       state: isUp ? (isReady ? 'up' : 'syncing') : 'down',
-      standing,
+      integrity,
       offset: end.offset,
       lagBytes: offset - end.offset,
       lagEntries: index - end.index,
@@ -146,22 +143,22 @@ export function membersOf(raft: StatusContext): MemberStatus[] {
   });
 }
 
-function hasCaughtUp({ applier, lag, log }: StatusContext): boolean {
-  return Math.min(applier.appliedIndex, log.durableIndex) >= lag.dueIndex;
+function hasCaughtUp({ applier, leaderRole, log }: StatusHost): boolean {
+  return Math.min(applier.appliedIndex, log.durableIndex) >= leaderRole.lag.dueIndex;
 }
 
 /** Returns true if the members that are up, without `except`, can commit entries. */
-export function hasMajority(raft: StatusContext, except?: MemberId): boolean {
+export function hasMajority(raft: StatusHost, except?: MemberId): boolean {
   const members = membersOf(raft);
   return isQuorum(raft.log.membership, (id) => {
     const member = members.find((one) => one.id === id);
     const counts = except === undefined ? member?.state !== 'down' : member?.state === 'up';
-    return counts && id !== except ? member?.standing : undefined;
+    return counts && id !== except ? member?.integrity : undefined;
   });
 }
 
 /** Returns why the group would stop serving without the member, or undefined if it would not. */
-export function stopRisk(raft: StatusContext, id: MemberId): string | undefined {
+export function stopRisk(raft: StatusHost, id: MemberId): string | undefined {
   const { consensus, log } = raft;
   if (consensus.leader === undefined) return raft.whyUnavailable;
   if (!isVoter(log.membership, id) || hasMajority(raft, id)) return undefined;
@@ -171,24 +168,26 @@ export function stopRisk(raft: StatusContext, id: MemberId): string | undefined 
   return `only ${up} of ${voters} voters would be up and in sync, which is no majority`;
 }
 
-export function whyUnavailable(raft: StatusContext): string {
-  const { consensus, fitness, formation, log, state } = raft;
+export function whyUnavailable(raft: StatusHost): string {
+  const { consensus, log, state } = raft;
+  const { eligibility } = raft.leaderRole;
+  const { formation } = raft.members;
   const { awaited, removed } = log.membership;
   if (state.group === '') return formation.status;
   if (removed.includes(state.id)) return 'this server was removed from the Raft group';
   if (memberOf(log.membership, state.id) === undefined) return 'this server is joining the group';
   if (awaited.length > 0) return `the new group is waiting for ${awaited.join(', ')}`;
-  if (raft.elections.conflict !== undefined) return raft.elections.conflict;
+  if (raft.leaderRole.elections.conflict !== undefined) return raft.leaderRole.elections.conflict;
   if (!hasMajority(raft)) return `the Raft group has no majority (${whyNoMajority(raft)})`;
   if (consensus.leader !== undefined) return 'the Raft leader is not ready';
   const own =
-    fitness.obstacle === undefined ? '' : `; this member cannot lead: ${fitness.obstacle}`;
+    eligibility.obstacle === undefined ? '' : `; this member cannot lead: ${eligibility.obstacle}`;
   return `the Raft group has no leader${own}`;
 }
 
-export function whyNoMajority(raft: StatusContext): string {
+export function whyNoMajority(raft: StatusHost): string {
   return membersOf(raft)
-    .filter((one) => one.state === 'down' || one.standing !== 'sound')
+    .filter((one) => one.state === 'down' || one.integrity !== 'sound')
     .map(
       (one) =>
         refusalBy(raft, one) ??
@@ -199,10 +198,10 @@ export function whyNoMajority(raft: StatusContext): string {
 
 /** A member that was removed while it was down sees only that the others have another key. */
 export function refusalBy(
-  { peers }: StatusContext,
+  { transport }: StatusHost,
   { address, state }: MemberStatus,
 ): string | undefined {
-  const isRefusing = state === 'down' && peers.isRefusedAt(address);
+  const isRefusing = state === 'down' && transport.peers.isRefusedAt(address);
   return isRefusing ? `${address} is up but does not accept this server as a member` : undefined;
 }
 
@@ -210,18 +209,21 @@ export function refusalBy(
  * Returns why this member should get no new clients, or undefined if it is ready. A rolling update
  * stops the next member once this one is ready, so a ready member must be able to commit entries.
  */
-export function whyUnready(raft: StatusContext): string | undefined {
-  const { applier, consensus, fitness, log, state } = raft;
-  if (fitness.isLeaving) return 'this member is shutting down';
+export function whyUnready(raft: StatusHost): string | undefined {
+  const { applier, consensus, log, state } = raft;
+  const { eligibility } = raft.leaderRole;
+  if (eligibility.isLeaving) return 'this member is shutting down';
   if (!isServing(raft)) return raft.whyUnavailable;
-  if (fitness.diskProblem !== '') return `the Raft log cannot be written: ${fitness.diskProblem}`;
-  const isCurrent = raft.lag.isInformed && hasCaughtUp(raft);
-  const isInSync = isCurrent && applier.state === 'ready' && consensus.standing === 'sound';
+  if (eligibility.diskProblem !== '')
+    return `the Raft log cannot be written: ${eligibility.diskProblem}`;
+  const isCurrent = raft.leaderRole.lag.isInformed && hasCaughtUp(raft);
+  const isInSync = isCurrent && applier.state === 'ready' && consensus.integrity === 'sound';
   return isInSync && isVoter(log.membership, state.id) ? undefined : 'this member is catching up';
 }
 
-export function infoFields(raft: InfoContext): InfoField[] {
-  const { applier, consensus, elections, fitness, host, log, router, snapshots, state } = raft;
+export function infoFields(raft: StatusHost): InfoField[] {
+  const { applier, consensus, host, log, router, snapshots, state, storage } = raft;
+  const { elections, eligibility } = raft.leaderRole;
   const members = membersOf(raft);
   const { history } = host.replication;
   return [
@@ -232,16 +234,18 @@ export function infoFields(raft: InfoContext): InfoField[] {
     ['raft_leader', consensus.leader === undefined ? '' : raft.nameOf(consensus.leader)],
     ['raft_leader_id', consensus.leader ?? ''],
     ['raft_id', state.id],
-    ['raft_address', raft.contacts.ownAddress],
+    ['raft_address', raft.transport.ownAddress],
     ['raft_group_id', state.group],
-    ['raft_version', raft.version.current],
-    ['raft_version_possible', raft.version.possible],
+    ['raft_version', raft.version],
+    ['raft_version_possible', raft.members.upgrade.possible],
     ['raft_has_majority', hasMajority(raft) ? 1 : 0],
     ['raft_safe_to_stop', stopRisk(raft, state.id) === undefined ? 1 : 0],
-    ['raft_standing', consensus.standing],
+    ['raft_standing', consensus.integrity],
     [
       'raft_disk_status',
-      fitness.diskProblem === '' && snapshots.problem === '' && !raft.room.isOutOfSpace
+      eligibility.diskProblem === '' &&
+      snapshots.problem === '' &&
+      !raft.snapshots.backpressure.isOutOfSpace
         ? 'ok'
         : 'err',
     ],
@@ -253,15 +257,15 @@ export function infoFields(raft: InfoContext): InfoField[] {
     ['raft_commit_offset', applier.state === 'ready' ? history.committedOffset : 0],
     ['raft_applied_offset', applier.state === 'ready' ? history.offset : 0],
     ['raft_log_bytes', log.files.bytes],
-    ['raft_log_room', roomNames[raft.room.own]],
+    ['raft_log_room', pressureNames[raft.snapshots.backpressure.own]],
     ['raft_log_backlog_bytes', snapshots.backlogBytes],
-    ['raft_log_limit_bytes', raft.room.limitBytes],
-    ['raft_writes_paused_ms', Math.round(raft.room.pausedMs)],
-    ['raft_snapshot_index', snapshots.store.current?.index ?? 0],
-    ['raft_snapshot_bytes', snapshots.store.current?.bytes ?? 0],
+    ['raft_log_limit_bytes', raft.snapshots.backpressure.limitBytes],
+    ['raft_writes_paused_ms', Math.round(raft.snapshots.backpressure.pausedMs)],
+    ['raft_snapshot_index', storage.snapshots.current?.index ?? 0],
+    ['raft_snapshot_bytes', storage.snapshots.current?.bytes ?? 0],
     ['raft_snapshot_in_progress', Number(snapshots.isTaking)],
     ['raft_snapshots_taken', snapshots.taken],
-    ['raft_snapshots_received', raft.transfers.received],
+    ['raft_snapshots_received', raft.snapshots.transfers.received],
     ['raft_leader_changes', elections.count],
     ['raft_election_reasons', elections.reasons],
     ['raft_rollbacks', applier.rollbacks],
@@ -269,15 +273,15 @@ export function infoFields(raft: InfoContext): InfoField[] {
     ['raft_differences', raft.comparison.differences],
     ['raft_repairs', raft.comparison.repair.completed],
     ['raft_comparisons', raft.comparison.passes],
-    ['raft_forwarded_clients', raft.leader?.remote.count ?? 0],
+    ['raft_forwarded_clients', raft.leaderRole.leader?.remote.count ?? 0],
     ['raft_forwarded_commands', router.forwarded],
     ['raft_clients_closed_in_doubt', router.abandoned],
     ['raft_clients_interrupted', router.interrupted],
-    ['raft_critical_zone', raft.zones.critical],
-    ['raft_has_critical_zone', Number(raft.zones.critical !== '')],
+    ['raft_critical_zone', raft.members.zones.critical],
+    ['raft_has_critical_zone', Number(raft.members.zones.critical !== '')],
     [
       'raft_clear_text_links',
-      raft.peers.channels.filter(({ connection }) => !connection?.isTls).length,
+      raft.transport.peers.channels.filter(({ connection }) => !connection?.isTls).length,
     ],
     ['raft_members', members.length],
     ['raft_voters', votersOf(log.membership).length],
@@ -285,14 +289,11 @@ export function infoFields(raft: InfoContext): InfoField[] {
   ];
 }
 
-function memberLine(
-  { preference, zones }: Pick<Raft, 'preference' | 'zones'>,
-  member: MemberStatus,
-): string {
+function memberLine({ leaderRole, members }: StatusHost, member: MemberStatus): string {
   const { address, id, lagBytes, lagEntries, offset, role, silentMs, state } = member;
   return (
     `id=${id},address=${address},role=${role},state=${state},offset=${offset},lag=${lagBytes},` +
     `lag_entries=${lagEntries},silent_ms=${silentMs},clock_skew_ms=${member.clockSkewMs},` +
-    `priority=${preference.priorityOf(id)},zone=${zones.of(id)}`
+    `priority=${leaderRole.preference.priorityOf(id)},zone=${members.zones.of(id)}`
   );
 }

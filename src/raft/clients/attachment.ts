@@ -1,7 +1,8 @@
 /**
  * An *attachment* is a period in which one leader runs the requests of one member's clients. It
- * ends with the leader's term or with the connection to the leader. The leader numbers its turns
- * with *tickets*, and releases a ticket once everything that the turn revealed is committed.
+ * ends with the leader's term or with the connection to the leader. The leader numbers the turns of
+ * its event loop, and releases the output of a turn once everything that the turn revealed is
+ * committed.
  */
 import type { Hold } from '../../engine/clients/commit-barrier.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
@@ -11,7 +12,7 @@ export interface Attachment {
   readonly term: number;
   /** Undefined if this member is the leader. */
   readonly channel: Channel | undefined;
-  releasedTicket: number;
+  releasedTurn: number;
   /** For each entry up to here, this member has been told which of its clients wrote it. */
   reportedIndex: number;
   /** The last entry that this member got from that leader, and the offset at which it ends. */
@@ -20,7 +21,7 @@ export interface Attachment {
 }
 
 export function newAttachment(term: number, channel?: Channel, reportedIndex = 0): Attachment {
-  return { term, channel, releasedTicket: 0, reportedIndex, heardIndex: 0, heardOffset: 0 };
+  return { term, channel, releasedTurn: 0, reportedIndex, heardIndex: 0, heardOffset: 0 };
 }
 
 /** What the log says about an attachment that has ended. */
@@ -31,38 +32,38 @@ export interface Outcome {
   readonly hasGap: boolean;
 }
 
-export interface Ticket {
-  /** 0 for output that need not wait. */
-  readonly ticket: number;
+export interface Turn {
+  /** The number of the turn, or 0 for output that need not wait. */
+  readonly turn: number;
   /** The last entry that the turn's output may reveal. */
   readonly entryIndex: number;
   /** True if that entry was created after the turn's commands ran. */
   readonly isOwnEntry: boolean;
 }
 
-export const noTicket: Ticket = { ticket: 0, entryIndex: 0, isOwnEntry: false };
+export const noTurn: Turn = { turn: 0, entryIndex: 0, isOwnEntry: false };
 
 /** One client's output of one turn, with the input and the changes of state that it stands for. */
-export class TicketHold implements Hold {
+export class TurnHold implements Hold {
   length = 0;
-  ticket: number;
+  turn: number;
   readonly entryIndex: number;
   readonly isOwnEntry: boolean;
   readonly consumedBytes: number;
   readonly changes: Uint8Array;
   readonly #attachment: Attachment;
-  readonly #owner: { answered(hold: TicketHold): void };
+  readonly #owner: { answered(hold: TurnHold): void };
 
   constructor(
-    owner: { answered(hold: TicketHold): void },
+    owner: { answered(hold: TurnHold): void },
     attachment: Attachment,
-    { entryIndex, isOwnEntry, ticket }: Ticket,
+    { entryIndex, isOwnEntry, turn }: Turn,
     consumedBytes: number,
     changes: Uint8Array,
   ) {
     this.#owner = owner;
     this.#attachment = attachment;
-    this.ticket = ticket;
+    this.turn = turn;
     this.entryIndex = entryIndex;
     this.isOwnEntry = isOwnEntry;
     this.consumedBytes = consumedBytes;
@@ -70,7 +71,7 @@ export class TicketHold implements Hold {
   }
 
   get isOver(): boolean {
-    return this.ticket <= this.#attachment.releasedTicket;
+    return this.turn <= this.#attachment.releasedTurn;
   }
 
   release(bytes: Uint8Array, start: number, end: number, output: ReplyWriter): void {

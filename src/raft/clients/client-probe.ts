@@ -9,24 +9,22 @@
  * a probe at once if the keepalive time is lowered below a connection's idle time, and a host that
  * has dropped the connection answers with another reset. No guarantee depends on this check.
  */
-import type { Raft } from '../raft.ts';
+import type { LocalMember } from '../local-member.ts';
 import type { ClientRoute } from './route.ts';
 
 const probeSeconds = 1;
 /** How long the resets have to arrive. */
 const waitHeartbeats = 2;
 
-type ProbeContext = Pick<Raft, 'consensus' | 'host'>;
-
 export class ClientProbe {
-  readonly #raft: ProbeContext;
+  readonly #raft: LocalMember;
   readonly #routes: ReadonlyMap<number, ClientRoute>;
   #probed: ClientRoute[] = [];
   #probedMs = 0;
   /** When this member last knew a leader. */
   #ledMs = 0;
 
-  constructor(raft: ProbeContext, routes: ReadonlyMap<number, ClientRoute>) {
+  constructor(raft: LocalMember, routes: ReadonlyMap<number, ClientRoute>) {
     this.#raft = raft;
     this.#routes = routes;
   }

@@ -5,23 +5,23 @@
  * Only the leader's engine is paused, because a follower must keep applying the log. A follower
  * forwards what a pause applies to.
  */
+
 import type { PauseScope } from '../../engine/pause.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature } from '../features.ts';
 import type { SettingOwner } from '../settings/shared-settings.ts';
+import type { ClientsHost } from './host.ts';
 
 const settingName = 'pause';
 
-type PauseContext = Pick<Raft, 'host' | 'router' | 'settings' | 'version'>;
-
 export class GroupPause implements SettingOwner {
-  readonly #raft: PauseContext;
+  readonly #raft: ClientsHost;
   #period: { readonly scope: PauseScope; readonly untilMs: number } | undefined;
 
-  constructor(raft: PauseContext) {
+  constructor(raft: ClientsHost) {
     this.#raft = raft;
     raft.settings.own(settingName, this);
     raft.host.engine.pause.clientPauseChanged = (period) => {
-      if (!raft.router.isLeading || raft.version.current < 2) return;
+      if (!raft.isLeading || !hasFeature(raft.version, 'sharedPause')) return;
       this.#period = period;
       raft.settings.changed(settingName);
     };

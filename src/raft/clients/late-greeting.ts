@@ -3,13 +3,14 @@
  * greeting was only delayed, by a lost packet or a stalled process. Its session, which has run
  * nothing, is then closed, and its socket is handed over.
  */
+
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
-import type { Raft } from '../raft.ts';
 import { isGreeting } from '../transport/handshake.ts';
+import type { ClientsHost } from './host.ts';
 
 /** Returns the route of a new client, which `route` replaces when the first bytes arrive. */
 export function firstRoute(
-  raft: Pick<Raft, 'host' | 'peers'>,
+  raft: ClientsHost,
   connection: RoutedConnection,
   route: InputRoute,
 ): InputRoute {
@@ -20,7 +21,7 @@ export function firstRoute(
     link.giveShortReads?.((_token, bytes, start, end) => {
       link.handler.received(bytes.subarray(start), end - start);
     }, 0);
-    raft.peers.accept(link, isLocal);
+    raft.transport.accept(link, isLocal);
   };
   return {
     isDirect: false,

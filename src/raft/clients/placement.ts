@@ -58,12 +58,12 @@ const nameBytesMax = 128;
 
 export class Placements {
   readonly #engine: Engine;
-  readonly #version: { readonly current: number };
+  readonly #group: { readonly version: number };
   readonly #byId: Placement[] = [];
 
-  constructor(engine: Engine, version: { readonly current: number }) {
+  constructor(engine: Engine, group: { readonly version: number }) {
     this.#engine = engine;
-    this.#version = version;
+    this.#group = group;
   }
 
   /** Returns the command of the request that the parser holds, or undefined if it is unknown. */
@@ -93,7 +93,7 @@ export class Placements {
     if (placement !== 'member' || count === 1) return placement;
     if (name === 'debug') return wordOf(parser, 1) === 'populate' ? 'leader' : 'member';
     for (let i = 2; name === 'config|set' && i < count; i += 2) {
-      if (isSharedDirective(config, wordOf(parser, i), this.#version.current)) return 'leader';
+      if (isSharedDirective(config, wordOf(parser, i), this.#group.version)) return 'leader';
     }
     if (name !== 'info') return 'member';
     for (let i = 1; i < count; i++) if (!commandSections.has(wordOf(parser, i))) return 'member';
@@ -106,7 +106,7 @@ export class Placements {
   }
 }
 
-/** Only a leader contacts other shards, and so it also has the cursors of such queries. */
+/** Only a leader transport other shards, and so it also has the cursors of such queries. */
 function spansShards({ group, keySpecs }: Command): boolean {
   return keySpecs.length === 0 && (group === 'search' || group === 'timeseries');
 }

@@ -2,7 +2,7 @@
  * The leader's sessions for clients that are connected to other members. Each is an ordinary
  * connection with the client's own ID and addresses, whose socket is the channel to that member.
  *
- * (1) A turn's output is sent at once, with its ticket, and ahead of the turn's entry. The member
+ * (1) A turn's output is sent at once, with its number, and ahead of its entry. The member
  *     holds it. If the entry survives a failover, the member therefore has the reply too.
  * (2) Output stays here, where the output buffer limits apply, while the client or the channel is
  *     slow. The member is still told of the writes that it answers, and that messages are pending.
@@ -19,7 +19,7 @@ import type { RaftHost } from '../host.ts';
 import type { Leader } from '../leadership/leader.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Message, MessageOf } from '../transport/messages.ts';
-import type { Ticket } from './attachment.ts';
+import type { Turn } from './attachment.ts';
 import { isListener, SessionRecorder, withDeadline } from './session-recorder.ts';
 import { applySettings, SessionState, settingsOf } from './session-state.ts';
 
@@ -32,9 +32,9 @@ export interface Gateway {
   attachedOffset: number;
   /** True once the member has re-created its clients' sessions. */
   isResumed: boolean;
-  /** The latest ticket that was sent, and the latest that the member knows to be released. */
-  sentTicket: number;
-  releasedTicket: number;
+  /** The latest turn that was sent, and the latest that the member knows to be released. */
+  sentTurn: number;
+  releasedTurn: number;
   reportedIndex: number;
 }
 
@@ -65,7 +65,7 @@ export class RemoteClients {
       if (client.gateway.channel === channel) client.sendOutput();
     }
     this.drop(channel.id);
-    const counters = { attachedOffset: 0, sentTicket: 0, releasedTicket: 0, reportedIndex: 0 };
+    const counters = { attachedOffset: 0, sentTurn: 0, releasedTurn: 0, reportedIndex: 0 };
     this.gateways.set(channel.id, { channel, request, isResumed: false, ...counters });
   }
 
@@ -233,12 +233,12 @@ export class RemoteClient implements Connection {
     const consumedBytes = recorder.takeConsumedBytes();
     const changes = recorder.takeChanges();
     if (consumedBytes === 0 && changes.length === 0 && session.reply.length === 0) return undefined;
-    const ticket = this.#owner.leader.ticket();
-    const hold = new RemoteHold(this, ticket, consumedBytes, changes);
+    const turn = this.#owner.leader.currentTurn();
+    const hold = new RemoteHold(this, turn, consumedBytes, changes);
     if (!hold.isOver || (session.heldOutput?.holds.length ?? 0) > 0) {
       this.#owner.isWithholding = true;
-      const hasMessages = ticket.isOwnEntry && isListener(this.#owner.host.engine, session);
-      if (hasMessages) this.writeIndexes.push(ticket.entryIndex);
+      const hasMessages = turn.isOwnEntry && isListener(this.#owner.host.engine, session);
+      if (hasMessages) this.writeIndexes.push(turn.entryIndex);
       for (const entryIndex of this.writeIndexes) {
         this.gateway.channel.send({ type: 'withheld', client: this.id, entryIndex });
       }
@@ -296,13 +296,13 @@ export class RemoteClient implements Connection {
 class RemoteHold implements Hold {
   length = 0;
   readonly #client: RemoteClient;
-  readonly #ticket: Ticket;
+  readonly #turn: Turn;
   readonly #consumedBytes: number;
   readonly #changes: Uint8Array;
 
-  constructor(client: RemoteClient, ticket: Ticket, consumedBytes: number, changes: Uint8Array) {
+  constructor(client: RemoteClient, turn: Turn, consumedBytes: number, changes: Uint8Array) {
     this.#client = client;
-    this.#ticket = ticket;
+    this.#turn = turn;
     this.#consumedBytes = consumedBytes;
     this.#changes = changes;
   }
@@ -313,13 +313,13 @@ class RemoteHold implements Hold {
 
   release(bytes: Uint8Array, start: number, end: number): void {
     const { gateway, id } = this.#client;
-    const { entryIndex, isOwnEntry, ticket } = this.#ticket;
+    const { entryIndex, isOwnEntry, turn } = this.#turn;
     if (end > start) this.#client.countOutput(end - start);
-    gateway.sentTicket = Math.max(gateway.sentTicket, ticket);
+    gateway.sentTurn = Math.max(gateway.sentTurn, turn);
     gateway.channel.send({
       type: 'reply',
       client: id,
-      ticket,
+      turn,
       entryIndex,
       isOwnEntry,
       consumedBytes: this.#consumedBytes,

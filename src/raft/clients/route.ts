@@ -31,7 +31,7 @@ import type { Command } from '../../engine/command.ts';
 import type { Session } from '../../engine/session.ts';
 import { needMore, protocolError } from '../../resp/request-parser.ts';
 import type { MessageOf } from '../transport/messages.ts';
-import { type Attachment, noTicket, type Outcome, TicketHold } from './attachment.ts';
+import { type Attachment, noTurn, type Outcome, TurnHold } from './attachment.ts';
 import { FlowControl, outputBytesMax } from './flow-control.ts';
 import { PendingInput } from './pending-input.ts';
 import type { Placement } from './placement.ts';
@@ -79,8 +79,10 @@ export class ClientRoute implements InputRoute {
   #intake: 'open' | 'finished' | 'draining' = 'open';
   /** The deadline of the first request, if it was blocked on the previous leader. */
   #deadlineMs = 0;
-  /** Above `repeatsMax`, the waiting requests are refused. This also implements (4). */
+  /** How many leaders were lost while they had the first request. */
   #repeats = 0;
+  /** True if the waiting requests are refused: after too many repeats, or because of (4). */
+  #isRefusing = false;
 
   constructor(router: Router, connection: RoutedConnection) {
     this.#router = router;
@@ -142,7 +144,7 @@ export class ClientRoute implements InputRoute {
     this.#intake = 'finished';
     if (this.isDirect) return false;
     const hasLeader = this.#router.isAttached || this.#router.isLeading;
-    if (this.attachment === undefined && !hasLeader) this.#repeats = repeatsMax + 1;
+    if (this.attachment === undefined && !hasLeader) this.#isRefusing = true;
     this.resumed();
     return true;
   }
@@ -184,8 +186,8 @@ export class ClientRoute implements InputRoute {
     const consumedBytes = recorder.takeConsumedBytes();
     const changes = recorder.takeChanges();
     if (consumedBytes === 0 && changes.length === 0 && session.reply.length === 0) return undefined;
-    const ticket = this.#isAboutMember(consumedBytes) ? noTicket : this.#router.ticket();
-    return new TicketHold(this, attachment, ticket, consumedBytes, changes);
+    const turn = this.#isAboutMember(consumedBytes) ? noTurn : this.#router.currentTurn();
+    return new TurnHold(this, attachment, turn, consumedBytes, changes);
   }
 
   /**
@@ -217,7 +219,7 @@ export class ClientRoute implements InputRoute {
     if (session.reply.length > 0) barrier.submit(session);
     const changes = message.changes.length === 0 ? noChanges : new Uint8Array(message.changes);
     const output = barrier.outputOf(session);
-    output.add(new TicketHold(this, attachment, message, consumedBytes, changes));
+    output.add(new TurnHold(this, attachment, message, consumedBytes, changes));
     output.write(bytes, 0, bytes.length);
     if (output.release()) this.#connection.wake();
     if (output.length > outputBytesMax) this.limitOutput();
@@ -236,7 +238,7 @@ export class ClientRoute implements InputRoute {
   }
 
   /** Called when output is released: the requests that it answers will never be repeated. */
-  answered({ changes, consumedBytes, entryIndex }: TicketHold): void {
+  answered({ changes, consumedBytes, entryIndex }: TurnHold): void {
     const { writeIndexes } = this;
     const input = this.#input;
     if (consumedBytes > (this.#phase.recorder === undefined ? input.sentBytes : input.length)) {
@@ -249,7 +251,7 @@ export class ClientRoute implements InputRoute {
     if (entryIndex > this.answeredIndex) this.answeredIndex = entryIndex;
     while (writeIndexes.length > 0 && writeIndexes[0] <= entryIndex) writeIndexes.shift();
     if (consumedBytes > 0) {
-      this.#repeats = 0;
+      this.#resetRepeats();
       this.#deadlineMs = 0;
     }
     if (this.#phase.recorder !== undefined) {
@@ -334,11 +336,11 @@ export class ClientRoute implements InputRoute {
       const needsData = placement === 'session' && command?.name !== 'select' && !needsLogin;
       if (!isBound && this.#mirror.isExact && !(isLoading && needsData)) return 'run';
     }
-    if (router.isAttached && this.#repeats <= repeatsMax) {
+    if (router.isAttached && !this.#isRefusing) {
       router.forwarding(command);
       return 'forward';
     }
-    const isRefused = router.refusal !== undefined || this.#repeats > repeatsMax;
+    const isRefused = router.refusal !== undefined || this.#isRefusing;
     return isRefused && isIdle ? { command } : 'wait';
   }
 
@@ -362,6 +364,7 @@ export class ClientRoute implements InputRoute {
   #runHere(end: number): void {
     const { queue } = this.#input;
     const { bytes, start } = queue;
+    assert(this.#input.routedBytes === 0, 'route: no request overtakes a forwarded one');
     this.#mirror.runHere(() => this.#connection.runInput(bytes, start, end));
     this.#connection.dropInput();
     queue.drop(end - start);
@@ -385,9 +388,14 @@ export class ClientRoute implements InputRoute {
     assert(this.attachment === undefined, 'route: a refused client has no session on a leader');
     queue.drop(end - queue.start);
     this.#deadlineMs = 0;
-    if (queue.length === 0) this.#repeats = 0;
+    if (queue.length === 0) this.#resetRepeats();
     if (!this.#mirror.refuse(command, text)) this.close();
     this.#connection.wake();
+  }
+
+  #resetRepeats(): void {
+    this.#repeats = 0;
+    this.#isRefusing = false;
   }
 
   #send(): void {
@@ -398,7 +406,7 @@ export class ClientRoute implements InputRoute {
     if (attachment?.channel === undefined || this.session.isClosing) return;
     const { channel } = attachment;
     if (this.attachment === undefined) {
-      if (this.#repeats > repeatsMax || (input.routedBytes === 0 && this.#phase === local)) return;
+      if (this.#isRefusing || (input.routedBytes === 0 && this.#phase === local)) return;
       const { link } = this.#connection;
       const { isTls = false, remote } = link;
       const addresses = JSON.stringify({ isTls, local: link.local, remote });
@@ -425,8 +433,7 @@ export class ClientRoute implements InputRoute {
     const { attachment, host } = this.#router;
     const { session } = this;
     if (this.attachment !== undefined || session.isClosing || session.blocked !== undefined) return;
-    if (attachment === undefined || this.#repeats > repeatsMax || this.#intake === 'draining')
-      return;
+    if (attachment === undefined || this.#isRefusing || this.#intake === 'draining') return;
     if (session.reply.length > 0) host.barrier.submit(session);
     this.#mirror.noteSettings();
     if (!this.#state.restore(host.engine, session)) {
@@ -440,8 +447,8 @@ export class ClientRoute implements InputRoute {
 
   #becomeDirect(): void {
     const { session } = this;
-    if (this.#repeats > repeatsMax) this.#relay();
-    if (this.#repeats > repeatsMax) this.#repeats = 0;
+    if (this.#isRefusing) this.#relay();
+    if (this.#isRefusing) this.#resetRepeats();
     this.restore();
     const { attachment, recorder } = this.#phase;
     if (recorder === undefined || session.isClosing) return;
@@ -498,16 +505,17 @@ export class ClientRoute implements InputRoute {
     const state = this.#state;
     // An entry that was committed proves that the reads before it were current, too.
     const last = holds.findLastIndex((hold) => {
-      return hold instanceof TicketHold && hold.isOwnEntry && isCommitted(hold.entryIndex) === true;
+      return hold instanceof TurnHold && hold.isOwnEntry && isCommitted(hold.entryIndex) === true;
     });
-    for (const hold of holds.slice(0, last + 1)) if (hold instanceof TicketHold) hold.ticket = 0;
+    for (const hold of holds.slice(0, last + 1)) if (hold instanceof TurnHold) hold.turn = 0;
     this.writeIndexes.sort((one, other) => one - other);
     this.session.heldOutput?.release();
     this.session.heldOutput?.discard();
     const hasLostReply = this.writeIndexes.some((index) => isCommitted(index) !== false);
     const { blocked } = state;
-    if (this.#intake === 'finished') this.#repeats = repeatsMax + 1;
-    else if (this.#input.sentBytes > 0 && blocked === undefined) this.#repeats++;
+    if (this.#intake === 'finished') this.#isRefusing = true;
+    else if (this.#input.sentBytes > 0 && blocked === undefined)
+      this.#isRefusing ||= ++this.#repeats > repeatsMax;
     this.#phase = detached;
     this.writeIndexes = [];
     this.#flow.isOutputPaused = false;

@@ -16,19 +16,22 @@
  * (3) A replica has no route. If no leader has confirmed its login, it is disconnected when this
  *     member learns that the credentials have changed, before it gets any later write.
  */
+import { assert } from '../../base/assert.ts';
 import type { CommitPolicy, Hold } from '../../engine/clients/commit-barrier.ts';
 import type { RoutedConnection } from '../../engine/clients/input-route.ts';
 import type { Command } from '../../engine/command.ts';
 import type { Session } from '../../engine/session.ts';
 import { RequestScratch } from '../../resp/request-parser.ts';
 import type { RaftHost } from '../host.ts';
-import type { Raft } from '../raft.ts';
 import { changesOf } from '../storage/record.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Message } from '../transport/messages.ts';
-import { type Attachment, newAttachment, type Outcome, type Ticket } from './attachment.ts';
+import { AclFiles } from './acl-files.ts';
+import { type Attachment, newAttachment, type Outcome, type Turn } from './attachment.ts';
 import { ClientProbe } from './client-probe.ts';
 import { Drain } from './drain.ts';
+import { GroupPause } from './group-pause.ts';
+import type { ClientsHost } from './host.ts';
 import { firstRoute } from './late-greeting.ts';
 import { Placements } from './placement.ts';
 import { ClientRoute } from './route.ts';
@@ -40,28 +43,16 @@ const activityPeriodMs = 200;
 
 interface ReplicaLogin {
   readonly credentials: string;
-  /** If this member led at the time, a majority confirms that by releasing the ticket. */
+  /** If this member led at the time, a majority confirms that by releasing the turn. */
   readonly attachment: Attachment | undefined;
-  readonly ticket: number;
+  readonly turn: number;
 }
-
-type RouterContext = Pick<
-  Raft,
-  | 'aclFiles'
-  | 'applier'
-  | 'consensus'
-  | 'host'
-  | 'leader'
-  | 'log'
-  | 'pause'
-  | 'peers'
-  | 'version'
-  | 'whyUnavailable'
->;
 
 export class Router implements CommitPolicy {
   readonly host: RaftHost;
   readonly placements: Placements;
+  readonly pause: GroupPause;
+  readonly aclFiles: AclFiles;
   readonly scratch = new RequestScratch();
   readonly changeWriter = new ChangeWriter();
   attachment: Attachment | undefined;
@@ -75,7 +66,7 @@ export class Router implements CommitPolicy {
   forwarded = 0;
   /** Set during a shutdown. */
   drain: Drain | undefined;
-  readonly #raft: RouterContext;
+  readonly #raft: ClientsHost;
   readonly #routes = new Map<number, ClientRoute>();
   readonly #probe: ClientProbe;
   /** The routes that are in doubt, and since when. */
@@ -100,11 +91,13 @@ export class Router implements CommitPolicy {
   #fenceIndex: number | undefined;
   #detachedMs = 0;
 
-  constructor(raft: RouterContext) {
+  constructor(raft: ClientsHost) {
     this.#raft = raft;
     this.host = raft.host;
     this.#probe = new ClientProbe(raft, this.#routes);
-    this.placements = new Placements(raft.host.engine, raft.version);
+    this.placements = new Placements(raft.host.engine, raft);
+    this.pause = new GroupPause(raft);
+    this.aclFiles = new AclFiles(raft);
     raft.host.engine.pubsub.changed = (session, kind, name, isOn) => {
       const { recorder } =
         this.#routes.get(session.id) ?? raft.leader?.remote.clientOf(session) ?? {};
@@ -123,7 +116,7 @@ export class Router implements CommitPolicy {
   }
 
   get isLeading(): boolean {
-    return this.#raft.leader?.isServing === true;
+    return this.#raft.isLeading;
   }
 
   /** True if this member's data holds nothing that is uncommitted. */
@@ -133,7 +126,7 @@ export class Router implements CommitPolicy {
 
   /** True during CLIENT PAUSE ALL. */
   get isPaused(): boolean {
-    return this.#raft.pause.holdsReads;
+    return this.pause.holdsReads;
   }
 
   routeOf(session: Session): ClientRoute | undefined {
@@ -186,8 +179,10 @@ export class Router implements CommitPolicy {
 
   // Called by routes.
 
-  ticket(): Ticket {
-    return (this.#raft.leader as NonNullable<Raft['leader']>).ticket();
+  currentTurn(): Turn {
+    const { leader } = this.#raft;
+    assert(leader !== undefined, 'raft: only a leader runs requests about the data');
+    return leader.currentTurn();
   }
 
   restored(session: Session): void {
@@ -197,7 +192,7 @@ export class Router implements CommitPolicy {
   /** Called before a request is forwarded. */
   forwarding(command: Command | undefined): void {
     this.forwarded++;
-    if (command?.name === 'acl|load') this.#raft.aclFiles.send(this.attachment?.channel);
+    if (command?.name === 'acl|load') this.aclFiles.send(this.attachment?.channel);
   }
 
   sendLater(route: ClientRoute): void {
@@ -217,8 +212,8 @@ export class Router implements CommitPolicy {
     this.forget(route);
     if (credentials === '') return;
     const { attachment, isDirect, session } = route;
-    const ticket = isDirect ? this.ticket().ticket : Number.POSITIVE_INFINITY;
-    this.#unconfirmed.set(session, { credentials, attachment, ticket });
+    const turn = isDirect ? this.currentTurn().turn : Number.POSITIVE_INFINITY;
+    this.#unconfirmed.set(session, { credentials, attachment, turn });
   }
 
   forget(route: ClientRoute): void {
@@ -233,7 +228,7 @@ export class Router implements CommitPolicy {
 
   /** Follows the consensus state. Call it after anything that may have changed that state. */
   update(): void {
-    const { consensus, log, peers } = this.#raft;
+    const { consensus, log, transport } = this.#raft;
     const { term } = consensus;
     const current = this.attachment ?? this.#asking;
     if (current !== undefined && (current.term !== term || current.channel?.isClosed === true)) {
@@ -248,7 +243,8 @@ export class Router implements CommitPolicy {
     if (this.#unconfirmed.size > 0) this.#recheckReplicas();
     if (this.attachment !== undefined || this.#asking !== undefined || this.#probe.isRunning)
       return;
-    const channel = consensus.leader === undefined ? undefined : peers.inbound(consensus.leader);
+    const channel =
+      consensus.leader === undefined ? undefined : transport.inbound(consensus.leader);
     if (channel === undefined) return;
     this.#asking = { channel, term, number: ++this.#requests };
     channel.send({ type: 'attach', term, attachment: this.#requests });
@@ -258,9 +254,9 @@ export class Router implements CommitPolicy {
   #recheckReplicas(): void {
     const { commitIndex } = this.#raft.consensus;
     const isCurrent = this.isCurrent && this.#raft.applier.appliedIndex >= commitIndex;
-    for (const [session, { attachment, credentials, ticket }] of [...this.#unconfirmed]) {
+    for (const [session, { attachment, credentials, turn }] of [...this.#unconfirmed]) {
       if (credentials !== credentialsOf(session)) session.carrier.close('now');
-      else if (isCurrent || (attachment?.releasedTicket ?? 0) >= ticket)
+      else if (isCurrent || (attachment?.releasedTurn ?? 0) >= turn)
         this.#unconfirmed.delete(session);
     }
   }
@@ -363,7 +359,7 @@ export class Router implements CommitPolicy {
       if (message.isAbrupt) route?.session.carrier.close('now');
       else route?.close();
     } else if (message.type === 'released' && source !== undefined) {
-      source.releasedTicket = message.ticket;
+      source.releasedTurn = message.turn;
       source.reportedIndex = message.index;
       this.host.barrier.advance();
     } else if (message.type === 'detached') {

@@ -7,9 +7,11 @@
  *
  * This class answers the leader, and connects the other parts to the rest of Raft mode.
  */
+
 import { replyErrors } from '../../engine/reply-error.ts';
 import type { StreamRefusal } from '../../replication/replica/stream.ts';
 import type { MemberId } from '../core/membership.ts';
+import { hasFeature } from '../features.ts';
 import { requirePass } from '../settings/names.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Message, MessageOf } from '../transport/messages.ts';
@@ -20,9 +22,6 @@ import { Requests } from './requests.ts';
 import { Rounds } from './rounds.ts';
 import { decodeSubjects, encodeSums, type Subject, unknown } from './subject.ts';
 import { SubjectSums } from './subject-sums.ts';
-
-/** The group version from which members are compared. */
-const firstVersion = 2;
 
 type ComparisonMessage = Extract<Message, { type: `compare${string}` | 'diverged' }>;
 
@@ -53,7 +52,7 @@ export class Comparison {
   }
 
   get isSupported(): boolean {
-    return this.#raft.version.current >= firstVersion;
+    return hasFeature(this.#raft.version, 'comparison');
   }
 
   /** True if this member awaits its repair, or leads and knows of an unresolved difference. */
@@ -88,7 +87,7 @@ export class Comparison {
   /** Called when a command of the log fails. It succeeded on the leader, with other data. */
   refused(index: number, { command, text }: StreamRefusal): void {
     if (command === undefined || text === replyErrors.arenaFull) return;
-    if (this.#raft.state.version >= firstVersion) this.repair.refusedIndex = index;
+    if (hasFeature(this.#raft.state.version, 'comparison')) this.repair.refusedIndex = index;
     this.#diverged([`${command.name} at entry ${index} fails with ${text.split(' ', 1)}`], false);
   }
 
@@ -124,10 +123,10 @@ export class Comparison {
   }
 
   #condemn(id: MemberId, report: readonly string[]): void {
-    const { consensus, peers } = this.#raft;
+    const { consensus, transport } = this.#raft;
     const { term } = consensus;
     if (id === consensus.id) this.repair.begin(report, true);
-    else peers.outbound(id)?.send({ type: 'diverged', term, report: report.join('\n') });
+    else transport.outbound(id)?.send({ type: 'diverged', term, report: report.join('\n') });
   }
 
   // On the other members.

@@ -5,7 +5,9 @@
  * (1) The record is in the `state` file, because it must outlast restarts and changes of leader.
  * (2) A pass at the snapshot's own entry may have preceded the snapshot, so it confirms nothing.
  */
+
 import type { MemberId } from '../core/membership.ts';
+import { hasFeature } from '../features.ts';
 import type { Snapshot } from '../storage/snapshot-store.ts';
 import type { ComparisonHost } from './host.ts';
 
@@ -25,7 +27,7 @@ export class Provenance {
   copying(source: MemberId, { index, membership }: Snapshot): void {
     const { state } = this.#raft;
     // The founder's data is right by definition.
-    if (state.version < 2 || membership.awaited.length > 0) return;
+    if (!hasFeature(state.version, 'comparison') || membership.awaited.length > 0) return;
     state.copy = { source, index };
     this.#raft.saveState();
   }

@@ -96,7 +96,7 @@ export class Repair {
 
   #saveData(): void {
     const { applier, host, snapshots } = this.#raft;
-    const { store } = snapshots;
+    const store = this.#raft.storage.snapshots;
     const path = this.#pathOf(dataFile);
     snapshots.write({ ...store.current!, index: applier.appliedIndex }, (result) => {
       if (this.#state === 'saving') this.#state = 'waiting';
@@ -128,6 +128,6 @@ export class Repair {
   }
 
   #pathOf(name: string): string {
-    return this.#raft.snapshots.store.pathOf(name);
+    return this.#raft.storage.snapshots.pathOf(name);
   }
 }

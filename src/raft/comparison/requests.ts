@@ -34,9 +34,9 @@ export class Requests {
 
   /** `rounds` is set if this member leads. */
   tick(rounds: Rounds | undefined): void {
-    const { consensus, host, peers } = this.#raft;
+    const { consensus, host, transport } = this.#raft;
     const { leader = '', nowMs, term } = consensus;
-    const channel = peers.inbound(leader);
+    const channel = transport.inbound(leader);
     const target = rounds ?? channel;
     for (const [number, request] of this.#pending) {
       if (request.session.blocked?.ended !== request.ended) this.#pending.delete(number);

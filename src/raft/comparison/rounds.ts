@@ -145,14 +145,14 @@ export class Rounds {
   }
 
   #begin(current: Pass): void {
-    const { consensus, contacts, host, log, peers } = this.#raft;
+    const { consensus, host, log, transport } = this.#raft;
     const { config, engine } = host;
     const { id, leadership, nowMs, term } = consensus;
     const isThorough = current.waiters.length > 0;
     const asked = [...(leadership?.peers ?? [])]
       .filter(
         ([one, { durableIndex }]) =>
-          contacts.isResponsive(one) && durableIndex >= (this.#missed.get(one) ?? 0),
+          transport.isResponsive(one) && durableIndex >= (this.#missed.get(one) ?? 0),
       )
       .map(([one]) => one);
     this.#restUntilMs = nowMs + roundRestMs;
@@ -166,7 +166,7 @@ export class Rounds {
     const request = { term, round: number, index, window, subjects: encodeSubjects(subjects) };
     const confirmedIndex = this.#confirmedIndex;
     for (const one of asked)
-      peers.outbound(one)?.send({ type: 'compare', ...request, confirmedIndex });
+      transport.outbound(one)?.send({ type: 'compare', ...request, confirmedIndex });
     const restMs = (restPerWork * (engine.monotonicUs() - startUs)) / 1000;
     this.#restUntilMs = nowMs + Math.max(restMs, current.next ? roundRestMs : passRestMs);
     const deadlineMs = nowMs + config.integer('raft-wait-timeout');
@@ -211,9 +211,9 @@ export class Rounds {
   }
 
   #endIfDue(round: Round): void {
-    const { consensus, contacts, log } = this.#raft;
+    const { consensus, log, transport } = this.#raft;
     const { answers, awaited, pass: current } = round;
-    for (const id of awaited) if (!contacts.isResponsive(id)) awaited.delete(id);
+    for (const id of awaited) if (!transport.isResponsive(id)) awaited.delete(id);
     if (awaited.size > 0 && consensus.nowMs < round.deadlineMs) return;
     for (const id of awaited) this.#missed.set(id, round.index);
     this.#round = undefined;

@@ -6,7 +6,8 @@
  *   follower ──timeout──▶ pre-candidate ──quorum──▶ candidate ──quorum──▶ leader
  *      ▲────────── a higher term, the term's leader, or a lost quorum ──────────┘
  *
- * (1) The role changes only in the `#become…` methods.
+ * (1) Every change of role is announced as an effect, except that a pre-vote begins and ends
+ *     silently.
  * (2) A member votes once per term, and only for a log that is at least as recent as its own.
  * (3) A committed entry is never replaced. A member does not follow a leader that lacks one.
  * (4) A member that hears from a leader ignores candidates, and a pre-vote changes no term. A
@@ -15,6 +16,7 @@
  * (6) Only the core changes the hard state, the commit index and the log's entries.
  * (7) No message makes an assertion fail. One that contradicts the protocol is refused.
  */
+
 import { assert } from '../../base/assert.ts';
 import type { Prng } from '../../base/prng.ts';
 import {
@@ -26,11 +28,11 @@ import {
 } from './contradictions.ts';
 import { type CoreState, Leadership, type LeadershipView } from './leadership.ts';
 import {
+  type Integrity,
   isQuorum,
   isVoter,
   type MemberId,
   type Membership,
-  type Standing,
   votersChanged,
   votersOf,
 } from './membership.ts';
@@ -44,7 +46,9 @@ import type {
   LogBase,
   RequestVote,
   RequestVoteReply,
+  Why,
 } from './protocol.ts';
+import { because } from './protocol.ts';
 
 interface Follower {
   readonly is: 'follower';
@@ -61,7 +65,7 @@ interface Candidate {
   readonly is: 'candidate';
   readonly isPreVote: boolean;
   readonly sinceMs: number;
-  readonly votes: Map<MemberId, Standing>;
+  readonly votes: Map<MemberId, Integrity>;
 }
 
 type Role = Follower | Candidate | { readonly is: 'leader'; readonly state: Leadership };
@@ -75,7 +79,7 @@ export interface ConsensusOptions {
   readonly random: Prng;
 }
 
-const handedOver = 'the leader handed over';
+const handedOver = because('the leader handed over', 'handover');
 const heartbeatsPerTimeout = 10;
 /** After a leader's connection closes, the voters campaign in turn, this far apart. */
 const staggerMs = 30;
@@ -95,7 +99,7 @@ export class Consensus {
   #campaignAtMs = 0;
   #repliedMs = 0;
   /** Why the next election is held. */
-  #reason = 'the member started';
+  #reason = because('the member started', 'startup');
 
   constructor(options: ConsensusOptions) {
     const { commitIndex, id, log } = options;
@@ -115,8 +119,8 @@ export class Consensus {
     return this.#state.hardState.term;
   }
 
-  get standing(): Standing {
-    return this.#state.hardState.standing;
+  get integrity(): Integrity {
+    return this.#state.hardState.integrity;
   }
 
   get commitIndex(): number {
@@ -175,7 +179,10 @@ export class Consensus {
       leadership.advance();
       leadership.trackMembers();
     } else {
-      this.#becomeFollower(undefined, 'the leader lost contact with the majority');
+      this.#becomeFollower(
+        undefined,
+        because('the leader lost contact with the majority', 'lost_majority'),
+      );
     }
     return this.#take();
   }
@@ -229,7 +236,10 @@ export class Consensus {
    */
   disconnected(from: MemberId): Effect[] {
     if (this.#role.is === 'follower' && this.#role.leader === from) {
-      this.#becomeFollower(undefined, 'the connection from the leader closed');
+      this.#becomeFollower(
+        undefined,
+        because('the connection from the leader closed', 'disconnect'),
+      );
       const others = votersOf(this.#state.log.membership).filter(({ id }) => id !== from);
       const rank = others.findIndex(({ id }) => id === this.id);
       this.#campaignAtMs = this.nowMs + rank * staggerMs;
@@ -276,7 +286,7 @@ export class Consensus {
   }
 
   /** Stops leading. A `successor` must have the whole log. */
-  resign(reason: string, successor?: MemberId): Effect[] {
+  resign(reason: Why, successor?: MemberId): Effect[] {
     if (this.#role.is !== 'leader') return [];
     if (successor !== undefined) this.#send(successor, { type: 'timeoutNow', term: this.term });
     this.#becomeFollower(undefined, reason);
@@ -289,8 +299,8 @@ export class Consensus {
    */
   join(save: (hardState: HardState) => boolean): boolean {
     const { hardState } = this.#state;
-    if (!save({ ...hardState, standing: 'damaged' })) return false;
-    hardState.standing = 'damaged';
+    if (!save({ ...hardState, integrity: 'damaged' })) return false;
+    hardState.integrity = 'damaged';
     return true;
   }
 
@@ -300,12 +310,12 @@ export class Consensus {
    */
   recover(membership: Membership, save: (hardState: HardState) => boolean): Effect[] | undefined {
     const { hardState, log } = this.#state;
-    const next: HardState = { term: hardState.term + 1, votedFor: this.id, standing: 'sound' };
+    const next: HardState = { term: hardState.term + 1, votedFor: this.id, integrity: 'sound' };
     if (!save(next)) return undefined;
     Object.assign(hardState, next);
     log.appendControl(next.term, membership);
     this.#conflictIndex = 0;
-    this.#reason = 'an operator recovered the group';
+    this.#reason = because('an operator recovered the group');
     this.#becomeFollower(undefined, this.#reason);
     this.#campaignAtMs = this.nowMs;
     return this.#take();
@@ -313,9 +323,9 @@ export class Consensus {
 
   /** Records that this member's directory lacks entries that it has acknowledged. */
   distrust(): Effect[] {
-    this.#state.hardState.standing = 'damaged';
+    this.#state.hardState.integrity = 'damaged';
     this.#effects.push({ do: 'save' });
-    this.#becomeFollower(undefined, 'the log of this member lacks entries');
+    this.#becomeFollower(undefined, because('the log of this member lacks entries'));
     return this.#take();
   }
 
@@ -339,7 +349,7 @@ export class Consensus {
 
   get #isEligible(): boolean {
     const { id, log } = this.#state;
-    if (!this.mayLead || this.#state.hardState.standing === 'damaged') return false;
+    if (!this.mayLead || this.#state.hardState.integrity === 'damaged') return false;
     // If its removal is not committed, a member may be the only one whose log can win.
     return isVoter(log.membership, id) || isVoter(log.membershipAt(this.commitIndex), id);
   }
@@ -348,7 +358,10 @@ export class Consensus {
     const dueMs = this.#campaignAtMs;
     if (this.nowMs < dueMs) return;
     if (this.leader !== undefined) {
-      this.#becomeFollower(undefined, `no heartbeat for ${this.electionTimeoutMs} ms`);
+      this.#becomeFollower(
+        undefined,
+        because(`no heartbeat for ${this.electionTimeoutMs} ms`, 'timeout'),
+      );
       this.#campaignAtMs = dueMs;
     }
     if (this.#isEligible && this.nowMs >= dueMs + this.campaignDelayMs)
@@ -386,7 +399,7 @@ export class Consensus {
       term,
       isPreVote,
       isGranted,
-      standing: hardState.standing,
+      integrity: hardState.integrity,
     });
   }
 
@@ -398,7 +411,7 @@ export class Consensus {
 
   #onRequestVoteReply(
     from: MemberId,
-    { isGranted, isPreVote, standing, term }: RequestVoteReply,
+    { isGranted, isPreVote, integrity, term }: RequestVoteReply,
   ): void {
     if (!isGranted) {
       this.#isCurrent(term);
@@ -407,7 +420,7 @@ export class Consensus {
     const role = this.#role;
     if (role.is !== 'candidate' || role.isPreVote !== isPreVote) return;
     if (term !== this.term + (isPreVote ? 1 : 0)) return;
-    role.votes.set(from, standing);
+    role.votes.set(from, integrity);
     this.#count(role);
   }
 
@@ -426,7 +439,10 @@ export class Consensus {
     this.#effects.push({ do: 'save' });
     // A refused candidate must not delay this member's own campaign.
     const campaignAtMs = this.#role.is === 'leader' ? undefined : this.#campaignAtMs;
-    this.#becomeFollower(undefined, isTransfer ? handedOver : `another member began term ${term}`);
+    this.#becomeFollower(
+      undefined,
+      isTransfer ? handedOver : because(`another member began term ${term}`),
+    );
     this.#campaignAtMs = campaignAtMs ?? this.#campaignAtMs;
     return true;
   }
@@ -445,7 +461,7 @@ export class Consensus {
       return;
     }
     if (!this.#mayFollow(from, message)) return;
-    if (this.leader !== from) this.#becomeFollower(from, 'a leader was found');
+    if (this.leader !== from) this.#becomeFollower(from, because('a leader was found'));
     const role = this.#role as Follower;
     const { entries, prevLogIndex } = message;
     const isNewRound = message.round > role.round;
@@ -472,8 +488,8 @@ export class Consensus {
       this.commitIndex,
       Math.min(message.leaderCommit, role.matchIndex),
     );
-    if (message.isVerified && hardState.standing !== 'sound') {
-      hardState.standing = 'sound';
+    if (message.isVerified && hardState.integrity !== 'sound') {
+      hardState.integrity = 'sound';
       // The member may have forgotten a vote in this term.
       hardState.votedFor = from;
       this.#effects.push({ do: 'save' });
@@ -514,7 +530,7 @@ export class Consensus {
     const why = `its log differs at entry ${index}, which is committed`;
     this.#conflictIndex = index;
     this.#refuse(from, why);
-    if (this.leader !== undefined) this.#becomeFollower(undefined, why);
+    if (this.leader !== undefined) this.#becomeFollower(undefined, because(why));
   }
 
   #refuse(from: MemberId, why: string): void {
@@ -543,13 +559,13 @@ export class Consensus {
       matchIndex,
       durableIndex: role.acknowledgedIndex,
       round: role.round,
-      standing: hardState.standing,
+      integrity: hardState.integrity,
     });
   }
 
   // Roles.
 
-  #becomeFollower(leader: MemberId | undefined, reason: string): void {
+  #becomeFollower(leader: MemberId | undefined, reason: Why): void {
     if (this.leader !== undefined) this.#reason = reason;
     this.#role = follower(leader, this.nowMs);
     this.#waitFor(1, 1.5);
@@ -559,7 +575,7 @@ export class Consensus {
   #becomeCandidate(how: 'preVote' | 'vote' | 'transfer'): void {
     const { hardState, id, log } = this.#state;
     const isPreVote = how === 'preVote';
-    const votes = new Map([[id, hardState.standing]]);
+    const votes = new Map([[id, hardState.integrity]]);
     const role: Candidate = { is: 'candidate', isPreVote, sinceMs: this.nowMs, votes };
     const term = hardState.term + 1;
     this.#role = role;
@@ -582,22 +598,29 @@ export class Consensus {
   }
 
   #becomeLeader(): void {
+    assert(this.hardState.votedFor === this.id, 'raft: a leader has voted for itself');
     this.#conflictIndex = 0;
     this.#role = { is: 'leader', state: new Leadership(this.#state) };
     this.#announce(this.#reason);
   }
 
-  #announce(reason: string): void {
+  #announce(reason: Why): void {
     const { hardState, leader } = this;
     const role = this.#role;
-    this.#effects.push({ do: 'roleChanged', role: role.is, term: hardState.term, leader, reason });
+    this.#effects.push({
+      do: 'roleChanged',
+      role: role.is,
+      term: hardState.term,
+      leader,
+      ...reason,
+    });
   }
 
   /** Call when the leader is established. The quorum that committed its entry has verified it. */
   verifyLeader(): Effect[] {
     assert(this.#leadership?.isEstablished === true, 'raft: only a quorum verifies a member');
-    if (this.#state.hardState.standing === 'sound') return [];
-    this.#state.hardState.standing = 'sound';
+    if (this.#state.hardState.integrity === 'sound') return [];
+    this.#state.hardState.integrity = 'sound';
     return [{ do: 'save' }];
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fc } from '../../base/fast-check.conformance.ts';
-import { standings } from './membership.ts';
+import { integrities } from './membership.ts';
 import type { CoreMessage } from './protocol.ts';
 import { Lab, labEntry } from './testing.ts';
 
@@ -10,7 +10,7 @@ const small = fc.oneof(
   { arbitrary: fc.constant(2 ** 53 - 1), weight: 1 },
 );
 const flag = fc.boolean();
-const standing = fc.constantFrom(...standings);
+const integrity = fc.constantFrom(...integrities);
 const type = <Type extends string>(name: Type) => fc.constant(name);
 
 const appendEntries = fc
@@ -45,7 +45,7 @@ const anyMessage = fc.oneof(
     term: small,
     isPreVote: flag,
     isGranted: flag,
-    standing,
+    integrity,
   }),
   fc.record({
     type: type('appendEntriesReply'),
@@ -54,7 +54,7 @@ const anyMessage = fc.oneof(
     matchIndex: small,
     durableIndex: small,
     round: small,
-    standing,
+    integrity,
   }),
 );
 

@@ -16,7 +16,7 @@
  *     either in this log or void.
  */
 import { assert } from '../../base/assert.ts';
-import { isQuorum, type MemberId, type Standing } from './membership.ts';
+import { type Integrity, isQuorum, type MemberId } from './membership.ts';
 import type { AppendEntriesReply, Effect, Entry, HardState, Log } from './protocol.ts';
 
 /** The most bytes in one message, and the most that a member may have to fsync. */
@@ -31,7 +31,7 @@ export interface Progress {
   round: number;
   /** True if the member was in the quorum that confirmed the latest round. */
   hasConfirmed: boolean;
-  standing: Standing;
+  integrity: Integrity;
   /** True while the member gets only heartbeats, because it has no room for entries. */
   isWithheld: boolean;
   /** The entry that verifies the member, or 0; see (2). */
@@ -135,7 +135,7 @@ export class Leadership {
       durableIndex: 0,
       round: 0,
       hasConfirmed: true,
-      standing: 'sound',
+      integrity: 'sound',
       isWithheld: false,
       verifyingIndex: 0,
       heardMs: undefined,
@@ -175,9 +175,9 @@ export class Leadership {
     if (progress === undefined) return;
     progress.heardMs = nowMs;
     progress.activeMs = nowMs;
-    progress.standing = message.standing;
+    progress.integrity = message.integrity;
     progress.round = Math.max(progress.round, Math.min(message.round, this.#round));
-    if (message.standing === 'sound') {
+    if (message.integrity === 'sound') {
       progress.verifyingIndex = 0;
     } else if (progress.verifyingIndex === 0) {
       log.appendControl(hardState.term);
@@ -239,9 +239,9 @@ export class Leadership {
   #isQuorum(leaderAgrees: boolean, agrees: (progress: Progress) => boolean): boolean {
     const { hardState, id, log } = this.#state;
     return isQuorum(log.membership, (member) => {
-      if (member === id) return leaderAgrees ? hardState.standing : undefined;
+      if (member === id) return leaderAgrees ? hardState.integrity : undefined;
       const progress = this.peers.get(member);
-      return progress !== undefined && agrees(progress) ? progress.standing : undefined;
+      return progress !== undefined && agrees(progress) ? progress.integrity : undefined;
     });
   }
 

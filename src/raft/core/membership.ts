@@ -31,9 +31,9 @@ export interface Membership {
  *   unverified  it has no log file, or the previous release has recognized it as a copy
  *   damaged     it is known to lack entries
  */
-export type Standing = 'sound' | 'unverified' | 'damaged';
+export type Integrity = 'sound' | 'unverified' | 'damaged';
 
-export const standings: readonly Standing[] = ['sound', 'unverified', 'damaged'];
+export const integrities: readonly Integrity[] = ['sound', 'unverified', 'damaged'];
 
 export const noMembers: Membership = { members: [], awaited: [], removed: [] };
 
@@ -50,10 +50,10 @@ export function votersOf({ members }: Membership): Member[] {
 }
 
 /**
- * Returns true if the members that agree are a quorum. `agreeing` returns the standing of a member
+ * Returns true if the members that agree are a quorum. `agreeing` returns the integrity of a member
  * that agrees, and undefined for any other.
  *
- * Only sound voters count toward a majority. If all voters agree, their standing matters less:
+ * Only sound voters count toward a majority. If all voters agree, their integrity matters less:
  * every committed entry is on a majority, so one of them still has it unless a majority is damaged.
  * This lets a group start although none of its members is sound. With one or two voters, the
  * exception applies only if none is sound: the membership may be outdated, and the one lost log may
@@ -61,7 +61,7 @@ export function votersOf({ members }: Membership): Member[] {
  */
 export function isQuorum(
   { members }: Membership,
-  agreeing: (id: MemberId) => Standing | undefined,
+  agreeing: (id: MemberId) => Integrity | undefined,
 ): boolean {
   let voters = 0;
   let all = 0;
@@ -70,10 +70,10 @@ export function isQuorum(
   for (const member of members) {
     if (!member.isVoter) continue;
     voters++;
-    const standing = agreeing(member.id);
-    if (standing !== undefined) all++;
-    if (standing === 'sound') sound++;
-    if (standing === 'damaged') damaged++;
+    const integrity = agreeing(member.id);
+    if (integrity !== undefined) all++;
+    if (integrity === 'sound') sound++;
+    if (integrity === 'damaged') damaged++;
   }
   const majority = Math.floor(voters / 2) + 1;
   if (sound >= majority) return true;

@@ -2,7 +2,7 @@
  * The vocabulary of the consensus core: its view of the log, its messages and its effects. The
  * names are those of the Raft paper and of Ongaro's thesis.
  */
-import type { MemberId, Membership, Standing } from './membership.ts';
+import type { Integrity, MemberId, Membership } from './membership.ts';
 
 /**
  * `empty` entries confirm a leader. `data` entries carry one turn's changes. `unknown` entries are
@@ -71,7 +71,7 @@ export interface HardState {
   term: number;
   /** Empty if the member has not voted in `term`. */
   votedFor: MemberId;
-  standing: Standing;
+  integrity: Integrity;
 }
 
 export interface RequestVote {
@@ -90,7 +90,7 @@ export interface RequestVoteReply {
   readonly term: number;
   readonly isPreVote: boolean;
   readonly isGranted: boolean;
-  readonly standing: Standing;
+  readonly integrity: Integrity;
 }
 
 /** Without entries, this message is a heartbeat. */
@@ -117,7 +117,7 @@ export interface AppendEntriesReply {
   /** The matching part of the log is fsynced up to here. */
   readonly durableIndex: number;
   readonly round: number;
-  readonly standing: Standing;
+  readonly integrity: Integrity;
 }
 
 /** Tells a member that has the whole log to start an election at once. */
@@ -146,10 +146,29 @@ export type Effect =
   /** The role, the term or the known leader has changed. */
   | RoleChange;
 
-export interface RoleChange {
+/** The labels under which INFO and the metrics count changes of leader. */
+export const causes = [
+  'startup',
+  'handover',
+  'disconnect',
+  'timeout',
+  'lost_majority',
+  'other',
+] as const;
+
+/** Why a role changes: `cause` for programs, `reason` for operators. */
+export interface Why {
+  readonly cause: (typeof causes)[number];
+  readonly reason: string;
+}
+
+export function because(reason: string, cause: Why['cause'] = 'other'): Why {
+  return { cause, reason };
+}
+
+export interface RoleChange extends Why {
   readonly do: 'roleChanged';
   readonly role: 'follower' | 'candidate' | 'leader';
   readonly term: number;
   readonly leader: MemberId | undefined;
-  readonly reason: string;
 }

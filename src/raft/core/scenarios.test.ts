@@ -1,6 +1,7 @@
 import { testScenarios } from '../../base/scenarios.conformance.ts';
 import type { Consensus } from './consensus.ts';
 import type { CoreMessage, Effect } from './protocol.ts';
+import { because } from './protocol.ts';
 import { Lab, type Letter, labEntry } from './testing.ts';
 
 type Words = readonly string[];
@@ -21,7 +22,7 @@ const inputs: Record<string, (core: Consensus, word: string, lab: Lab) => readon
   wait: (core, ms) => core.tick(Number(ms)),
   timeout: (core) => core.tick(1.5 * core.electionTimeoutMs),
   disconnect: (core, from) => core.disconnected(from),
-  transfer: (core, to) => core.resign(`handing over to ${to}`, to),
+  transfer: (core, to) => core.resign(because(`handing over to ${to}`, 'handover'), to),
   distrust: (core) => core.distrust(),
   write(core, _word, lab) {
     core.propose(labEntry(lab.get(core.id).log.lastIndex + 1, core.term));
@@ -97,8 +98,8 @@ const orders: Record<string, (lab: Lab, words: Words) => void> = {
   },
   show(lab) {
     for (const [id, { core, log }] of lab.members) {
-      const standing = core.standing === 'sound' ? '' : ` (${core.standing})`;
-      const state = `${core.role}${standing}, term ${core.term}, commit ${core.commitIndex}`;
+      const integrity = core.integrity === 'sound' ? '' : ` (${core.integrity})`;
+      const state = `${core.role}${integrity}, term ${core.term}, commit ${core.commitIndex}`;
       lab.lines.push(`${id}: ${state}, log ${log.terms.slice(1).join(' ')}`);
     }
   },

@@ -84,7 +84,7 @@ class LabMember {
   readonly id: MemberId;
   readonly log: MemoryLog;
   core: Consensus;
-  saved: HardState = { term: 1, votedFor: '', standing: 'sound' };
+  saved: HardState = { term: 1, votedFor: '', integrity: 'sound' };
   /** While set, nothing is fsynced. */
   isDiskSlow = false;
   wasLeader = false;

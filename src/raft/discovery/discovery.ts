@@ -7,25 +7,19 @@
  * (2) A member that cannot reach a leader names none, so that the client asks the next member.
  * (3) The answers are only advice. A client that goes to a former leader is forwarded.
  */
+
 import type { Context } from '../../engine/context.ts';
 import { fail } from '../../engine/reply-error.ts';
 import type { Session } from '../../engine/session.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
-import {
-  hasMajority,
-  isServing,
-  type MemberStatus,
-  membersOf,
-  type StatusContext,
-} from '../admin/status.ts';
+import type { StatusHost } from '../admin/status.ts';
+import { hasMajority, isServing, type MemberStatus, membersOf } from '../admin/status.ts';
 import { votersOf } from '../core/membership.ts';
 import { hostAndPort, listsTlsPorts } from '../transport/address.ts';
-import { DiscoveryEvents, type EventsContext } from './events.ts';
+import { DiscoveryEvents } from './events.ts';
 
 /** The longest wait in (1), in election timeouts. */
 const waitTimeouts = 3;
-
-type DiscoveryContext = StatusContext & EventsContext;
 
 type Fields = Readonly<Record<string, string | number>>;
 
@@ -39,10 +33,10 @@ interface Question {
 export class Discovery {
   readonly events: DiscoveryEvents;
   readonly #portEvents: DiscoveryEvents;
-  readonly #raft: DiscoveryContext;
+  readonly #raft: StatusHost;
   readonly #waiting = new Set<Question>();
 
-  constructor(raft: DiscoveryContext) {
+  constructor(raft: StatusHost) {
     this.events = new DiscoveryEvents(raft, false);
     this.#portEvents = new DiscoveryEvents(raft, true);
     this.#raft = raft;
@@ -114,7 +108,7 @@ export class Discovery {
       const flags = member.state === 'down' ? 's_down,sentinel' : 'sentinel';
       const fields = identity(member.id, member, flags);
       if (!ctx.session.isSentinelClient) return [fields];
-      const port = this.#raft.contacts.of(member.id)?.ping.sentinelPort ?? 0;
+      const port = this.#raft.transport.of(member.id)?.ping.sentinelPort ?? 0;
       return port === 0 ? [] : [{ ...fields, port }];
     });
     replyList(ctx.reply, all);
@@ -164,7 +158,7 @@ export class Discovery {
   get #leader(): MemberStatus | undefined {
     const raft = this.#raft;
     // A leader that has lost its majority takes a while to step down.
-    if (!isServing(raft) || (raft.router.isLeading && !hasMajority(raft))) return undefined;
+    if (!isServing(raft) || (raft.isLeading && !hasMajority(raft))) return undefined;
     return membersOf(raft).find(({ role }) => role === 'leader');
   }
 

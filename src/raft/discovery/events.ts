@@ -9,11 +9,12 @@
  *     and dropped its old subscription, so only the clients that are still on the former leader
  *     receive the event.
  */
+
 import { latin1Bytes } from '../../base/bytes.ts';
 import type { Args } from '../../engine/args.ts';
 import type { SubscriberFilter } from '../../engine/pubsub.ts';
 import type { Session } from '../../engine/session.ts';
-import type { Raft } from '../raft.ts';
+import type { LocalMember } from '../local-member.ts';
 import { hostAndPort } from '../transport/address.ts';
 
 /** The delay in (1). ioredis waits up to a second between two lookups. */
@@ -36,11 +37,6 @@ export function isEventChannel(args: Args, index: number): boolean {
   return eventChannels.has(args.text(index));
 }
 
-export type EventsContext = Pick<
-  Raft,
-  'consensus' | 'host' | 'log' | 'nameOf' | 'router' | 'state'
->;
-
 interface LateEvent {
   readonly text: string;
   readonly sessions: ReadonlySet<Session>;
@@ -48,7 +44,7 @@ interface LateEvent {
 }
 
 export class DiscoveryEvents {
-  readonly #raft: EventsContext;
+  readonly #raft: LocalMember;
   readonly #isForSentinelPort: boolean;
   /** The latest term in which this member was announced as the primary. */
   #announcedTerm: number | undefined;
@@ -56,7 +52,7 @@ export class DiscoveryEvents {
   #followed: string | undefined;
   #late: LateEvent | undefined;
 
-  constructor(raft: EventsContext, isForSentinelPort: boolean) {
+  constructor(raft: LocalMember, isForSentinelPort: boolean) {
     this.#raft = raft;
     this.#isForSentinelPort = isForSentinelPort;
   }
@@ -96,12 +92,12 @@ export class DiscoveryEvents {
   }
 
   tick(): void {
-    const { consensus, router } = this.#raft;
+    const { consensus } = this.#raft;
     if (this.#late === undefined || consensus.nowMs < this.#late.dueMs) return;
     const { sessions, text } = this.#late;
     this.#late = undefined;
     // Without this event the announcement is incomplete, so any next leader must make one.
-    if (!this.#isForSentinelPort && !router.isLeading) this.#announcedTerm = undefined;
+    if (!this.#isForSentinelPort && !this.#raft.isLeading) this.#announcedTerm = undefined;
     else
       this.#publish('+switch-master', text, (to, kind) => kind === 'channels' && sessions.has(to));
   }

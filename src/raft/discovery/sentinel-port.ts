@@ -6,22 +6,17 @@
  * verify a Sentinel's answer. INFO still reports a primary, because clients behind a load balancer
  * read it to decide whether they may write.
  */
+
 import type { InfoField, InfoSection } from '../../engine/info/info.ts';
 import type { Session } from '../../engine/session.ts';
 import { starlingVersion } from '../../engine/version.ts';
 import type { ReplyWriter } from '../../resp/reply-writer.ts';
-import { isServing, type StatusContext } from '../admin/status.ts';
-import type { Raft } from '../raft.ts';
+import type { StatusHost } from '../admin/status.ts';
+import { isServing } from '../admin/status.ts';
 import { hostAndPort } from '../transport/address.ts';
 
-export type SentinelPortContext = StatusContext & Pick<Raft, 'host' | 'nameOf'>;
-
 /** Returns false, without a reply, if ROLE has its usual reply. */
-export function replyRole(
-  raft: SentinelPortContext,
-  session: Session,
-  reply: ReplyWriter,
-): boolean {
+export function replyRole(raft: StatusHost, session: Session, reply: ReplyWriter): boolean {
   const { config, replication } = raft.host;
   if (session.isSentinelClient) {
     reply.array(2);
@@ -42,7 +37,7 @@ export function replyRole(
 }
 
 /** The sections of INFO on the Sentinel port. */
-export function sentinelSections(raft: SentinelPortContext): InfoSection[] {
+export function sentinelSections(raft: StatusHost): InfoSection[] {
   const { config, runId } = raft.host;
   const { host, port } = leaderEndpoint(raft);
   const { length } = raft.log.membership.members;
@@ -67,7 +62,7 @@ export function sentinelSections(raft: SentinelPortContext): InfoSection[] {
   ];
 }
 
-function leaderEndpoint(raft: SentinelPortContext): ReturnType<typeof hostAndPort> {
+function leaderEndpoint(raft: StatusHost): ReturnType<typeof hostAndPort> {
   const { leader } = raft.consensus;
   return hostAndPort(leader === undefined ? '?' : raft.nameOf(leader));
 }

@@ -10,12 +10,17 @@
  * (2) INFO reports, and the source is told, only a state that is committed.
  * (3) The group does not take over with a partial data set.
  */
+
 import { asciiLower } from '../../base/ascii.ts';
 import { assert } from '../../base/assert.ts';
 import type { InfoField } from '../../engine/info/info.ts';
 import type { GroupSource } from '../../replication/group-source.ts';
-import type { Raft } from '../raft.ts';
-import { SourceLink, type SourceLinkContext } from './source-link.ts';
+import type { Applier } from '../applier.ts';
+import type { Router } from '../clients/router.ts';
+import type { Leader } from '../leadership/leader.ts';
+import type { LocalMember } from '../local-member.ts';
+import type { SharedSettings } from '../settings/shared-settings.ts';
+import { SourceLink } from './source-link.ts';
 import { parseSource, type SourceState, sourceText } from './source-state.ts';
 
 const unblocked =
@@ -26,19 +31,23 @@ interface LoggedState {
   readonly state: SourceState | undefined;
 }
 
-type ImportContext = SourceLinkContext &
-  Pick<Raft, 'applier' | 'consensus' | 'host' | 'leader' | 'log' | 'router' | 'settings'>;
+export interface ImportHost extends LocalMember {
+  readonly applier: Pick<Applier, 'state'>;
+  readonly router: Pick<Router, 'isAttached' | 'isLeading'>;
+  readonly settings: Pick<SharedSettings, 'changed' | 'own'>;
+  readonly leader: Leader | undefined;
+}
 
 export class Import implements GroupSource {
   /** The state that belongs to this member's data set. Undefined if there is no source. */
   state: SourceState | undefined;
   committed: SourceState | undefined;
-  readonly #raft: ImportContext;
+  readonly #raft: ImportHost;
   /** The states that this member has logged as the leader, until they are committed. */
   #logged: LoggedState[] = [];
   #link: SourceLink | undefined;
 
-  constructor(raft: ImportContext) {
+  constructor(raft: ImportHost) {
     this.#raft = raft;
     raft.host.replication.groupSource = this;
     raft.settings.own('source', this);
@@ -124,7 +133,7 @@ export class Import implements GroupSource {
     }
     if (this.#link?.leader !== leader) this.#dropLink();
     if (this.state === undefined || leader?.isServing !== true) return;
-    this.#link ??= new SourceLink(this.#raft, leader);
+    this.#link ??= new SourceLink(this.#raft, this, leader);
     this.#link.advance();
   }
 

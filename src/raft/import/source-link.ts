@@ -6,6 +6,7 @@
  * (2) It changes nothing while writes are paused or refused, or a script is busy.
  * (3) It acknowledges only committed offsets, so WAIT on the source waits for the group's majority.
  */
+
 import { noCarrier } from '../../engine/no-carrier.ts';
 import { Session } from '../../engine/session.ts';
 import { Handshake, type HandshakeOutcome } from '../../replication/replica/handshake.ts';
@@ -18,7 +19,7 @@ import { ReplyBuffers } from '../../resp/reply-buffers.ts';
 import { ReplyWriter } from '../../resp/reply-writer.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
 import type { Leader } from '../leadership/leader.ts';
-import type { Raft } from '../raft.ts';
+import type { Import, ImportHost } from './import.ts';
 import { PayloadImport } from './payload-import.ts';
 import type { SourceState } from './source-state.ts';
 
@@ -35,15 +36,11 @@ interface FullSync extends SyncPoint {
   readonly payload: PayloadImport;
 }
 
-export type SourceLinkContext = Pick<
-  Raft,
-  'consensus' | 'event' | 'host' | 'import' | 'leader' | 'state'
->;
-
 export class SourceLink extends UpstreamLink {
   readonly leader: Leader;
   protected readonly stream: PrimaryStream;
-  readonly #raft: SourceLinkContext;
+  readonly #raft: ImportHost;
+  readonly #import: Import;
   readonly #session: Session;
   /** Runs the commands that are made from the payload. */
   readonly #loader: PrimaryStream;
@@ -57,8 +54,8 @@ export class SourceLink extends UpstreamLink {
   #acknowledged = -1;
   #secondMs = Number.NEGATIVE_INFINITY;
 
-  constructor(raft: SourceLinkContext, leader: Leader) {
-    const { host, port, position } = raft.import.state as SourceState;
+  constructor(raft: ImportHost, owner: Import, leader: Leader) {
+    const { host, port, position } = owner.state as SourceState;
     super(raft.host, { host, port, canResume: position !== undefined, needsOffsets: true });
     const { batch, clients, engine, log } = raft.host;
     const reply = new ReplyWriter(new ReplyBuffers());
@@ -68,6 +65,7 @@ export class SourceLink extends UpstreamLink {
     session.replyMode = 'off';
     this.leader = leader;
     this.#raft = raft;
+    this.#import = owner;
     this.#session = session;
     const reportError = (line: string): void => log.write('warning', line);
     this.stream = new PrimaryStream(engine, session, batch, {
@@ -87,7 +85,7 @@ export class SourceLink extends UpstreamLink {
   }
 
   get #state(): SourceState {
-    return this.#raft.import.state as SourceState;
+    return this.#import.state as SourceState;
   }
 
   protected get nowMs(): number {
@@ -96,7 +94,7 @@ export class SourceLink extends UpstreamLink {
 
   /** The link of a member that has stepped down lives until the end of the event. */
   #change(change: Partial<SourceState>): void {
-    if (this.#raft.leader === this.leader) this.#raft.import.change({ ...this.#state, ...change });
+    if (this.#raft.leader === this.leader) this.#import.change({ ...this.#state, ...change });
   }
 
   /** See (1) and (2). */
@@ -269,7 +267,7 @@ export class SourceLink extends UpstreamLink {
 
   /** Returns -1 if no offset of the current connection's stream is committed; see (3). */
   get #committedOffset(): number {
-    const { committed, state } = this.#raft.import;
+    const { committed, state } = this.#import;
     const position = this.machine.state === 'connected' ? committed?.position : undefined;
     if (position === undefined || position.id !== state?.position?.id) return -1;
     return position.offset <= state.position.offset ? position.offset : -1;

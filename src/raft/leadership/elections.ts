@@ -1,23 +1,15 @@
 /**
  * Reports changes of leader: in the log, the journal, INFO and a list for operators.
  */
+
 import type { MemberId } from '../core/membership.ts';
 import type { RoleChange } from '../core/protocol.ts';
-import type { Raft } from '../raft.ts';
+import { causes } from '../core/protocol.ts';
+import type { LeaderHost } from './host.ts';
 
 const electionsMax = 64;
 /** A sender repeats a message that was refused, so refusals are logged only this often. */
 const refusalPeriodMs = 60_000;
-
-/** Groups the reasons for INFO and metrics. The first pattern that matches applies. */
-const causes: readonly (readonly [name: string, reason: RegExp])[] = [
-  ['startup', /^the member started/],
-  ['handover', /^(the leader handed|handing) over/],
-  ['disconnect', /^the connection from the leader closed/],
-  ['timeout', /^no heartbeat/],
-  ['lost_majority', /majority/],
-  ['other', /^/],
-];
 
 export interface Election {
   /** Unix milliseconds. */
@@ -31,11 +23,6 @@ export interface Election {
   readonly leaderlessMs: number;
 }
 
-type ElectionsContext = Pick<
-  Raft,
-  'consensus' | 'discovery' | 'host' | 'journal' | 'nameOf' | 'peers'
->;
-
 export class Elections {
   /** The latest changes of leader that this member has seen, oldest first. */
   readonly recent: Election[] = [];
@@ -43,7 +30,7 @@ export class Elections {
   count = 0;
   /** Called when this member has won an election. */
   onWon: ((term: number) => void) | undefined;
-  readonly #raft: ElectionsContext;
+  readonly #raft: LeaderHost;
   readonly #countsByCause = causes.map(() => 0);
   #leader: MemberId | undefined;
   #term = 0;
@@ -52,17 +39,17 @@ export class Elections {
   #refusedMs = Number.NEGATIVE_INFINITY;
   #hadConflict = false;
 
-  constructor(raft: ElectionsContext) {
+  constructor(raft: LeaderHost) {
     this.#raft = raft;
     this.#lostUs = raft.host.engine.monotonicUs();
   }
 
   /** The changes of leader by reason, in the form `startup=1,handover=0`. */
   get reasons(): string {
-    return causes.map(([name], i) => `${name}=${this.#countsByCause[i]}`).join();
+    return causes.map((name, i) => `${name}=${this.#countsByCause[i]}`).join();
   }
 
-  roleChanged({ leader, reason, role, term }: RoleChange): void {
+  roleChanged({ cause, leader, reason, role, term }: RoleChange): void {
     const { consensus, host, journal } = this.#raft;
     const { id } = consensus;
     const nowUs = host.engine.monotonicUs();
@@ -89,7 +76,7 @@ export class Elections {
     this.#term = term;
     this.count++;
     if (leader === id) this.onWon?.(term);
-    this.#countsByCause[causes.findIndex(([, pattern]) => pattern.test(reason))]++;
+    this.#countsByCause[causes.indexOf(cause)]++;
     const leaderlessMs = Math.round((nowUs - this.#lostUs) / 1000);
     const atMs = host.engine.keyspace.nowMs;
     this.recent.push({ atMs, term, leader: address, reason, leaderlessMs });
@@ -122,7 +109,7 @@ export class Elections {
     if (!isNewConflict) return;
     journal.add('member-behind', this.#raft.nameOf(consensus.id), conflict);
     // Clients may have been forwarded to that leader before the conflict showed.
-    this.#raft.peers.inbound(from)?.close(why);
+    this.#raft.transport.inbound(from)?.close(why);
   }
 
   /** Called when this member begins to serve as leader. All subscribers are here by then. */

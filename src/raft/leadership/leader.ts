@@ -2,7 +2,7 @@
  * This member as the group's leader, from when it has applied the whole log until it steps down.
  *
  * The leader runs commands first and logs their effects, so scripts, random commands and expiry
- * need no special case. Nothing that a turn reveals leaves before the turn's ticket is released:
+ * need no special case. Nothing that a turn reveals leaves before the turn is released:
  *
  *   a turn that changed something   when its entry is committed
  *   a turn that only read           when all earlier entries are committed, and a quorum has
@@ -12,53 +12,39 @@
  *     miss no message that is published in this term.
  * (2) Changes that are in no entry when the leader steps down are rolled back.
  */
+
 import { assert } from '../../base/assert.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Backlog } from '../../replication/backlog.ts';
-import { type Attachment, newAttachment, type Ticket } from '../clients/attachment.ts';
+import { type Attachment, newAttachment, type Turn } from '../clients/attachment.ts';
 import { RemoteClients } from '../clients/remote-clients.ts';
 import type { LeadershipView } from '../core/leadership.ts';
-import type { Raft } from '../raft.ts';
 import { dataEntry, payloadBytesMax } from '../storage/record.ts';
+import type { LeaderHost } from './host.ts';
+import type { LeaderRole } from './leader-role.ts';
 
 /** The longest wait for members' sessions; see (1). */
 const gatheringMsMax = 200;
 
-interface IssuedTicket extends Ticket {
+interface HeldTurn extends Turn {
   readonly round: number;
   readonly hasSettings: boolean;
 }
-
-type LeaderContext = Pick<
-  Raft,
-  | 'announceCommit'
-  | 'applier'
-  | 'consensus'
-  | 'contacts'
-  | 'elections'
-  | 'failLeader'
-  | 'host'
-  | 'log'
-  | 'pause'
-  | 'perform'
-  | 'router'
-  | 'settings'
-  | 'sharding'
->;
 
 export class Leader {
   readonly remote: RemoteClients;
   readonly leadership: LeadershipView;
   isServing = false;
   hasEnded = false;
-  readonly #raft: LeaderContext;
+  readonly #raft: LeaderHost;
+  readonly #leaderRole: LeaderRole;
   readonly #attachment: Attachment;
   readonly #sinceMs: number;
   /** The sessions that have changed something since the last entry. */
   readonly #writers = new Set<Session>();
-  readonly #tickets: IssuedTicket[] = [];
-  /** The ticket of the turn that is ending. */
-  #current: IssuedTicket | undefined;
+  readonly #turns: HeldTurn[] = [];
+  /** The turn that is ending. */
+  #current: HeldTurn | undefined;
   #issued = 0;
   /** The replication offset at which the last entry ends. */
   #loggedOffset: number;
@@ -67,9 +53,10 @@ export class Leader {
   /** Callbacks of `afterCommit`. `index` is infinite until the turn's entry exists. */
   readonly #awaiting: { index: number; readonly done: () => void }[] = [];
 
-  constructor(raft: LeaderContext, leadership: LeadershipView) {
+  constructor(raft: LeaderHost, leaderRole: LeaderRole, leadership: LeadershipView) {
     const { consensus, host, log } = raft;
     this.#raft = raft;
+    this.#leaderRole = leaderRole;
     this.leadership = leadership;
     this.remote = new RemoteClients(this, host);
     this.#sinceMs = consensus.nowMs;
@@ -85,7 +72,7 @@ export class Leader {
     applier.syncSettings();
     host.replication.history.retainedFrom = this.#loggedOffset;
     host.replication.becomeLeader();
-    this.#raft.pause.enforce();
+    this.#raft.router.pause.enforce();
     router.attachHere(this.#attachment);
   }
 
@@ -94,12 +81,12 @@ export class Leader {
     const { consensus, router } = this.#raft;
     if (this.isServing) return;
     const isAwaited = [...this.leadership.peers].some(([id, { heardMs }]) => {
-      const isUp = heardMs !== undefined || this.#raft.contacts.isResponsive(id);
+      const isUp = heardMs !== undefined || this.#raft.transport.isResponsive(id);
       return isUp && this.remote.gateways.get(id)?.isResumed !== true;
     });
     if (isAwaited && consensus.nowMs - this.#sinceMs < gatheringMsMax) return;
     this.isServing = true;
-    this.#raft.elections.serving();
+    this.#leaderRole.elections.serving();
     this.#flushCaches();
     router.resumeAll();
     this.remote.resumeAll();
@@ -167,22 +154,21 @@ export class Leader {
     if (caller !== undefined) this.#writers.add(caller);
   }
 
-  // Tickets.
+  // Held turns.
 
-  /** Returns the ticket for output that has been produced so far. */
-  ticket(): Ticket {
+  /** Returns the turn of the output that has been produced so far. */
+  currentTurn(): Turn {
     if (this.hasChanges) this.appendChanges();
     // If the changes did not fit in the log, they are about to be rolled back.
-    if (this.hasChanges)
-      return { ticket: Number.MAX_SAFE_INTEGER, entryIndex: 0, isOwnEntry: false };
+    if (this.hasChanges) return { turn: Number.MAX_SAFE_INTEGER, entryIndex: 0, isOwnEntry: false };
     return this.#current ?? this.#issue(false, false);
   }
 
-  #issue(isOwnEntry: boolean, hasSettings: boolean): IssuedTicket {
+  #issue(isOwnEntry: boolean, hasSettings: boolean): HeldTurn {
     const entryIndex = this.#raft.applier.dataIndex;
     const round = isOwnEntry ? 0 : this.leadership.beginReadIndex();
-    this.#current = { ticket: ++this.#issued, entryIndex, isOwnEntry, round, hasSettings };
-    this.#tickets.push(this.#current);
+    this.#current = { turn: ++this.#issued, entryIndex, isOwnEntry, round, hasSettings };
+    this.#turns.push(this.#current);
     return this.#current;
   }
 
@@ -190,44 +176,44 @@ export class Leader {
   get isSettled(): boolean {
     const { consensus, log } = this.#raft;
     const isLogged = !this.hasChanges && consensus.commitIndex === log.lastIndex;
-    return isLogged && this.#tickets.length === 0;
+    return isLogged && this.#turns.length === 0;
   }
 
-  /** Releases the tickets whose conditions are met. */
+  /** Releases the turns whose conditions are met. */
   release(): void {
     const { consensus, host } = this.#raft;
-    const tickets = this.#tickets;
+    const turns = this.#turns;
     let count = 0;
     let hasSettings = false;
-    for (; count < tickets.length; count++) {
-      const { entryIndex, round } = tickets[count];
+    for (; count < turns.length; count++) {
+      const { entryIndex, round } = turns[count];
       if (entryIndex > consensus.commitIndex || round > this.leadership.confirmedRound) break;
-      hasSettings ||= tickets[count].hasSettings;
+      hasSettings ||= turns[count].hasSettings;
     }
     if (count === 0) return;
     while (this.#awaiting[0]?.index <= consensus.commitIndex) this.#awaiting.shift()?.done();
-    this.#attachment.releasedTicket = tickets[count - 1].ticket;
-    tickets.splice(0, count);
+    this.#attachment.releasedTurn = turns[count - 1].turn;
+    turns.splice(0, count);
     host.barrier.advance();
     // A client that has changed a setting must find it changed on its own member.
     if (hasSettings) {
-      this.#raft.announceCommit();
+      this.#leaderRole.announceCommit();
       this.#raft.perform(consensus.replicate());
     }
     this.reportReleases(false);
   }
 
-  /** Tells the members that are waiting for it which tickets are released. */
+  /** Tells the members that are waiting for it which turns are released. */
   reportReleases(toAll: boolean): void {
-    const ticket = this.#attachment.releasedTicket;
+    const turn = this.#attachment.releasedTurn;
     const index = this.#raft.consensus.commitIndex;
     for (const gateway of this.remote.gateways.values()) {
-      const isWaiting = gateway.releasedTicket < Math.min(ticket, gateway.sentTicket);
+      const isWaiting = gateway.releasedTurn < Math.min(turn, gateway.sentTurn);
       if (gateway.request !== undefined) continue;
       if (!isWaiting && !(toAll && gateway.reportedIndex < index)) continue;
-      gateway.releasedTicket = ticket;
+      gateway.releasedTurn = turn;
       gateway.reportedIndex = Math.max(gateway.reportedIndex, index);
-      gateway.channel.send({ type: 'released', ticket, index: gateway.reportedIndex });
+      gateway.channel.send({ type: 'released', turn, index: gateway.reportedIndex });
     }
   }
 
@@ -248,7 +234,7 @@ export class Leader {
     for (const gateway of remote.gateways.values()) {
       if (gateway.request === undefined) continue;
       gateway.reportedIndex = log.lastIndex;
-      this.#raft.announceCommit();
+      this.#leaderRole.announceCommit();
       gateway.channel.send({ type: 'attached', attachment: gateway.request, index: log.lastIndex });
       gateway.request = undefined;
       gateway.attachedOffset = log.lastOffset;
@@ -258,6 +244,7 @@ export class Leader {
   /** Called when this member has stopped leading. */
   end(): void {
     const { applier, host, router } = this.#raft;
+    assert(!this.hasEnded, 'raft: a leader ends once');
     this.hasEnded = true;
     for (const { done } of this.#awaiting.splice(0)) done();
     host.scripting.runner.abort();
@@ -267,7 +254,7 @@ export class Leader {
       this.remote.drop(id);
     }
     router.detach();
-    this.#raft.pause.lift();
+    this.#raft.router.pause.lift();
     host.replication.becomeFollower();
     host.replication.history.retainedFrom = Number.POSITIVE_INFINITY;
     applier.syncSettings();

@@ -6,9 +6,12 @@
  * (2) A member of priority 0 may have the only log that can win. It then campaigns late, and hands
  *     over as soon as another member has caught up.
  */
+
 import { type MemberId, votersOf } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
-import { full } from '../snapshots/room.ts';
+import { hasFeature } from '../features.ts';
+import { full } from '../snapshots/backpressure.ts';
+import type { LeaderHost } from './host.ts';
+import type { LeaderRole } from './leader-role.ts';
 
 const never = 0;
 const defaultPriority = 100;
@@ -16,51 +19,53 @@ const defaultPriority = 100;
 const steadyMs = 5000;
 const urgentMs = 200;
 
-type PreferenceContext = Pick<
-  Raft,
-  'consensus' | 'contacts' | 'handover' | 'host' | 'lag' | 'leader' | 'log' | 'room' | 'state'
->;
-
 export class Preference {
-  readonly #raft: PreferenceContext;
+  readonly #raft: LeaderHost;
+  readonly #leaderRole: LeaderRole;
   /** For how long each member has been the better leader. */
   #betterSince = new Map<MemberId, number>();
 
-  constructor(raft: PreferenceContext) {
+  constructor(raft: LeaderHost, leaderRole: LeaderRole) {
     this.#raft = raft;
+    this.#leaderRole = leaderRole;
   }
 
   /** In a ping, 0 means that the sender has no priority. */
   get announced(): number {
     const { host, state } = this.#raft;
-    return state.version < 2 ? 0 : host.config.integer('raft-priority') + 1;
+    return hasFeature(state.version, 'priorities') ? host.config.integer('raft-priority') + 1 : 0;
   }
 
   priorityOf(id: MemberId): number {
-    const { consensus, contacts } = this.#raft;
-    const announced = id === consensus.id ? this.announced : contacts.of(id)?.ping.priority;
+    const { consensus, transport } = this.#raft;
+    const announced = id === consensus.id ? this.announced : transport.of(id)?.ping.priority;
     return announced === undefined || announced === 0 ? defaultPriority : announced - 1;
   }
 
   /** The other voters that are up, able and willing to lead. The best is first. */
   get successors(): MemberId[] {
-    const { consensus, contacts, log } = this.#raft;
+    const { consensus, log, transport } = this.#raft;
     const storedBy = (id: MemberId): number =>
       consensus.leadership?.peers.get(id)?.durableIndex ?? 0;
     return votersOf(log.membership)
       .map(({ id }) => id)
-      .filter((id) => contacts.isResponsive(id) && this.priorityOf(id) !== never)
-      .filter((id) => contacts.of(id)?.ping.mayLead && contacts.of(id)?.ping.standing === 'sound')
+      .filter((id) => transport.isResponsive(id) && this.priorityOf(id) !== never)
+      .filter(
+        (id) => transport.of(id)?.ping.mayLead && transport.of(id)?.ping.integrity === 'sound',
+      )
       .sort((one, other) => this.#compare(one, other) || storedBy(other) - storedBy(one));
   }
 
   #compare(one: MemberId, other: MemberId): number {
-    const { room } = this.#raft;
-    return room.of(one) - room.of(other) || this.priorityOf(one) - this.priorityOf(other);
+    const { backpressure } = this.#raft.snapshots;
+    return (
+      backpressure.of(one) - backpressure.of(other) || this.priorityOf(one) - this.priorityOf(other)
+    );
   }
 
   tick(): void {
-    const { consensus, leader } = this.#raft;
+    const { consensus } = this.#raft;
+    const { leader } = this.#leaderRole;
     const { successors } = this;
     consensus.campaignDelayMs = this.#delay(successors) * consensus.electionTimeoutMs;
     if (leader !== undefined) this.#giveWay(successors);
@@ -81,7 +86,9 @@ export class Preference {
   }
 
   #giveWay(successors: readonly MemberId[]): void {
-    const { consensus, handover, lag, room } = this.#raft;
+    const { consensus } = this.#raft;
+    const { lag, transfer } = this.#leaderRole;
+    const { backpressure } = this.#raft.snapshots;
     const { id: ownId, leadership, nowMs } = consensus;
     const isUnwilling = this.priorityOf(ownId) === never;
     const better = successors
@@ -89,11 +96,11 @@ export class Preference {
       .filter((id) => (leadership?.peers.get(id)?.durableIndex ?? 0) >= lag.dueIndex);
     this.#betterSince = new Map(better.map((id) => [id, this.#betterSince.get(id) ?? nowMs]));
     const [best] = better;
-    if (best === undefined || handover.isRunning) return;
-    const hasMoreRoom = room.of(best) < room.own;
-    const waitMs = isUnwilling || (hasMoreRoom && room.own === full) ? urgentMs : steadyMs;
+    if (best === undefined || transfer.isRunning) return;
+    const hasMoreRoom = backpressure.of(best) < backpressure.own;
+    const waitMs = isUnwilling || (hasMoreRoom && backpressure.own === full) ? urgentMs : steadyMs;
     if (nowMs - (this.#betterSince.get(best) ?? nowMs) < waitMs) return;
     this.#betterSince.clear();
-    handover.begin(hasMoreRoom ? 'its log has no room' : 'that member has a better priority', best);
+    transfer.begin(hasMoreRoom ? 'its log has no room' : 'that member has a better priority', best);
   }
 }

@@ -9,15 +9,18 @@
  * (3) A server joins only a group that it finds at a listed address, or that names it in RAFT ADD.
  *     Another group may still list this server's address from an earlier use.
  */
+import { assert } from '../../base/assert.ts';
 import type { HardState } from '../core/protocol.ts';
+import { hasFeature } from '../features.ts';
 import type { InitialData } from '../host.ts';
-import type { Raft } from '../raft.ts';
 import { versionSetting } from '../settings/names.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { listedAddresses } from '../transport/address.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Identity, MessageOf } from '../transport/messages.ts';
 import { newKey } from './group-key.ts';
+import type { MembersHost } from './host.ts';
+import type { Members } from './members.ts';
 import { versionOf } from './version.ts';
 
 const joinPeriodMs = 500;
@@ -26,28 +29,11 @@ const lonelyMs = 1000;
 /** No group is founded for this long after one was seen. */
 const memoryMs = 10_000;
 
-type FormationContext = Pick<
-  Raft,
-  | 'applier'
-  | 'backup'
-  | 'configuration'
-  | 'consensus'
-  | 'contacts'
-  | 'host'
-  | 'key'
-  | 'peers'
-  | 'saveState'
-  | 'settings'
-  | 'sharding'
-  | 'snapshots'
-  | 'state'
-  | 'version'
->;
-
 export class Formation {
   /** What this server is waiting for before it belongs to a group. */
   status = 'this server is looking for the other members';
-  readonly #raft: FormationContext;
+  readonly #raft: MembersHost;
+  readonly #members: Members;
   #initial: InitialData | undefined;
   #isFounding = false;
   /** Offers from groups that this server has not yet found itself; see (3). */
@@ -55,8 +41,9 @@ export class Formation {
   #joinedMs = Number.NEGATIVE_INFINITY;
   #groupSeenMs = Number.NEGATIVE_INFINITY;
 
-  constructor(raft: FormationContext) {
+  constructor(raft: MembersHost, members: Members) {
     this.#raft = raft;
+    this.#members = members;
   }
 
   begin(initial: InitialData): void {
@@ -68,10 +55,11 @@ export class Formation {
   }
 
   tick(): void {
-    const { consensus, contacts, peers, state } = this.#raft;
+    const { consensus, state, transport } = this.#raft;
+    const { peers } = transport;
     if (this.#isFounding) return;
     if (consensus.leader === undefined && consensus.nowMs - this.#joinedMs >= joinPeriodMs) {
-      const address = contacts.ownAddress;
+      const address = transport.ownAddress;
       const members = peers.channels.filter(({ dialed, peer }) => dialed && peer?.group !== '');
       for (const channel of address === '' ? [] : members) channel.send({ type: 'join', address });
       if (address !== '' && members.length > 0) this.#joinedMs = consensus.nowMs;
@@ -90,8 +78,9 @@ export class Formation {
 
   /** Returns why this server must not found a group now. */
   #obstacle(): string | undefined {
-    const { consensus, contacts, peers } = this.#raft;
-    const own = contacts.credentials(true).identity;
+    const { consensus, transport } = this.#raft;
+    const { peers } = transport;
+    const own = transport.credentials(true).identity;
     const listed = listedAddresses(this.#raft.host.config);
     const isFound = this.#listedPeers.some(({ group }) => group !== '');
     const isListing = peers.channels.some(({ peer }) => {
@@ -131,23 +120,29 @@ export class Formation {
 
   /** The other servers that are at the listed addresses. */
   get #listedPeers(): Identity[] {
-    const { host, peers } = this.#raft;
+    const { host } = this.#raft;
+    const { peers } = this.#raft.transport;
     return listedAddresses(host.config).flatMap((address) => peers.at(address)?.peer ?? []);
   }
 
   #found(): void {
-    const { applier, backup, contacts, host, snapshots, state } = this.#raft;
-    const address = contacts.ownAddress;
+    const { applier, host, snapshots, state, transport } = this.#raft;
+    const { backup } = this.#raft.settings;
+    const address = transport.ownAddress;
     const membership = {
       members: [{ id: state.id, address, isVoter: true }],
       awaited: listedAddresses(host.config).filter((other) => other !== address),
       removed: [],
     };
-    const version = Math.min(this.#raft.version.supported, ...this.#listedPeers.map(versionOf));
+    const version = Math.min(
+      this.#raft.storage.supportedVersion,
+      ...this.#listedPeers.map(versionOf),
+    );
     const failed = (why: unknown): void => {
       host.log.write('warning', `Can't found the Raft group: ${String(why)}. Exiting.`);
       host.platform.host.exit(1);
     };
+    assert(state.group === '', 'raft: only a server without a group founds one');
     this.#isFounding = true;
     this.status = 'this server is founding the group';
     const initial = this.#initial as InitialData;
@@ -158,7 +153,8 @@ export class Formation {
     }
     initial.load(() => {
       const settings: SettingChange[] = [...this.#raft.settings.configuration(version)];
-      if (version > 1) settings.push([versionSetting, String(version)], backup.newOrigin());
+      if (hasFeature(version, 'backupOrigin'))
+        settings.push([versionSetting, String(version)], backup.newOrigin());
       // A shard records the group's ID in its first snapshot.
       const group = host.randomId();
       const shard = this.#raft.sharding?.found(group);
@@ -192,10 +188,12 @@ export class Formation {
   /** Handles a leader's offer to make this server a member. */
   adopted(channel: Channel, offer: MessageOf<'adopt'>): void {
     const { group, isOrdered, keyGeneration, sealedKey } = offer;
-    const { consensus, host, peers, state } = this.#raft;
+    const { consensus, host, state } = this.#raft;
+    const { peers } = this.#raft.transport;
     if (channel.isMember || this.#isFounding || group !== channel.peer?.group) return;
     if (!/^[0-9a-f]{40}$/.test(group) || !/^(\d{32})?$/.test(keyGeneration)) return;
-    if (state.group === group) this.#raft.key.take(peers.seal(channel, sealedKey), keyGeneration);
+    if (state.group === group)
+      this.#members.key.take(peers.seal(channel, sealedKey), keyGeneration);
     if (state.group !== '') return;
     if (!isOrdered && !this.#listedPeers.some((peer) => peer.group === group)) {
       this.#offers.set(channel, offer);
@@ -216,8 +214,10 @@ export class Formation {
 
   /** Saves the group's ID and key. Returns false if that failed. */
   #enter(group: string, key: string, hardState?: HardState): boolean {
-    const { configuration, peers, state } = this.#raft;
-    Object.assign(state, { group, key, configured: configuration.digests });
+    const { state } = this.#raft;
+    const { ownConfiguration } = this.#raft.settings;
+    const { peers } = this.#raft.transport;
+    Object.assign(state, { group, key, configured: ownConfiguration.digests });
     if (!this.#raft.saveState(hardState)) {
       Object.assign(state, { group: '', key: '' });
       return false;

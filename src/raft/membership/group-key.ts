@@ -9,28 +9,26 @@
  * (3) A member that has missed a change, such as one that is added again, proves a password like a
  *     new server, and the leader sends it the key.
  */
+
 import { latin1Bytes } from '../../base/bytes.ts';
 import { hmacSha256Hex, sha256Hex } from '../../base/sha256.ts';
 import { memberOf } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature } from '../features.ts';
+import type { LocalMember } from '../local-member.ts';
 import type { SettingOwner } from '../settings/shared-settings.ts';
 import type { Channel } from '../transport/channel.ts';
+import type { MembersHost } from './host.ts';
 
 const setting = 'key';
 const formerKeysMax = 16;
 
-type GroupKeyContext = Pick<
-  Raft,
-  'consensus' | 'host' | 'log' | 'peers' | 'router' | 'saveState' | 'settings' | 'state' | 'version'
->;
-
 export class GroupKey implements SettingOwner {
   /** The group's ID, the key, its generation, and a digest of the removed members. */
   text: string | undefined;
-  readonly #raft: GroupKeyContext;
+  readonly #raft: MembersHost;
   readonly #proofs = new WeakMap<Channel, string>();
 
-  constructor(raft: GroupKeyContext) {
+  constructor(raft: MembersHost) {
     this.#raft = raft;
     raft.settings.own(setting, this);
   }
@@ -66,7 +64,8 @@ export class GroupKey implements SettingOwner {
 
   /** Makes a key the current one, unless it is older; see (2). */
   take(key: string, generation = ''): void {
-    const { peers, state } = this.#raft;
+    const { state } = this.#raft;
+    const { peers } = this.#raft.transport;
     const { formerKeys, key: before, keyGeneration } = state;
     if (generation <= (keyGeneration ?? '')) return;
     const former = this.accepted.slice(0, formerKeysMax);
@@ -76,10 +75,15 @@ export class GroupKey implements SettingOwner {
   }
 
   #replaceIfDue(lastRemoved: string | undefined): void {
-    const { consensus, log, router, settings, state, version } = this.#raft;
+    const { consensus, log, settings, state } = this.#raft;
     const { membership } = log;
     const { removed } = membership;
-    if (!router.isLeading || version.current < 2 || !consensus.mayChangeMembership) return;
+    if (
+      !this.#raft.isLeading ||
+      !hasFeature(this.#raft.version, 'keyRotation') ||
+      !consensus.mayChangeMembership
+    )
+      return;
     if (removed.length === 0 && lastRemoved === undefined) return;
     const digest = sha256Hex(latin1Bytes(removed.join())).slice(0, 16);
     const readers = [state.id, ...(consensus.leadership?.peers.keys() ?? [])];
@@ -92,11 +96,13 @@ export class GroupKey implements SettingOwner {
   }
 
   #endFormerKeys(): void {
-    const { host, log, peers, state } = this.#raft;
+    const { host, log, state, transport } = this.#raft;
+    const { peers } = transport;
     const hasKey = (channel: Channel | undefined): boolean =>
       channel !== undefined && this.#proofs.get(channel) === this.proofOn(channel);
     const others = log.membership.members.filter(({ id }) => id !== state.id);
-    if (!others.every(({ id }) => hasKey(peers.inbound(id)) && hasKey(peers.outbound(id)))) return;
+    if (!others.every(({ id }) => hasKey(transport.inbound(id)) && hasKey(transport.outbound(id))))
+      return;
     delete state.formerKeys;
     this.#raft.saveState();
     peers.reconnect((channel) => !hasKey(channel));
@@ -104,6 +110,6 @@ export class GroupKey implements SettingOwner {
   }
 }
 
-export function newKey({ host }: Pick<Raft, 'host'>): string {
+export function newKey({ host }: LocalMember): string {
   return sha256Hex(latin1Bytes(host.randomId() + host.randomId()));
 }

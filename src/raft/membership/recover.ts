@@ -6,14 +6,17 @@
  *     member has no majority, and the command can be repeated.
  */
 
-import { hasMajority, membersOf, refusalBy, type StatusContext } from '../admin/status.ts';
-import type { Raft } from '../raft.ts';
+import type { StatusHost } from '../admin/status.ts';
+import { hasMajority, membersOf, refusalBy } from '../admin/status.ts';
+import type { Transport } from '../transport/transport.ts';
 import { newKey } from './group-key.ts';
 
-type RecoveryContext = StatusContext & Pick<Raft, 'host' | 'perform' | 'saveState'>;
+export interface RecoveryHost extends StatusHost {
+  readonly transport: StatusHost['transport'] & Pick<Transport, 'forgetAll'>;
+}
 
 /** Returns why this member cannot be recovered from. */
-export function recoveryRefusal(raft: RecoveryContext): string | undefined {
+export function recoveryRefusal(raft: RecoveryHost): string | undefined {
   if (raft.consensus.leader !== undefined) return 'the group has a leader';
   if (raft.applier.state !== 'ready') return "this member does not have the group's data";
   if (raft.consensus.conflictIndex > 0) return undefined;
@@ -21,7 +24,7 @@ export function recoveryRefusal(raft: RecoveryContext): string | undefined {
 }
 
 /** Says what a recovery on this member keeps and may lose. */
-export function recoveryReport(raft: RecoveryContext): string[] {
+export function recoveryReport(raft: RecoveryHost): string[] {
   const { consensus, log, state } = raft;
   const others = membersOf(raft).filter(({ id }) => id !== state.id);
   const rivals = consensus.conflictIndex > 0 ? [] : others;
@@ -33,7 +36,7 @@ export function recoveryReport(raft: RecoveryContext): string[] {
     `The new group keeps this member's log up to entry ${log.lastIndex} (offset ${log.lastOffset}).`,
     `Its last ${uncommitted} entries are not known to be committed, and will take effect.`,
     `Acknowledged writes that only the other members have are lost (down: ${down.join(', ') || 'none'}).`,
-    ...(consensus.standing === 'sound' ? [] : ["This member's directory may be out of date."]),
+    ...(consensus.integrity === 'sound' ? [] : ["This member's directory may be out of date."]),
     ...ahead.map(({ address }) => `${address} has a longer log. Recover there instead.`),
     ...refusals.map((refusal) => `${refusal}. The group may still be serving without it.`),
     'The other servers can join again with an empty directory.',
@@ -41,10 +44,11 @@ export function recoveryReport(raft: RecoveryContext): string[] {
 }
 
 /** Returns false if the member's state could not be saved. */
-export function recover(raft: RecoveryContext): boolean {
-  const { consensus, contacts, host, peers, state } = raft;
+export function recover(raft: RecoveryHost): boolean {
+  const { consensus, host, state, transport } = raft;
+  const { peers } = transport;
   const { formerKeys, group, key } = state;
-  const members = [{ id: state.id, address: contacts.ownAddress, isVoter: true }];
+  const members = [{ id: state.id, address: transport.ownAddress, isVoter: true }];
   Object.assign(state, { group: host.randomId(), key: newKey(raft), formerKeys: undefined });
   const effects = consensus.recover({ members, awaited: [], removed: [] }, (hardState) => {
     return raft.saveState(hardState);
@@ -55,7 +59,7 @@ export function recover(raft: RecoveryContext): boolean {
   }
   host.log.write('warning', `RAFT RECOVER: this member is now the new Raft group ${state.group}`);
   peers.reconnect();
-  contacts.forgetAll();
+  transport.forgetAll();
   host.replication.history.rename(state.group);
   host.replication.replicas.disconnectAll();
   raft.perform(effects);

@@ -11,47 +11,29 @@
  * (2) Marking ends the way back. It begins only when all members are up and support the version,
  *     and either an operator asks or each has run for its `raft-upgrade-delay`.
  */
-import type { Raft } from '../raft.ts';
-import { versionSetting } from '../settings/names.ts';
-import { newestVersion } from '../storage/state-file.ts';
+import { assert } from '../../base/assert.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { Identity, MessageOf } from '../transport/messages.ts';
-
-type VersionContext = Pick<
-  Raft,
-  | 'consensus'
-  | 'contacts'
-  | 'host'
-  | 'leader'
-  | 'log'
-  | 'peers'
-  | 'saveState'
-  | 'settings'
-  | 'state'
-  | 'whyUnready'
->;
+import type { MembersHost } from './host.ts';
 
 /** Servers of version 1 do not state theirs. */
 export function versionOf({ version }: Identity): number {
   return Math.max(1, version);
 }
 
-export class GroupVersion {
-  /** The highest version that this server supports. The simulator lowers it. */
-  supported = newestVersion;
-  readonly #raft: VersionContext;
+export class Upgrade {
+  readonly #raft: MembersHost;
 
-  constructor(raft: VersionContext) {
+  constructor(raft: MembersHost) {
     this.#raft = raft;
   }
 
-  /** The version as of the applied entries. Nothing of a later version may be written or sent. */
-  get current(): number {
-    return Number(this.#raft.settings.get(versionSetting) ?? 1);
+  get #supported(): number {
+    return this.#raft.storage.supportedVersion;
   }
 
   get isNewest(): boolean {
-    return this.current >= this.supported;
+    return this.#raft.version >= this.#supported;
   }
 
   /** The version to which this member lets the group move without an operator. */
@@ -59,63 +41,65 @@ export class GroupVersion {
     const { consensus, host, state } = this.#raft;
     const delaySeconds = host.config.integer('raft-upgrade-delay');
     const isDue = delaySeconds >= 0 && consensus.nowMs >= 1000 * delaySeconds;
-    return isDue ? this.supported : state.version;
+    return isDue ? this.#supported : state.version;
   }
 
   /** The highest version that all members are known to support. */
   get possible(): number {
-    const { log, peers, state } = this.#raft;
+    const { log, state, transport } = this.#raft;
     const versions = log.membership.members.map(({ id }) => {
-      const peer = peers.outbound(id)?.peer;
-      return id === state.id ? this.supported : peer === undefined ? 1 : versionOf(peer);
+      const peer = transport.outbound(id)?.peer;
+      return id === state.id ? this.#supported : peer === undefined ? 1 : versionOf(peer);
     });
-    return Math.max(this.current, Math.min(this.supported, ...versions));
+    return Math.max(this.#raft.version, Math.min(this.#supported, ...versions));
   }
 
   /** RAFT UPGRADE. Returns an error message if the group cannot move up. */
-  upgrade(): string | undefined {
+  begin(): string | undefined {
     const raft = this.#raft;
-    const { contacts, log, peers, state } = raft;
-    if (state.version >= this.supported) return undefined;
+    const { log, state, transport } = raft;
+    if (state.version >= this.#supported) return undefined;
     if (raft.whyUnready !== undefined) return raft.whyUnready;
     for (const { address, id } of log.membership.members) {
-      const peer = peers.outbound(id)?.peer;
+      const peer = transport.outbound(id)?.peer;
       if (id === state.id) continue;
-      if (peer === undefined || !contacts.isResponsive(id)) return `${address} is down`;
-      if (versionOf(peer) < this.supported) return `${address} runs an earlier release`;
+      if (peer === undefined || !transport.isResponsive(id)) return `${address} is down`;
+      if (versionOf(peer) < this.#supported) return `${address} runs an earlier release`;
     }
-    return this.#mark(this.supported) ? undefined : 'the Raft state cannot be saved';
+    return this.#mark(this.#supported) ? undefined : 'the Raft state cannot be saved';
   }
 
   pinged(channel: Channel, { markedVersion }: MessageOf<'ping'>): void {
     const { state } = this.#raft;
     // The handshake may have begun before one of the two was marked.
-    if (markedVersion > this.supported || versionOf(channel.peer as Identity) < state.version) {
+    if (markedVersion > this.#supported || versionOf(channel.peer as Identity) < state.version) {
       channel.close('');
     } else if (markedVersion > state.version && !this.#mark(markedVersion)) channel.close('');
   }
 
   tick(): void {
-    const { leader, settings, state } = this.#raft;
-    if (leader?.isServing !== true || this.isNewest) return;
+    const { isLeading, settings, state } = this.#raft;
+    if (!isLeading || this.isNewest) return;
     const ready = Math.min(this.ready, this.#lowest('readyVersion'));
     if (ready > state.version) this.#mark(ready);
     const marked = Math.min(state.version, this.#lowest('markedVersion'));
-    if (marked > this.current) settings.setVersion(marked);
+    if (marked > this.#raft.version) settings.setVersion(marked);
   }
 
   /** Returns the lowest figure in the other members' pings. A member that is down counts as 0. */
   #lowest(field: 'readyVersion' | 'markedVersion'): number {
-    const { contacts, log, state } = this.#raft;
+    const { log, state, transport } = this.#raft;
     const others = log.membership.members.filter(({ id }) => id !== state.id);
     return Math.min(
-      ...others.map(({ id }) => (contacts.isResponsive(id) && contacts.of(id)?.ping[field]) || 0),
+      ...others.map(({ id }) => (transport.isResponsive(id) && transport.of(id)?.ping[field]) || 0),
     );
   }
 
   #mark(version: number): boolean {
-    const { host, peers, state } = this.#raft;
+    const { host, state } = this.#raft;
+    const { peers } = this.#raft.transport;
     const before = state.version;
+    assert(version > before, 'raft: the version of a directory only moves up');
     state.version = version;
     if (!this.#raft.saveState()) {
       state.version = before;

@@ -9,8 +9,10 @@
  *     skips entries, and lets the leader refuse a session that a lagging member still has.
  * (3) A line that cannot be applied removes the permissions of its user or role.
  */
-import type { Raft } from '../raft.ts';
+
+import { hasFeature } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
+import type { SettingsHost } from './host.ts';
 import {
   createdPrefix,
   defaultUser,
@@ -22,20 +24,15 @@ import {
   withoutBrokenRules,
 } from './names.ts';
 
-export type AccessContext = Pick<
-  Raft,
-  'applier' | 'consensus' | 'host' | 'log' | 'snapshots' | 'version'
->;
-
 export class Access {
   /** The server has the changes of the entries up to here. */
   index = 0;
-  readonly #raft: AccessContext;
+  readonly #raft: SettingsHost;
   /** What the server has, including a leader's changes that are in no entry yet. */
   #values = new Map<string, string>();
   #creations = 0;
 
-  constructor(raft: AccessContext) {
+  constructor(raft: SettingsHost) {
     this.#raft = raft;
   }
 
@@ -63,8 +60,9 @@ export class Access {
 
   /** Called when a user or role has been created or deleted; see (2). */
   #incarnate(name: string): SettingChange[] {
-    const { consensus, host, version } = this.#raft;
-    if (!name.startsWith(userPrefix) || version.current < 2) return [];
+    const { consensus, host } = this.#raft;
+    if (!name.startsWith(userPrefix) || !hasFeature(this.#raft.version, 'userIncarnations'))
+      return [];
     const user = host.engine.acl.users.get(subjectOf(name));
     // One process leads in each term.
     if (user !== undefined) user.incarnation = `${consensus.term}.${++this.#creations}`;
@@ -117,8 +115,8 @@ export class Access {
 
   /** Goes straight to the state after entry `index`, whatever the server has now. */
   rebuild(index: number): string | undefined {
-    const { log, snapshots } = this.#raft;
-    const snapshot = snapshots.store.current;
+    const { log, storage } = this.#raft;
+    const snapshot = storage.snapshots.current;
     if (snapshot === undefined) return undefined;
     const later = log.configurationEntries.filter((entry) => {
       return entry.index > snapshot.index && entry.index <= index;

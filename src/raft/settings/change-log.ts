@@ -1,16 +1,14 @@
 /** Writes each committed change of a user, a role or a shared directive to the server's log. */
-import type { Raft } from '../raft.ts';
+import type { LocalMember } from '../local-member.ts';
 import type { SettingChange } from '../storage/record.ts';
 import { configPrefix, isConfiguration, labelOf, printable } from './names.ts';
 
-export type ChangeLogContext = Pick<Raft, 'consensus' | 'host' | 'log'>;
-
 export class ChangeLog {
-  readonly #raft: ChangeLogContext;
+  readonly #raft: LocalMember;
   /** The changes up to this entry have been logged, by this process or an earlier one. */
   #index: number;
 
-  constructor(raft: ChangeLogContext) {
+  constructor(raft: LocalMember) {
     this.#raft = raft;
     this.#index = raft.consensus.commitIndex;
   }

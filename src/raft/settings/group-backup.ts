@@ -10,15 +10,16 @@
  * (4) The RDB file that a restore creates is deleted once the group has its own snapshot. A later
  *     founder would take it for the group's data, and not restore the backup.
  */
+
 import { pathIn } from '../../persistence/rdb-file.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature, newestVersion } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
-import { newestVersion } from '../storage/state-file.ts';
+import type { SettingsHost } from './host.ts';
 import { configPrefix, isAcl, isConfiguration, requirePass } from './names.ts';
 import type { ConfigurationDigests } from './own-configuration.ts';
 import { isSharedDirective } from './shared-directives.ts';
-import type { SettingOwner } from './shared-settings.ts';
+import type { SettingOwner, SharedSettings } from './shared-settings.ts';
 
 const setting = 'origin';
 const keptName = 'restored-settings';
@@ -29,30 +30,19 @@ interface Saved extends ConfigurationDigests {
   readonly settings: Readonly<Record<string, string>>;
 }
 
-type GroupBackupContext = Pick<
-  Raft,
-  | 'applier'
-  | 'configuration'
-  | 'consensus'
-  | 'host'
-  | 'router'
-  | 'settings'
-  | 'snapshots'
-  | 'state'
-  | 'version'
->;
-
 export class GroupBackup implements SettingOwner {
   /** The group's origin. */
   text: string | undefined;
-  readonly #raft: GroupBackupContext;
+  readonly #raft: SettingsHost;
+  readonly #settings: SharedSettings;
   /** What the group is being founded with: `data`, or the tag of the restored group. */
   #source: string | undefined;
   #isRestoring = false;
 
-  constructor(raft: GroupBackupContext) {
+  constructor(raft: SettingsHost, settings: SharedSettings) {
     this.#raft = raft;
-    raft.settings.own(setting, this);
+    this.#settings = settings;
+    this.#settings.own(setting, this);
   }
 
   restore(text: string | undefined): void {
@@ -63,7 +53,7 @@ export class GroupBackup implements SettingOwner {
 
   /** Undefined in version 1. Unlike the group's ID, the tag survives RAFT RECOVER. */
   get origin(): { tag: string; foundedMs: number; source: string } | undefined {
-    const [tag, foundedMs, source] = this.#raft.settings.get(setting)?.split(' ') ?? [];
+    const [tag, foundedMs, source] = this.#settings.get(setting)?.split(' ') ?? [];
     return tag === undefined ? undefined : { tag, foundedMs: Number(foundedMs), source };
   }
 
@@ -73,17 +63,19 @@ export class GroupBackup implements SettingOwner {
 
   /** Changes whenever `settingsText` may have to be stored again. */
   get revision(): string {
-    const { configuration, settings } = this.#raft;
-    return `${this.term} ${settings.revision} ${configuration.revision}`;
+    const { ownConfiguration } = this.#settings;
+    const settings = this.#settings;
+    return `${this.term} ${settings.revision} ${ownConfiguration.revision}`;
   }
 
   get settingsText(): string {
-    const { host, settings, state, version } = this.#raft;
+    const { host, state, version } = this.#raft;
+    const settings = this.#settings;
     const isSecret = (name: string): boolean =>
       !isAcl(name) && host.config.isSensitive(name.slice(configPrefix.length));
     const kept = settings.all.filter(([name]) => isConfiguration(name) && !isSecret(name));
     const saved: Saved = {
-      version: version.current,
+      version,
       settings: Object.fromEntries(kept.map(([name, value = '']) => [name, value])),
       configured: state.configured,
       written: state.written ?? {},
@@ -93,8 +85,14 @@ export class GroupBackup implements SettingOwner {
 
   /** Gives an origin to a group that has moved up from version 1. */
   tick(): void {
-    const { router, settings, state, version } = this.#raft;
-    if (!router.isLeading || version.current < 2 || this.text !== undefined) return;
+    const { state } = this.#raft;
+    const settings = this.#settings;
+    if (
+      !this.#raft.isLeading ||
+      !hasFeature(this.#raft.version, 'backupOrigin') ||
+      this.text !== undefined
+    )
+      return;
     this.text = `${state.group.slice(0, tagDigits)} 0 data`;
     settings.changed(setting);
   }
@@ -140,7 +138,7 @@ export class GroupBackup implements SettingOwner {
   }
 
   get #keptPath(): string {
-    return this.#raft.snapshots.store.pathOf(keptName);
+    return this.#raft.storage.snapshots.pathOf(keptName);
   }
 
   #take(kept: string): string | undefined {
@@ -154,7 +152,9 @@ export class GroupBackup implements SettingOwner {
   }
 
   #apply(saved: Saved): string | undefined {
-    const { applier, configuration, host, settings } = this.#raft;
+    const { applier, host } = this.#raft;
+    const { ownConfiguration } = this.#settings;
+    const settings = this.#settings;
     const { acl, sessions } = host.engine;
     const all = Object.entries(saved.settings);
     const lines = all.filter(([name]) => isAcl(name)).map(([, line]) => `${line}\n`);
@@ -177,7 +177,7 @@ export class GroupBackup implements SettingOwner {
     const restored = settings.configuration();
     // The server has its own `requirepass`, but the default user is the backup's.
     restored.delete(requirePass);
-    const edits = configuration.editsSince(saved, restored);
+    const edits = ownConfiguration.editsSince(saved, restored);
     return settings.setDirectives(edits) ?? settings.configure(edits, 'the configuration');
   }
 }

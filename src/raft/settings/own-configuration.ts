@@ -7,14 +7,15 @@
  * (2) What CONFIG REWRITE or ACL SAVE wrote is not an edit. Otherwise a restart would undo the
  *     group's later changes, and could bring back a deleted user.
  */
+
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha256Hex } from '../../base/sha256.ts';
 import type { DirectiveName } from '../../engine/config/directives/table.ts';
 import { isVoter, type MemberId } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
 import { FieldWriter } from '../storage/fields.ts';
 import { type SettingChange, writeSettings } from '../storage/record.ts';
 import type { MemberState } from '../storage/state-file.ts';
+import type { SettingsHost } from './host.ts';
 import {
   configPrefix,
   defaultUser,
@@ -24,56 +25,44 @@ import {
   requirePass,
   rolePrefix,
 } from './names.ts';
+import type { SharedSettings } from './shared-settings.ts';
 
 /** What a member's configuration was at its last start. */
 export type ConfigurationDigests = Pick<MemberState, 'configured' | 'written'>;
-
-type OwnConfigurationContext = Pick<
-  Raft,
-  | 'applier'
-  | 'consensus'
-  | 'hasChanges'
-  | 'host'
-  | 'log'
-  | 'nameOf'
-  | 'peers'
-  | 'router'
-  | 'saveState'
-  | 'settings'
-  | 'sharding'
-  | 'state'
->;
 
 export class OwnConfiguration {
   /** Counts the changes of this member's digests. */
   revision = 0;
   /** The settings with which the server started, including the defaults. */
-  readonly #settings: ReadonlyMap<string, string>;
+  readonly #initial: ReadonlyMap<string, string>;
   /** Those that the configuration states. */
   readonly #stated: ReadonlyMap<string, string>;
-  readonly #raft: OwnConfigurationContext;
+  readonly #raft: SettingsHost;
+  readonly #settings: SharedSettings;
   #mayHaveEdits = true;
   #hasWritten = false;
   #refusal = '';
 
-  constructor(raft: OwnConfigurationContext) {
+  constructor(raft: SettingsHost, settings: SharedSettings) {
     const { config, engine } = raft.host;
     const isStated = (name: string): boolean => {
       if (isAcl(name)) return name !== defaultUser || engine.acl.isDefaultUserDeclared;
       return config.isConfigured(name.slice(configPrefix.length) as DirectiveName);
     };
     this.#raft = raft;
-    this.#settings = raft.settings.configuration();
-    this.#stated = new Map([...this.#settings].filter(([name]) => isStated(name)));
+    this.#settings = settings;
+    this.#initial = settings.configuration();
+    this.#stated = new Map([...this.#initial].filter(([name]) => isStated(name)));
   }
 
   get digests(): Record<string, string> {
-    return digestsOf(this.#settings);
+    return digestsOf(this.#initial);
   }
 
   /** Called when the server has written these settings to its files; see (2). */
   written({ directives, users }: { readonly directives: boolean; readonly users: boolean }): void {
-    const { settings, state } = this.#raft;
+    const { state } = this.#raft;
+    const settings = this.#settings;
     const current = [...settings.configuration()];
     const saved = new Map(current.filter(([name]) => (isAcl(name) ? users : directives)));
     state.written = { ...state.written, ...digestsOf(saved) };
@@ -84,30 +73,32 @@ export class OwnConfiguration {
 
   /** Passes on the edits, until the group has them. */
   tick(): void {
-    const { applier, consensus, log, peers, router, settings, state } = this.#raft;
+    const { applier, consensus, log, router, state, transport } = this.#raft;
+    const settings = this.#settings;
     if (!this.#mayHaveEdits || !isVoter(log.membership, state.id)) return;
     const isCurrent = applier.isReadable && applier.appliedIndex >= consensus.commitIndex;
-    if (!isCurrent || !(router.isLeading || router.isCurrent) || this.#raft.hasChanges) return;
+    if (!isCurrent || !(this.#raft.isLeading || router.isCurrent) || this.#raft.hasChanges) return;
     // A directive that the group's version does not share has no value in the group.
     const edits = this.editsSince(state, settings).filter(([name]) => {
       return isAcl(name) || settings.get(name) !== undefined;
     });
     if (edits.length === 0 || this.#raft.sharding?.hasTakenEdits) this.#settle();
-    else if (router.isLeading) this.accept(state.id, edits);
+    else if (this.#raft.isLeading) this.accept(state.id, edits);
     else {
       const writer = new FieldWriter();
       writeSettings(writer, edits);
       const bytes = writer.bytes.subarray(0, writer.length);
-      peers.inbound(consensus.leader ?? '')?.send({ type: 'configure', settings: bytes });
+      transport.inbound(consensus.leader ?? '')?.send({ type: 'configure', settings: bytes });
     }
   }
 
   /** On the leader, makes a member's edits the group's. */
   accept(from: MemberId, edits: readonly SettingChange[]): void {
-    const { host, peers, router, settings, sharding, state } = this.#raft;
-    const runId = from === state.id ? host.runId : (peers.outbound(from)?.peer?.runId ?? '');
+    const { host, sharding, state, transport } = this.#raft;
+    const settings = this.#settings;
+    const runId = from === state.id ? host.runId : (transport.outbound(from)?.peer?.runId ?? '');
     const origin = `the configuration of ${this.#raft.nameOf(from)}`;
-    if (!router.isLeading || sharding?.takesEdits(edits, origin, runId)) return;
+    if (!this.#raft.isLeading || sharding?.takesEdits(edits, origin, runId)) return;
     const error = settings.configure(edits, origin);
     if (error === undefined || error === this.#refusal) return;
     this.#refusal = error;
@@ -149,9 +140,10 @@ export class OwnConfiguration {
 
   /** Records the configuration for the next start, and logs what the group overrides. */
   #settle(): void {
-    const { host, settings, state } = this.#raft;
+    const { host, state } = this.#raft;
+    const settings = this.#settings;
     const before = JSON.stringify(state);
-    const defaults = new Map([...this.#settings].filter(([name]) => !isAcl(name)));
+    const defaults = new Map([...this.#initial].filter(([name]) => !isAcl(name)));
     this.#mayHaveEdits = false;
     state.configured = { ...digestsOf(defaults), ...state.configured, ...digestsOf(this.#stated) };
     const written = Object.entries(state.written ?? {});
@@ -162,7 +154,7 @@ export class OwnConfiguration {
       this.revision++;
       this.#raft.saveState();
     }
-    const overridden = [...this.#settings].filter(([name, value]) => {
+    const overridden = [...this.#initial].filter(([name, value]) => {
       return (settings.get(name) ?? (isAcl(name) ? '' : value)) !== value;
     });
     if (overridden.length === 0) return;

@@ -2,7 +2,9 @@
  * The directives that are the same on all members, because they decide what commands do. All other
  * directives describe one server, such as its ports, files and logs, and are local.
  */
+
 import type { Config } from '../../engine/config/config.ts';
+import { hasFeature } from '../features.ts';
 
 const names = new Set([
   'acl-pubsub-default',
@@ -29,7 +31,7 @@ const names = new Set([
 const pattern = /^(array|bf|cf|hash|list|search|set|stream|ts|zset)-(?!proc-title)/;
 
 /** These include the logs of commands and denials, which the leader keeps for the whole group. */
-const sinceVersion2 = /^(acllog|cluster-move|commandlog|slowlog)-/;
+const logDirectives = /^(acllog|cluster-move|commandlog|slowlog)-/;
 
 /** True if the directive may decide what a write stores. */
 export function shapesData(name: string): boolean {
@@ -40,7 +42,7 @@ export function shapesData(name: string): boolean {
 export function isSharedDirective(config: Config, name: string, version: number): boolean {
   const slot = config.find(name)?.slot;
   if (slot === undefined || slot.row.flags?.includes('immutable') === true) return false;
-  if (sinceVersion2.test(slot.name)) return version >= 2;
+  if (logDirectives.test(slot.name)) return hasFeature(version, 'sharedLogDirectives');
   return names.has(slot.name) || pattern.test(slot.name);
 }
 

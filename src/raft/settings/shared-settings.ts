@@ -11,13 +11,15 @@
  * (2) What changes on a member that does not serve as the leader is undone.
  * (3) The group's settings override a member's configuration; but see own-configuration.ts.
  */
+import { assert } from '../../base/assert.ts';
 import type { DirectiveName } from '../../engine/config/directives/table.ts';
 import { ReplyError } from '../../engine/reply-error.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature, newestVersion } from '../features.ts';
 import type { SettingChange } from '../storage/record.ts';
-import { newestVersion } from '../storage/state-file.ts';
-import { Access, type AccessContext } from './access.ts';
-import { ChangeLog, type ChangeLogContext } from './change-log.ts';
+import { Access } from './access.ts';
+import { ChangeLog } from './change-log.ts';
+import { GroupBackup } from './group-backup.ts';
+import type { SettingsHost } from './host.ts';
 import {
   configPrefix,
   isAccess,
@@ -29,6 +31,7 @@ import {
   versionSetting,
   withoutBrokenRules,
 } from './names.ts';
+import { OwnConfiguration } from './own-configuration.ts';
 import { isSharedDirective, shapesData, sharedDirectives } from './shared-directives.ts';
 
 /** The part of the server that keeps one setting. It calls `changed` when the leader changes it. */
@@ -43,15 +46,13 @@ export interface SettingOwner {
 
 const caller = { isLocal: true, isLoading: false };
 
-type SharedSettingsContext = AccessContext &
-  ChangeLogContext &
-  Pick<Raft, 'consensus' | 'host' | 'leader' | 'log' | 'router' | 'version'>;
-
 export class SharedSettings {
   readonly access: Access;
+  readonly ownConfiguration: OwnConfiguration;
+  readonly backup: GroupBackup;
   /** Counts the changes of users, roles and directives in the map. */
   revision = 0;
-  readonly #raft: SharedSettingsContext;
+  readonly #raft: SettingsHost;
   readonly #changeLog: ChangeLog;
   #values = new Map<string, string>();
   readonly #owners = new Map<string, SettingOwner>();
@@ -63,11 +64,13 @@ export class SharedSettings {
   /** Who makes the changes, if it is not a client. */
   #origin: string | undefined;
 
-  constructor(raft: SharedSettingsContext) {
+  constructor(raft: SettingsHost) {
     const { config, engine, scripting } = raft.host;
     this.#raft = raft;
     this.access = new Access(raft);
     this.#changeLog = new ChangeLog(raft);
+    this.ownConfiguration = new OwnConfiguration(raft, this);
+    this.backup = new GroupBackup(raft, this);
     engine.acl.changed = (name) => this.#aclChanged(name);
     scripting.scripts.cache.changed = (sha) => this.changed(scriptPrefix + sha);
     for (const name of sharedDirectives(config, newestVersion)) {
@@ -79,6 +82,7 @@ export class SharedSettings {
   }
 
   own(name: string, owner: SettingOwner): void {
+    assert(!this.#owners.has(name), 'raft: a setting has one owner');
     this.#owners.set(name, owner);
   }
 
@@ -112,10 +116,9 @@ export class SharedSettings {
   #directiveChanged(directive: string): void {
     const { config, replication } = this.#raft.host;
     const name = configPrefix + directive;
-    if (this.#isApplying || !isSharedDirective(config, directive, this.#raft.version.current))
-      return;
+    if (this.#isApplying || !isSharedDirective(config, directive, this.#raft.version)) return;
     // Followers can change a directive only between two transactions.
-    if (this.#raft.router.isLeading && shapesData(directive)) {
+    if (this.#raft.isLeading && shapesData(directive)) {
       const { engine } = this.#raft.host;
       const hasFed = replication.producer.stream.unitEnds(true);
       if (hasFed && engine.running !== undefined) engine.fed?.(engine.running);
@@ -133,11 +136,11 @@ export class SharedSettings {
 
   /** Puts a value that the server has into this turn's entry, after the commands so far. */
   set(name: string, value: string | undefined): void {
-    const { host, router } = this.#raft;
+    const { host } = this.#raft;
     const { running } = host.engine;
     const { history, producer } = host.replication;
     const client = running && `client ${running.carrier.remoteAddress} (${running.user?.name})`;
-    if (router.isLeading) producer.flush();
+    if (this.#raft.isLeading) producer.flush();
     this.#pending.push([name, value, history.offset, this.#origin ?? client ?? 'the leader']);
     this.#noteWriter();
   }
@@ -166,10 +169,11 @@ export class SharedSettings {
 
   /** Returns the changes that commands have made, and records them. */
   takeChanges(): SettingChange[] {
-    const { log, version } = this.#raft;
+    const { log } = this.#raft;
     const pending = this.#pending.splice(0);
     const changes = pending.map(
-      (change): SettingChange => (version.current < 2 ? [change[0], change[1]] : change),
+      (change): SettingChange =>
+        !hasFeature(this.#raft.version, 'settingRecords') ? [change[0], change[1]] : change,
     );
     for (const name of this.#differing) {
       const value = this.#current(name);
@@ -183,12 +187,12 @@ export class SharedSettings {
 
   /** Changes users, roles and directives as commands would. Returns the first error. */
   configure(changes: readonly SettingChange[], origin: string): string | undefined {
-    const { host, version } = this.#raft;
+    const { host } = this.#raft;
     const apply = ([name, value]: SettingChange): string | undefined => {
       const directive = name.slice(configPrefix.length);
       if (value === undefined || !isConfiguration(name)) return undefined;
       if (isAcl(name)) return this.access.put(name, value);
-      if (!isSharedDirective(host.config, directive, version.current)) return undefined;
+      if (!isSharedDirective(host.config, directive, this.#raft.version)) return undefined;
       return host.config.set([[directive, value]], caller);
     };
     const errors = this.onBehalfOf(origin, () => changes.map(apply));
@@ -234,12 +238,15 @@ export class SharedSettings {
 
   /** Returns the first of an entry's or a snapshot's settings that is from a later release. */
   unknownIn(changes: readonly SettingChange[], isSnapshot = false): string | undefined {
-    const { version } = this.#raft;
+    const { storage } = this.#raft;
     const stated = changes.findLast(([name]) => name === versionSetting)?.[1];
-    const current = stated === undefined ? (isSnapshot ? 1 : version.current) : Number(stated);
-    if (!(current >= 1 && current <= version.supported)) return `version ${labelOf(stated ?? '')}`;
+    const current = stated === undefined ? (isSnapshot ? 1 : this.#raft.version) : Number(stated);
+    if (!(current >= 1 && current <= storage.supportedVersion))
+      return `version ${labelOf(stated ?? '')}`;
     // In version 1, a line break in an ACL rule made the rest of the line look like a setting.
-    const unknown = current === 1 ? undefined : changes.find(([name]) => !this.#isKnown(name));
+    const unknown = hasFeature(current, 'settingRecords')
+      ? changes.find(([name]) => !this.#isKnown(name))
+      : undefined;
     return unknown && `'${labelOf(unknown[0])}'`;
   }
 
@@ -295,7 +302,7 @@ export class SharedSettings {
 
   /** Makes the server match the map. A leader's differences are changes, so they are kept. */
   sync(): string | undefined {
-    if (!this.hasChanges || this.#raft.router.isLeading) return undefined;
+    if (!this.hasChanges || this.#raft.isLeading) return undefined;
     const undone = this.#pending.splice(0).map(([name]): SettingChange => [name, this.get(name)]);
     const names = [...this.#differing];
     this.#differing.clear();

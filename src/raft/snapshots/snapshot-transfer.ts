@@ -4,10 +4,10 @@
  *
  * (1) The member acknowledges the snapshot only when it is on its disk. It loads it afterwards.
  */
+
 import type { File } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { MemberId } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
 import {
   decodeSnapshot,
   encodeSnapshot,
@@ -16,6 +16,8 @@ import {
 } from '../storage/snapshot-store.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
+import type { SnapshotsHost } from './host.ts';
+import type { Snapshots } from './snapshots.ts';
 
 const pieceBytes = 1024 * 1024;
 /** The receiver fsyncs as it goes, so that no single fsync stalls the log's. */
@@ -30,24 +32,11 @@ interface Transfer {
   position: number;
 }
 
-type TransfersContext = Pick<
-  Raft,
-  | 'applier'
-  | 'comparison'
-  | 'consensus'
-  | 'event'
-  | 'host'
-  | 'log'
-  | 'nameOf'
-  | 'peers'
-  | 'perform'
-  | 'snapshots'
->;
-
 export class SnapshotTransfers {
   /** The number of snapshots that this member has received. */
   received = 0;
-  readonly #raft: TransfersContext;
+  readonly #raft: SnapshotsHost;
+  readonly #snapshots: Snapshots;
   readonly #sending = new Map<MemberId, Transfer>();
   readonly #retryAtMs = new Map<MemberId, number>();
   /** For each member whose data is broken, the snapshot that was current when it said so. */
@@ -55,8 +44,9 @@ export class SnapshotTransfers {
   #receiving: Transfer | undefined;
   #isInstalling = false;
 
-  constructor(raft: TransfersContext) {
+  constructor(raft: SnapshotsHost, snapshots: Snapshots) {
     this.#raft = raft;
+    this.#snapshots = snapshots;
   }
 
   get isSending(): boolean {
@@ -81,10 +71,11 @@ export class SnapshotTransfers {
 
   /** A member's data is broken. The current snapshot may be the cause, so it gets a new one. */
   repair(to: MemberId, index: number): void {
-    const { snapshots } = this.#raft;
+    const { storage } = this.#raft;
+    const snapshots = this.#snapshots;
     if (this.#sending.has(to) || this.#isResting(to)) return;
     if (!this.#repairs.has(to)) {
-      this.#repairs.set(to, snapshots.store.current);
+      this.#repairs.set(to, storage.snapshots.current);
       snapshots.want(Math.min(index, this.#raft.log.lastIndex));
     } else if (!snapshots.isWanted) {
       this.#repairs.delete(to);
@@ -94,12 +85,13 @@ export class SnapshotTransfers {
 
   /** Starts a transfer unless one is under way. */
   send(to: MemberId): void {
-    const { host, log, peers, snapshots } = this.#raft;
-    const channel = peers.outbound(to);
-    const snapshot = snapshots.store.current;
+    const { host, log, storage, transport } = this.#raft;
+    const snapshots = this.#snapshots;
+    const channel = transport.outbound(to);
+    const snapshot = storage.snapshots.current;
     if (channel === undefined || snapshot === undefined || this.#isSuspect) return;
     if (this.#sending.has(to) || this.#isResting(to) || snapshots.isWanted) return;
-    const file = host.platform.disk.openNow(snapshots.store.pathOf(snapshot.name), 'read');
+    const file = host.platform.disk.openNow(storage.snapshots.pathOf(snapshot.name), 'read');
     if (file instanceof Failure || !log.continuesFrom(snapshot.index)) {
       if (!(file instanceof Failure)) file.closeNow();
       snapshots.want(log.firstIndex - 1);
@@ -125,7 +117,8 @@ export class SnapshotTransfers {
   }
 
   #sendPiece(to: MemberId, transfer: Transfer): void {
-    const { consensus, snapshots } = this.#raft;
+    const { consensus } = this.#raft;
+    const snapshots = this.#snapshots;
     const { channel, file, position, snapshot } = transfer;
     const bytes = new Uint8Array(Math.min(pieceBytes, snapshot.bytes - position));
     file.readAt(position, bytes, 0, bytes.length, (count) => {
@@ -184,7 +177,7 @@ export class SnapshotTransfers {
   }
 
   #begin(channel: Channel, description: Uint8Array): void {
-    const { consensus, host, snapshots } = this.#raft;
+    const { consensus, host, storage } = this.#raft;
     const theirs = decodeSnapshot(description);
     this.#dropReceived();
     if (theirs === undefined || this.#isInstalling) return;
@@ -195,14 +188,15 @@ export class SnapshotTransfers {
     // The disk is sized for two snapshots.
     if (host.snapshots.running === 'raft') host.snapshots.cancel();
     const snapshot = { ...theirs, name: SnapshotStore.nameFor(theirs.index, host.randomId()) };
-    const file = host.platform.disk.openNow(snapshots.store.pathOf(snapshot.name), 'write');
+    const file = host.platform.disk.openNow(storage.snapshots.pathOf(snapshot.name), 'write');
     if (file instanceof Failure) {
       host.log.write('warning', `Can't store the leader's Raft snapshot: ${file.message}`);
     } else this.#receiving = { channel, snapshot, file, position: 0 };
   }
 
   #install({ channel, file, snapshot }: Transfer): void {
-    const { applier, consensus, host, snapshots } = this.#raft;
+    const { applier, consensus, host } = this.#raft;
+    const snapshots = this.#snapshots;
     this.#receiving = undefined;
     this.#isInstalling = true;
     file.close(() => {});
@@ -237,6 +231,6 @@ export class SnapshotTransfers {
     const transfer = this.#receiving;
     if (transfer === undefined) return;
     this.#receiving = undefined;
-    transfer.file.close(() => this.#raft.snapshots.store.discard(transfer.snapshot.name));
+    transfer.file.close(() => this.#raft.storage.snapshots.discard(transfer.snapshot.name));
   }
 }

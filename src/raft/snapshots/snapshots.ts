@@ -10,13 +10,16 @@
  *     wait for it. A thread cannot raise its priority, so a snapshot that the log is outrunning
  *     begins again at normal priority, before writes slow down.
  */
+
 import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature } from '../features.ts';
 import { isLackOfSpace } from '../storage/reserve.ts';
 import { type Snapshot, type SnapshotInfo, SnapshotStore } from '../storage/snapshot-store.ts';
-import { free, full } from './room.ts';
+import { Backpressure, free, full } from './backpressure.ts';
+import type { SnapshotsHost } from './host.ts';
+import { SnapshotTransfers } from './snapshot-transfer.ts';
 
 const retryMs = 5000;
 /** An attempt that fills the disk is followed by a rest of ten times its duration, within these. */
@@ -26,28 +29,15 @@ const urgentShare = 0.25;
 /** A snapshot that has got further than this does not begin again; see (3). */
 const repeatedProgressMax = 0.5;
 
-type SnapshotsContext = Pick<
-  Raft,
-  | 'applier'
-  | 'consensus'
-  | 'contacts'
-  | 'event'
-  | 'host'
-  | 'log'
-  | 'room'
-  | 'settings'
-  | 'state'
-  | 'transfers'
-  | 'version'
->;
-
 export class Snapshots {
-  readonly store: SnapshotStore;
+  readonly backpressure: Backpressure;
+  readonly transfers: SnapshotTransfers;
   /** The number of snapshots that this member has taken. */
   taken = 0;
   /** Why the latest attempt failed, or empty. */
   problem = '';
-  readonly #raft: SnapshotsContext;
+  readonly #raft: SnapshotsHost;
+  readonly #store: SnapshotStore;
   #isTaking = false;
   /** True if the log has had no room since the latest snapshot began. */
   #wasLate = false;
@@ -59,14 +49,16 @@ export class Snapshots {
   /** The log's `appendedBytes` when the current snapshot was taken. */
   #loggedBytes = 0;
 
-  constructor(raft: SnapshotsContext, store: SnapshotStore) {
+  constructor(raft: SnapshotsHost) {
     this.#raft = raft;
-    this.store = store;
+    this.#store = raft.storage.snapshots;
+    this.backpressure = new Backpressure(raft, this);
+    this.transfers = new SnapshotTransfers(raft, this);
   }
 
   get thresholdBytes(): number {
     const configured = this.#raft.host.config.integer('raft-log-size');
-    return Math.max(configured, this.store.current?.bytes ?? 0);
+    return Math.max(configured, this.#store.current?.bytes ?? 0);
   }
 
   /** The size of the log since the current snapshot. */
@@ -97,9 +89,11 @@ export class Snapshots {
 
   /** Must be called between turns, when all changes are in the log. */
   tick(): void {
-    const { applier, consensus, host, room, transfers } = this.#raft;
+    const { applier, consensus, host } = this.#raft;
+    const { backpressure, transfers } = this;
     this.#compact();
-    this.#wasLate ||= room.own !== free || (!this.#isTaking && this.#usedShare > urgentShare);
+    this.#wasLate ||=
+      backpressure.own !== free || (!this.#isTaking && this.#usedShare > urgentShare);
     if (this.#isOutrun) {
       this.#isYielding = false;
       this.#wasLate = true;
@@ -109,13 +103,13 @@ export class Snapshots {
     if (this.#isTaking || consensus.nowMs < this.#retryAtMs || applier.state !== 'ready') return;
     if (host.snapshots.running !== undefined || host.engine.gates.busy !== undefined) return;
     // A new snapshot would make the transfer of the current one start again.
-    const dueBytes = transfers.isSending ? room.allowedBytes : this.thresholdBytes;
+    const dueBytes = transfers.isSending ? backpressure.allowedBytes : this.thresholdBytes;
     const isDue =
-      (this.backlogBytes >= dueBytes || room.isOutOfSpace) &&
+      (this.backlogBytes >= dueBytes || backpressure.isOutOfSpace) &&
       !transfers.isReceiving &&
       applier.appliedIndex >= consensus.commitIndex &&
-      applier.appliedIndex > (this.store.current?.index ?? 0);
-    const isRetry = this.problem !== '' && room.isOutOfSpace && !transfers.isReceiving;
+      applier.appliedIndex > (this.#store.current?.index ?? 0);
+    const isRetry = this.problem !== '' && backpressure.isOutOfSpace && !transfers.isReceiving;
     if (isDue || isRetry || (this.isWanted && applier.appliedIndex >= this.#wantedIndex))
       this.#take();
   }
@@ -123,7 +117,7 @@ export class Snapshots {
   /** How much of the room between the threshold and the limit the log has used. */
   get #usedShare(): number {
     const { backlogBytes, thresholdBytes } = this;
-    return (backlogBytes - thresholdBytes) / (this.#raft.room.limitBytes - thresholdBytes);
+    return (backlogBytes - thresholdBytes) / (this.backpressure.limitBytes - thresholdBytes);
   }
 
   /** See (3). */
@@ -134,12 +128,12 @@ export class Snapshots {
   }
 
   #take(): void {
-    const { applier, host, log, settings, version } = this.#raft;
+    const { applier, host, log, settings } = this.#raft;
     const index = applier.appliedIndex;
     const { appendedBytes } = log;
     const wantedIndex = this.#wantedIndex;
     const startMs = this.#raft.consensus.nowMs;
-    if (this.#raft.room.isOutOfSpace) log.files.seal();
+    if (this.backpressure.isOutOfSpace) log.files.seal();
     const info = {
       index,
       term: log.termAt(index) as number,
@@ -147,14 +141,14 @@ export class Snapshots {
       membership: log.membershipAt(index),
       database: host.replication.database,
       settings: settings.all,
-      terms: version.current >= 2 ? log.termsUpTo(index) : undefined,
+      terms: hasFeature(this.#raft.version, 'termHistory') ? log.termsUpTo(index) : undefined,
     };
     const ended = (result: Snapshot | string | undefined): void => {
       this.#isTaking = false;
       this.problem = typeof result === 'string' ? result : '';
       const { nowMs } = this.#raft.consensus;
       const restMs = Math.min(Math.max(10 * (nowMs - startMs), restMsMin), restMsMax);
-      if (this.#raft.room.isOutOfSpace) this.#retryAtMs = nowMs + restMs;
+      if (this.backpressure.isOutOfSpace) this.#retryAtMs = nowMs + restMs;
       if (typeof result === 'string') {
         this.#retryAtMs = nowMs + (isLackOfSpace(result) ? restMs : retryMs);
         host.log.write('warning', `Can't save a Raft snapshot: ${result}`);
@@ -176,7 +170,7 @@ export class Snapshots {
       applier.whenCommitted(index, (isCommitted) => {
         if (isCommitted && log.termAt(index) === info.term) this.publish(snapshot, ended);
         else {
-          this.store.discard(snapshot.name);
+          this.#store.discard(snapshot.name);
           ended(undefined);
         }
       });
@@ -192,7 +186,7 @@ export class Snapshots {
     this.#wasLate = false;
     const name = SnapshotStore.nameFor(info.index, host.randomId());
     const plan = {
-      directory: this.store.directory,
+      directory: this.#store.directory,
       temporary: name,
       target: name,
       databases: rootsOf(host.engine.keyspace),
@@ -205,14 +199,14 @@ export class Snapshots {
         return { auxiliary: freezeAuxiliary(), keyDelay, memory, progress, plan: threadPlan(plan) };
       },
       done: (outcome) => {
-        const stat = host.platform.disk.statNow(this.store.pathOf(name));
+        const stat = host.platform.disk.statNow(this.#store.pathOf(name));
         const report = outcome.is === 'done' ? outcome.reports[0] : undefined;
         const isCurrent = outcome.is !== 'cancelled' && applier.rollbacks === rollbacks;
         if (isCurrent && outcome.is === 'done' && report === undefined && 'sizeBytes' in stat) {
           done({ ...info, name, bytes: stat.sizeBytes });
           return;
         }
-        this.store.discard(name);
+        this.#store.discard(name);
         if (outcome.is === 'failed') done(outcome.why);
         else done(isCurrent ? String(report ?? 'the file has disappeared') : undefined);
       },
@@ -222,7 +216,7 @@ export class Snapshots {
 
   /** Makes a snapshot current, and the log continue from it. */
   publish(snapshot: Snapshot, done: (result: Snapshot | string | undefined) => void): void {
-    this.store.publish(snapshot, (result) => {
+    this.#store.publish(snapshot, (result) => {
       this.#raft.event(() => {
         if (result === true) this.#raft.consensus.snapshotStored(snapshot);
         if (result instanceof Failure) done(result.message);
@@ -238,12 +232,13 @@ export class Snapshots {
   }
 
   #compact(): void {
-    const { applier, consensus, contacts, log, room } = this.#raft;
-    let index = this.store.current?.index ?? 0;
+    const { applier, consensus, log, transport } = this.#raft;
+    const { backpressure } = this;
+    let index = this.#store.current?.index ?? 0;
     if (applier.state === 'ready') index = Math.min(index, applier.appliedIndex);
-    if (log.files.bytes <= 2 * this.thresholdBytes && !room.isOutOfSpace) {
+    if (log.files.bytes <= 2 * this.thresholdBytes && !backpressure.isOutOfSpace) {
       for (const [id, { nextIndex }] of consensus.leadership?.peers ?? []) {
-        if (contacts.isResponsive(id) && room.of(id) !== full)
+        if (transport.isResponsive(id) && backpressure.of(id) !== full)
           index = Math.min(index, nextIndex - 1);
       }
     }

@@ -2,15 +2,15 @@
  * The file in which a member keeps its identity and its vote; see docs/formats/raft.md. The file is
  * replaced atomically. A directory without this file belongs to no group.
  */
+
 import { latin1Bytes } from '../../base/bytes.ts';
 import { sha256Hex } from '../../base/sha256.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { MemberId } from '../core/membership.ts';
 import type { HardState } from '../core/protocol.ts';
+import { newestVersion } from '../features.ts';
 
-/** The latest version of the directory, the log and the messages; see membership/version.ts. */
-export const newestVersion = 2;
 const heading = 'starling-raft';
 
 /** What the file holds besides the core's hard state. */
@@ -36,8 +36,8 @@ export interface MemberState {
 export type StoredState = MemberState & HardState;
 
 export function saveState(disk: Disk, directory: string, state: StoredState): Failure | undefined {
-  const { version, ...rest } = state;
-  const body = `${heading} ${version}\n${JSON.stringify(rest)}\n`;
+  const { integrity, version, ...rest } = state;
+  const body = `${heading} ${version}\n${JSON.stringify({ ...rest, standing: integrity })}\n`;
   return disk.replaceTextNow(`${directory}/state`, `${body}${digestOf(body)}\n`);
 }
 
@@ -54,7 +54,8 @@ export function loadState(disk: Disk, directory: string): StoredState | Failure 
   if (digest !== digestOf(`${first}\n${json}\n`)) {
     return new Failure('EINVAL', `${path} is corrupt`);
   }
-  return { ...(JSON.parse(json) as StoredState), version: Number(version) };
+  const { standing, ...rest } = JSON.parse(json);
+  return { ...rest, integrity: standing, version: Number(version) };
 }
 
 function digestOf(text: string): string {

@@ -13,8 +13,10 @@
  *
  * (1) No secret is sent, and the acceptor proves nothing to a dialer that has not proved itself.
  */
+
 import { bytesEqual, latin1Bytes } from '../../base/bytes.ts';
 import { hmacSha256Hex } from '../../base/sha256.ts';
+import { hasFeature } from '../features.ts';
 import type { Identity, Message, MessageOf } from './messages.ts';
 
 export const greeting = latin1Bytes('RAFT LINK 1\r\n');
@@ -127,7 +129,7 @@ export class Handshake {
     this.#theirNonce = `:${nonce}`;
     this.#isSameGroup = group !== '' && identity.group !== '';
     if (this.#isSameGroup && group !== identity.group) return 'it belongs to another Raft group';
-    const fallBack = identity.markedVersion >= 2 ? passwords : [];
+    const fallBack = hasFeature(identity.markedVersion, 'keyRotation') ? passwords : [];
     this.#secrets = this.#isSameGroup ? [...keys, ...fallBack] : passwords;
     return undefined;
   }

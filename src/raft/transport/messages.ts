@@ -6,7 +6,7 @@
  * and trailing fields are skipped. The kind of an appended field ends in `?`: if the sender does
  * not know the field, it reads as zero, false or empty.
  */
-import { type Standing, standings } from '../core/membership.ts';
+import { type Integrity, integrities } from '../core/membership.ts';
 import type { Entry } from '../core/protocol.ts';
 import { type FieldReader, FieldWriter, Malformed } from '../storage/fields.ts';
 import { checkPayload, decodeRecord } from '../storage/record.ts';
@@ -17,7 +17,7 @@ interface FieldTypes {
   readonly text: string;
   /** In a received message, valid only while the message is being handled. */
   readonly bytes: Uint8Array;
-  readonly standing: Standing;
+  readonly integrity: Integrity;
   readonly entries: readonly Entry[];
   readonly 'number?': number;
   readonly 'flag?': boolean;
@@ -61,15 +61,15 @@ const schemas = {
     offset: 'number',
     wallMs: 'number',
     mayLead: 'flag',
-    standing: 'standing',
+    integrity: 'integrity',
     address: 'text',
     // See membership/version.ts.
     markedVersion: 'number?',
     readyVersion: 'number?',
-    // See leadership/preference.ts, leadership/zones.ts and snapshots/room.ts.
+    // See leadership/preference.ts, leadership/zones.ts and snapshots/backpressure.ts.
     priority: 'number?',
     zone: 'text?',
-    room: 'number?',
+    pressure: 'number?',
     /** See membership/group-key.ts. */
     keyProof: 'text?',
     /** The sender's `raft-sentinel-port`. */
@@ -85,7 +85,12 @@ const schemas = {
     lastLogIndex: 'number',
     lastLogTerm: 'number',
   },
-  requestVoteReply: { term: 'number', isPreVote: 'flag', isGranted: 'flag', standing: 'standing' },
+  requestVoteReply: {
+    term: 'number',
+    isPreVote: 'flag',
+    isGranted: 'flag',
+    integrity: 'integrity',
+  },
   appendEntries: {
     term: 'number',
     prevLogIndex: 'number',
@@ -101,7 +106,7 @@ const schemas = {
     matchIndex: 'number',
     durableIndex: 'number',
     round: 'number',
-    standing: 'standing',
+    integrity: 'integrity',
   },
   timeoutNow: { term: 'number' },
   // Snapshots (snapshot-transfer.ts) and shared settings.
@@ -123,7 +128,7 @@ const schemas = {
   close: { client: 'number' },
   reply: {
     client: 'number',
-    ticket: 'number',
+    turn: 'number',
     entryIndex: 'number',
     isOwnEntry: 'flag',
     consumedBytes: 'number',
@@ -131,7 +136,7 @@ const schemas = {
     bytes: 'bytes',
   },
   withheld: { client: 'number', entryIndex: 'number' },
-  released: { ticket: 'number', index: 'number' },
+  released: { turn: 'number', index: 'number' },
   /** `isAbrupt`: the client was killed or exceeded a limit, so its unsent output is dropped. */
   closed: { client: 'number', isAbrupt: 'flag' },
   // The beacon's signal (peers.ts).
@@ -199,7 +204,7 @@ export function writeMessage(writer: FieldWriter, message: Message): void {
     else if (kind === 'bytes') writer.byteString(value as Uint8Array);
     else if (kind === 'flag') writer.byte(value === true ? 1 : 0);
     else if (kind === 'text') writer.text(value as string);
-    else if (kind === 'standing') writer.byte(standings.indexOf(value as Standing));
+    else if (kind === 'integrity') writer.byte(integrities.indexOf(value as Integrity));
     else writeEntries(writer, value as readonly Entry[]);
   }
   writer.setCount(start, writer.length - start - lengthBytes);
@@ -229,7 +234,7 @@ export function readMessage(reader: FieldReader): Message | undefined {
     else if (kind === 'bytes') values[name] = reader.byteString();
     else if (kind === 'flag') values[name] = reader.byte() === 1;
     else if (kind === 'text') values[name] = reader.text();
-    else if (kind === 'standing') values[name] = standings[reader.byte()] ?? 'damaged';
+    else if (kind === 'integrity') values[name] = integrities[reader.byte()] ?? 'damaged';
     else values[name] = readEntries(reader, values.prevLogIndex as number);
   }
   return values as Message;

@@ -14,6 +14,7 @@
  * (2) A server that was reached but did not finish its handshake is probably short of CPU time.
  *     Each such attempt doubles the time that the next one gets, and the wait before it.
  */
+import { assert } from '../../base/assert.ts';
 import type { BeaconTarget } from '../../platform/beacon.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Connecting, Connection, Network, TcpEndpoint } from '../../platform/network.ts';
@@ -303,6 +304,7 @@ export class Peers implements ChannelOwner {
       }
     }
     other?.close('the member connected again');
+    assert(!known.has(id), 'raft: a member has one channel in each direction');
     known.set(id, channel);
     if (dialed === undefined) this.#inboundByToken.set(channel.token, channel);
     if (dialed === undefined && !this.#outbound.has(id)) {

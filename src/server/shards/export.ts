@@ -114,7 +114,7 @@ export class Export {
     this.#link.followRoster();
     if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
     else if (this.#delaysSnapshot) this.end('the target does not answer');
-    else if (isFrozen && this.pausedMs > shard.raft.contacts.timeoutMs) this.end('timed out');
+    else if (isFrozen && this.pausedMs > shard.raft.transport.timeoutMs) this.end('timed out');
     else if (
       !isFrozen &&
       (map.plan.isPaused || !givesAll(map.plan.goals, this.ranges, this.target))
@@ -125,9 +125,9 @@ export class Export {
 
   /** See (3). */
   get #delaysSnapshot(): boolean {
-    const { contacts, snapshots } = this.#duties.shard.raft;
+    const { transport, snapshots } = this.#duties.shard.raft;
     if (this.phase !== 'copying' || this.#unanswered < unansweredMax) return false;
-    const isStalled = this.#duties.nowMs - this.#sentMs > contacts.timeoutMs;
+    const isStalled = this.#duties.nowMs - this.#sentMs > transport.timeoutMs;
     return isStalled && (snapshots.isWanted || snapshots.backlogBytes >= snapshots.thresholdBytes);
   }
 
@@ -182,7 +182,12 @@ export class Export {
     const { nowMs, shard } = this.#duties;
     const { gates, keyspace, pause, tracking, watched } = shard.server.engine;
     // A slow script or MIGRATE would change keys after the freeze.
-    if (gates.busy !== undefined || gates.isOn('moving') || shard.raft.handover.isRunning) return;
+    if (
+      gates.busy !== undefined ||
+      gates.isOn('moving') ||
+      shard.raft.leaderRole.transfer.isRunning
+    )
+      return;
     // The target would accept the writes that CLIENT PAUSE holds back here.
     if (pause.holdsFor('client', keyspace.nowMs)) return;
     // The last piece counts toward the rate too, or small batches would not be throttled.

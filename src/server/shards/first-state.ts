@@ -3,10 +3,12 @@
  * `cluster-enabled`. Without `cluster-join` it is the first shard of a new cluster, and owns all
  * slots. Any other shard begins with none, so a slot never has a second owner.
  */
+
 import { shardIdDigits } from '../../cluster/shards/map-text.ts';
 import { firstMap } from '../../cluster/shards/shard-map.ts';
 import type { ShardState } from '../../cluster/shards/shard-state.ts';
 import { auxiliaryKind } from '../../keyspace/auxiliary.ts';
+import { hasFeature } from '../../raft/features.ts';
 import { newKey } from '../../raft/membership/group-key.ts';
 import { printable } from '../../raft/settings/names.ts';
 import { searchDefinitions } from '../../types/search/descriptor.ts';
@@ -31,11 +33,11 @@ export function foundingRefusal({ kind, server }: Shard): string | undefined {
 
 /** Returns why a group that is serving cannot become a shard now. */
 export function conversionRefusal(shard: Shard): string | undefined {
-  const { import: source, log, peers, state, version } = shard.raft;
-  if (version.current < 2) return 'the group needs RAFT UPGRADE';
+  const { import: source, log, state, transport, version } = shard.raft;
+  if (!hasFeature(version, 'shards')) return 'the group needs RAFT UPGRADE';
   if (source.isFollowed) return 'the group replicates from another server';
   for (const { address, id } of log.membership.members) {
-    const kind = id === state.id ? shard.kind : peers.outbound(id)?.peer?.sharding;
+    const kind = id === state.id ? shard.kind : transport.outbound(id)?.peer?.sharding;
     if (kind === undefined) return `${address} is down`;
     if (kind !== shard.kind) return `${address} differs in cluster-enabled or cluster-join`;
   }

@@ -14,7 +14,7 @@ const version = 1;
 
 export function newHandshake({ raft, server, state }: Shard, isDialer: boolean): Handshake {
   const { cluster, id, key } = state as ShardState;
-  const { identity, passwords } = raft.contacts.credentials(true);
+  const { identity, passwords } = raft.transport.credentials(true);
   const place = { id, runId: id, group: cluster, address: '', listed: '', databases: 1 };
   const own = { ...identity, ...place, version, markedVersion: version };
   const keys = key === '' ? [] : [key];

@@ -33,7 +33,7 @@ export class Logins {
   challenge({ reply, session }: Context): void {
     const { shard } = this.#duties;
     const isClear = shard.server.clients.connectionOf(session)?.isTls !== true;
-    if (isClear && shard.raft.contacts.tls === 'refused') fail('ERR this shard requires TLS');
+    if (isClear && shard.raft.transport.tls === 'refused') fail('ERR this shard requires TLS');
     if (shard.committed?.map === undefined) fail('ERR its group is not in a cluster yet');
     if (this.#logins.has(session)) fail('ERR the handshake has begun already');
     const handshake = newHandshake(shard, false);
@@ -69,7 +69,7 @@ export class Logins {
     const { settings, shard } = this.#duties;
     // The password may be one that the cluster does not accept.
     if (settings.lags || !shard.isVerified) fail('TRYAGAIN its group lacks the latest users');
-    const { passwords } = shard.raft.contacts.credentials(true);
+    const { passwords } = shard.raft.transport.credentials(true);
     if (!login.handshake.provesOneOf(passwords)) fail(`ERR ${wrongSecret}`);
     const { cluster, key, map } = this.#duties.state;
     // The map may exceed the output limit of unauthenticated clients. No further request runs.

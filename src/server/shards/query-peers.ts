@@ -25,7 +25,7 @@ export function queryPeers(shard: Shard): GroupPeers {
     isShard: (session) => shard.duties?.logins.peerOf(session) !== undefined,
     ownRefusal() {
       const { isHolding, isOverdue } = shard.routing;
-      if (!raft.router.isLeading) return notLeading;
+      if (!raft.isLeading) return notLeading;
       if (isOverdue) return overdue;
       return isHolding ? slotsMoving : undefined;
     },

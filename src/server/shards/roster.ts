@@ -16,7 +16,7 @@ export function ownEndpoints({ config }: Server): Endpoints {
 export function ownMember({ raft, server }: Shard): RosterMember {
   const { id } = raft.state;
   const { offset } = server.replication;
-  return { id, address: raft.contacts.ownAddress, ...ownEndpoints(server), isDown: false, offset };
+  return { id, address: raft.transport.ownAddress, ...ownEndpoints(server), isDown: false, offset };
 }
 
 /** Returns the members as the leader sees them now, or `before` if only their offsets differ. */
@@ -24,19 +24,19 @@ export function currentMembers(
   shard: Shard,
   before: readonly RosterMember[],
 ): readonly RosterMember[] {
-  const { contacts, log, state } = shard.raft;
+  const { transport, log, state } = shard.raft;
   const members: RosterMember[] = [];
   for (const { address, id, isVoter } of log.membership.members) {
     if (id === state.id) {
       members.unshift({ ...ownMember(shard), address });
       continue;
     }
-    const ping = contacts.of(id)?.ping;
+    const ping = transport.of(id)?.ping;
     const known = before.find((member) => member.id === id);
     const endpoints = parseEndpoints(ping?.endpoints ?? '') ?? known;
     if (endpoints === undefined || !isVoter) continue;
     const { host, hostname, port, tlsPort, views } = endpoints;
-    const health = { isDown: !contacts.isResponsive(id), offset: ping?.offset ?? 0 };
+    const health = { isDown: !transport.isResponsive(id), offset: ping?.offset ?? 0 };
     members.push({ id, address, host, port, tlsPort, hostname, views, ...health });
   }
   return members.length === 0 || summaryOf(members) === summaryOf(before) ? before : members;

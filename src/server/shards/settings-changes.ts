@@ -84,7 +84,7 @@ export class SettingsChanges {
     for (let i = 2; i < args.count; i += 2) {
       const directive = args.length(i) > wordBytesMax ? '' : args.word(i);
       if (server.config.find(directive) === undefined) return 'local';
-      scopes.add(isClusterDirective(server.config, directive, raft.version.current));
+      scopes.add(isClusterDirective(server.config, directive, raft.version));
     }
     return scopes.size > 1 ? 'mixed' : scopes.has(true) ? 'cluster' : 'local';
   }

@@ -41,7 +41,7 @@ function ownSettings(shard: Shard): Map<string, string> {
 
 export function isClusterSetting({ raft, server }: Shard, name: string): boolean {
   if (!name.startsWith(configPrefix)) return isAcl(name) || name.startsWith(createdPrefix);
-  return isClusterDirective(server.config, name.slice(configPrefix.length), raft.version.current);
+  return isClusterDirective(server.config, name.slice(configPrefix.length), raft.version);
 }
 
 /** Each shard keeps its own name for Sentinel-aware clients. */

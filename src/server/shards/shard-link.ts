@@ -114,14 +114,14 @@ export class ShardLink {
     const link = new Link({
       ...this.#options,
       platform: server.platform,
-      to: raft.contacts.endpointOf(address),
+      to: raft.transport.endpointOf(address),
       listener: { lost: failed },
       event: (work) => raft.event(work),
     });
     this.#link = link;
     this.#address = address;
     this.#tried.add(address);
-    this.#duties.after(raft.contacts.timeoutMs, () => {
+    this.#duties.after(raft.transport.timeoutMs, () => {
       if (!this.#isReady) failed('timed out');
     });
     link.open();

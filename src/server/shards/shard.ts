@@ -158,6 +158,6 @@ export class Shard implements Sharding, SettingOwner {
 
   tick(): void {
     this.admission.review();
-    if (this.raft.router.isLeading && !this.raft.handover.isRunning) this.duties?.tick();
+    if (this.raft.isLeading && !this.raft.leaderRole.transfer.isRunning) this.duties?.tick();
   }
 }

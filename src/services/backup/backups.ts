@@ -297,7 +297,7 @@ export class Backups implements BackupActivity {
 
   /** Returns false while the directory is, or may be, that of another Raft group. */
   #mayUse(target: Target): boolean {
-    const group = this.#server.raft?.backup;
+    const group = this.#server.raft?.settings.backup;
     const origin = group?.origin;
     if (group === undefined || origin === undefined) return true;
     this.#claim ??= new GroupClaim(this.#server, target);

@@ -45,7 +45,7 @@ export interface BackupHost extends ServiceHost {
   /** Undefined outside cluster mode. */
   readonly cluster: { readonly cluster: Pick<Cluster, 'myself'> } | undefined;
   /** Undefined outside Raft mode. */
-  readonly raft?: { readonly backup: BackedUpGroup } | undefined;
+  readonly raft?: { readonly settings: { readonly backup: BackedUpGroup } } | undefined;
   /** Random hexadecimal digits. */
   randomId(): string;
 }
@@ -138,7 +138,11 @@ export interface RestoreHost extends ServiceHost {
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */
   readonly raft?:
-    | { readonly backup: { restoring(found: FoundSettings | undefined): string | undefined } }
+    | {
+        readonly settings: {
+          readonly backup: { restoring(found: FoundSettings | undefined): string | undefined };
+        };
+      }
     | undefined;
   /** Loads the server's own files, or an RDB file that is still being downloaded. */
   loadDataSet(ready: () => void, arriving?: ArrivingFile): void;

@@ -225,7 +225,7 @@ function restoreSettings(
   const take = (found: FoundSettings | Failure | undefined): void => {
     let error = found instanceof Failure ? found.message : undefined;
     server.event(() => {
-      if (!(found instanceof Failure)) error = raft?.backup.restoring(found);
+      if (!(found instanceof Failure)) error = raft?.settings.backup.restoring(found);
     });
     if (error === undefined) next();
     else refuse(server, error);

@@ -101,7 +101,7 @@ test('backup-to covers every second while leaders crash, are cut off, stall and 
       else if (round === 2) leader.machine.pause();
       else group.ask(leader, 'RAFT', 'TRANSFER');
       group.until('another member leads', () => {
-        return group.members.some((one) => one !== leader && one.raft?.router.isLeading);
+        return group.members.some((one) => one !== leader && one.raft?.isLeading);
       });
       writer.run(2 + random.below(15));
       group.world.wire.healAll();
@@ -126,11 +126,11 @@ test('neither a snapshot nor the change log holds a write that was not committed
   group.isolate(leader);
   client.send(['SET', 'key', 'UNCOMMITTED'], ['BGBACKUP']);
   group.advance(4000);
-  assert(leader.raft?.router.isLeading && leader.server?.backups.snapshotter.isRunning);
+  assert(leader.raft?.isLeading && leader.server?.backups.snapshotter.isRunning);
   // The member would send the command to the next leader.
   client.close();
   group.until('another member leads', () => {
-    return group.members.some((one) => one !== leader && one.raft?.router.isLeading);
+    return group.members.some((one) => one !== leader && one.raft?.isLeading);
   });
   group.ask(group.leader, 'SET', 'other', 'DURABLE');
   group.world.wire.healAll();

@@ -117,7 +117,7 @@ test('a handover in a healthy group waits for no timeout', () => {
   const client = group.connect(leader);
   group.ask(client, 'GET', 'k');
   client.send(['RAFT', 'TRANSFER']);
-  group.until('the handover begins', () => leader.raft?.handover.isRunning === true);
+  group.until('the handover begins', () => leader.raft?.leaderRole.transfer.isRunning === true);
   const startUs = group.world.nowUs;
   group.until('the leader steps down', () => leader.raft?.leader === undefined);
   assert.ok(group.world.nowUs - startUs < 20_000);

@@ -111,7 +111,7 @@ for (let seed = 1; seed <= repetitions(3); seed++) {
     }
     restore();
     assert.ok(group.members.every(({ machine }) => machine.isRunning));
-    for (const { raft } of group.members) raft?.peers.reconnect();
+    for (const { raft } of group.members) raft?.transport.peers.reconnect();
     group.advance(1000);
     group.settle();
     for (const member of group.members) assert.equal(group.ask(member, 'SET', 'k', 1), 'OK');
@@ -123,7 +123,9 @@ test('a request for a snapshot beyond the log does not stop later snapshots', ()
   const leader = group.leader.raft as Raft;
   const [liar, replaced] = group.followers;
   group.advance(2000);
-  liar.raft?.peers.inbound(leader.state.id)?.send({ type: 'wantSnapshot', index: 2 ** 40 });
+  liar.raft?.transport.peers
+    .inbound(leader.state.id)
+    ?.send({ type: 'wantSnapshot', index: 2 ** 40 });
   group.advance(500);
   replaced.machine.stop();
   replaced.restore(new Map());
@@ -142,7 +144,7 @@ test("pings that overstate the receivers' logs do not stop the group", (t) => {
   });
   Channel.prototype.send = function (message) {
     const isFalse =
-      message.type === 'ping' && [...(liar.raft?.peers.channels ?? [])].includes(this);
+      message.type === 'ping' && [...(liar.raft?.transport.peers.channels ?? [])].includes(this);
     send.call(this, isFalse ? { ...message, yourIndex: 100_000 } : message);
   };
   group.advance(3000);

@@ -44,7 +44,7 @@ export class Group {
     const find = (): RaftMember | undefined => {
       const awake = this.members.filter(({ machine, raft }) => raft && !machine.isPaused);
       const term = Math.max(...awake.map(({ raft }) => raft?.consensus.term ?? 0));
-      return awake.find(({ raft }) => raft?.router.isLeading && raft.consensus.term === term);
+      return awake.find(({ raft }) => raft?.isLeading && raft.consensus.term === term);
     };
     this.until('there is a leader', () => find() !== undefined);
     return find() as RaftMember;

@@ -16,7 +16,7 @@ function termsOf(group: Group): string[] {
 function replacementMs(group: Group, old: RaftMember): number {
   const startUs = group.world.nowUs;
   group.until('the leader is replaced', () => {
-    return group.members.some((member) => member !== old && member.raft?.router.isLeading);
+    return group.members.some((member) => member !== old && member.raft?.isLeading);
   });
   return (group.world.nowUs - startUs) / 1000;
 }

@@ -180,7 +180,7 @@ test('a contradictory message stops no member', () => {
         leaderCommit: prevLogIndex + 1,
         entries,
       };
-      from.peers
+      from.transport
         .outbound(to.state.id)
         ?.send({ type: 'appendEntries', ...fields, round: 0, isVerified: false });
       group.advance(200);

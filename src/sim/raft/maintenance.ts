@@ -37,7 +37,7 @@ export const raftDeployment: DeploymentKind = {
         args,
       );
     });
-    const leader = (): RaftMember | undefined => servers.find(({ raft }) => raft?.router.isLeading);
+    const leader = (): RaftMember | undefined => servers.find(({ raft }) => raft?.isLeading);
     return {
       world,
       servers,

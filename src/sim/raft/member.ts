@@ -46,7 +46,8 @@ export class RaftMember extends ServerMember {
     this.#directory = this.machine.disk.resolve(platform.host.currentDirectory(), 'raft');
     const limited = (server: Server): void => {
       const { raft } = server;
-      if (raft !== undefined && this.version !== undefined) raft.version.supported = this.version;
+      if (raft !== undefined && this.version !== undefined)
+        raft.storage.supportedVersion = this.version;
       started(server);
     };
     startServer(this.equip({ ...platform, disk }), limited, this.args);

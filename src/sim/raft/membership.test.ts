@@ -171,8 +171,8 @@ test('a member that has missed its removal gets nothing from the leader', () => 
     { type: 'attach', term, attachment: 1 },
   ];
   for (const message of messages) {
-    group.until('it is connected', () => removed.raft?.peers.inbound(id) !== undefined);
-    removed.raft?.peers.inbound(id)?.send(message);
+    group.until('it is connected', () => removed.raft?.transport.peers.inbound(id) !== undefined);
+    removed.raft?.transport.peers.inbound(id)?.send(message);
     group.advance(500);
   }
   assert.equal(group.leader.name, leader.name);
@@ -200,15 +200,18 @@ test("a removed member's key is void once all members have a new one, under any 
   assert.equal((leader.raft as Raft).consensus.term, term);
   assert.equal(state.key, key);
   for (const { raft } of group.members.filter((member) => member !== removed)) {
-    assert.deepEqual(raft?.key.accepted, [leader.raft?.state.key]);
+    assert.deepEqual(raft?.members.key.accepted, [leader.raft?.state.key]);
     assert.notEqual(raft?.state.key, key);
   }
   Object.assign(state, { id: imitated.raft?.state.id });
   imitated.machine.stop();
-  removed.raft?.peers.reconnect();
+  removed.raft?.transport.peers.reconnect();
   group.advance(2000);
-  assert.equal(leader.raft?.peers.inbound(state.id)?.id, undefined);
-  assert.match(removed.raft?.peers.problemAt(leader.address) ?? '', /group key is different/);
+  assert.equal(leader.raft?.transport.peers.inbound(state.id)?.id, undefined);
+  assert.match(
+    removed.raft?.transport.peers.problemAt(leader.address) ?? '',
+    /group key is different/,
+  );
 });
 
 for (const isPasswordChanged of [false, true]) {

@@ -34,7 +34,7 @@ export class RaftObserver extends Observer<RaftMember> {
     const { consensus, log } = raft;
     const { id, term } = consensus;
     this.#runs.set(id, raft);
-    if (raft.unsaved === undefined) this.#checkVote(name, raft);
+    if (raft.storage.unsaved === undefined) this.#checkVote(name, raft);
     if (consensus.leadership !== undefined && this.#leaders.get(term) !== raft) {
       const { index } = this.#committed;
       const known = log.termAt(index) ?? (index < log.firstIndex ? this.#terms.get(index) : 0);

@@ -38,7 +38,7 @@ test('a member of priority 0 is neither elected nor handed over to', () => {
   const [remote] = group.members;
   group.advance(1000);
   let wins = 0;
-  Object.assign(remote.raft?.elections ?? {}, { onWon: () => wins++ });
+  Object.assign(remote.raft?.leaderRole.elections ?? {}, { onWon: () => wins++ });
   assert.match(String(group.ask(remote, 'RAFT', 'TRANSFER', remote.address)), /raft-priority 0/);
   for (let round = 0; round < 6; round++) {
     const { leader } = group;

@@ -103,7 +103,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
   }
 
   get #leader(): RaftMember | undefined {
-    const leaders = this.members.filter(({ raft }) => raft?.router.isLeading === true);
+    const leaders = this.members.filter(({ raft }) => raft?.isLeading === true);
     return leaders.sort((a, b) => (b.raft?.consensus.term ?? 0) - (a.raft?.consensus.term ?? 0))[0];
   }
 
@@ -132,7 +132,8 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
     else if (is === 'terminate') {
       (leader ?? member).machine.signal('SIGTERM');
       this.later((1000 + forMs) * usPerMs, () => (leader ?? member).boot());
-    } else if (is === 'transfer') this.#onLeader(() => raft?.handover.begin('a step asked for it'));
+    } else if (is === 'transfer')
+      this.#onLeader(() => raft?.leaderRole.transfer.begin('a step asked for it'));
     else if (is === 'full' || is === 'failSync') this.#breakDisk(member, is, forMs);
     else if (is === 'move') {
       this.stop(member, 'kill', forMs);
@@ -142,7 +143,7 @@ class RaftStage extends Stage<RaftScenario, RaftMember> {
       const id = member.raft?.state.id ?? '';
       if (this.#isFragile || (raft?.log.membership.members.length ?? 0) <= 3) return;
       this.#isFragile = true;
-      this.#onLeader(() => raft?.changes.remove(id));
+      this.#onLeader(() => raft?.members.remove(id));
     } else {
       const prefix = is === 'corrupt' ? 'log-' : 'snapshot-';
       const share = (forMs % 100) / 100;

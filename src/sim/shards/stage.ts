@@ -222,7 +222,8 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
     } else if (blow === 'reset') this.world.wire.snip(machine, other.machine, 1 + (forMs % 50));
     else if (blow === 'blackout') for (const member of group) this.stop(member, 'crash', forMs);
     else if (blow !== 'transfer') this.stop(leader, blow, forMs);
-    else if (!machine.isPaused) raft?.event(() => raft.handover.begin('a step asked for it'));
+    else if (!machine.isPaused)
+      raft?.event(() => raft.leaderRole.transfer.begin('a step asked for it'));
   }
 
   // Checks.
@@ -316,7 +317,5 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
 /** The running member that leads in the latest term. */
 function leaderOf(group: Group): RaftMember | undefined {
   const termOf = ({ raft }: RaftMember): number => raft?.consensus.term ?? 0;
-  return group
-    .filter(({ raft }) => raft?.router.isLeading)
-    .sort((a, b) => termOf(b) - termOf(a))[0];
+  return group.filter(({ raft }) => raft?.isLeading).sort((a, b) => termOf(b) - termOf(a))[0];
 }

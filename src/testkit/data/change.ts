@@ -92,7 +92,7 @@ async function committed({ server, turns }: Holder, raft: Raft, change: () => vo
     }
     await turns.next();
   }
-  raft.event(() => raft.announceCommit());
+  raft.event(() => raft.leaderRole.announceCommit());
 }
 
 export function refuseRaftMember({ raft }: Server): void {

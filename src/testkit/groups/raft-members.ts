@@ -9,13 +9,13 @@ type RaftMember = Member<Server>;
 
 /** Returns true if the server takes its data from a primary or from a Raft leader. */
 export function isFollower({ raft, replication }: Server): boolean {
-  return raft === undefined ? replication.isReplica : !raft.router.isLeading;
+  return raft === undefined ? replication.isReplica : !raft.isLeading;
 }
 
 /** Records the server's election wins in its node's event log, which outlives the server. */
 export function noteElections({ raft }: Server, node: { note(event: string): void }): void {
   if (raft !== undefined)
-    raft.elections.onWon = (term) => node.note(`elected leader in term ${term}`);
+    raft.leaderRole.elections.onWon = (term) => node.note(`elected leader in term ${term}`);
 }
 
 /** Returns the leader of the latest term. It may have failed without being replaced yet. */
@@ -29,7 +29,7 @@ export function leaderAmong<Node extends RaftMember>(nodes: readonly Node[]): No
 export function hasLeader(nodes: readonly RaftMember[]): boolean {
   const leader = leaderAmong(nodes);
   const { raft } = leader.server;
-  if (!leader.isAwake || raft?.router.isLeading !== true) return false;
+  if (!leader.isAwake || raft?.isLeading !== true) return false;
   const reached = followersOf(leader, nodes).filter(canWrite);
   const voters = raft.log.membership.members.filter(({ isVoter }) => isVoter);
   return (

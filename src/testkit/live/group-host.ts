@@ -162,7 +162,7 @@ class LiveGroupHost implements GroupHost {
     const servers = this.#servers;
     if (this.#options.console === true) {
       // A Sentinel or a Raft leader knows all other nodes.
-      const leader = servers.find(({ server }) => server.raft?.router.isLeading);
+      const leader = servers.find(({ server }) => server.raft?.isLeading);
       await (this.members[servers.length] ?? leader ?? servers[0]).showConsole();
     }
     if (this.#options.rest === true) for (const server of servers) await server.serveRest();

@@ -2,23 +2,22 @@
  * ACL LOAD reads the file of the member that the client is connected to, which is the one that
  * ACL SAVE writes. The command runs on the leader, so a follower sends its file ahead of it.
  */
+
 import type { Session } from '../../engine/session.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Raft } from '../raft.ts';
 import type { Channel } from '../transport/channel.ts';
 import type { MessageOf } from '../transport/messages.ts';
+import type { ClientsHost } from './host.ts';
 
 /** `path` is empty if the member has no ACL file. `error` says why it could not be read. */
 export type AclFileText = Omit<MessageOf<'aclFile'>, 'type'>;
 
-type AclFilesContext = Pick<Raft, 'host' | 'leader'>;
-
 export class AclFiles {
-  readonly #raft: AclFilesContext;
+  readonly #raft: ClientsHost;
   readonly #sent = new WeakMap<Channel, string>();
   readonly #received = new WeakMap<Channel, AclFileText>();
 
-  constructor(raft: AclFilesContext) {
+  constructor(raft: ClientsHost) {
     this.#raft = raft;
   }
 

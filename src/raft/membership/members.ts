@@ -1,5 +1,7 @@
 /**
- * The leader's management of the membership. It compares the membership with the servers that it
+ * The owner of this server's place in a group, and of the group's key and version.
+ *
+ * The leader compares the membership with the servers that it
  * reaches, and makes one change at a time:
  *
  *   an unknown server is at a member's or an invited address    add it as a learner
@@ -9,6 +11,7 @@
  *
  * A server with an empty directory thus replaces its former self without an operator.
  */
+
 import {
   raftMembersMax as membersMax,
   parseMemberAddress,
@@ -22,29 +25,36 @@ import {
   memberOf,
   votersOf,
 } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
 import type { Channel } from '../transport/channel.ts';
+import { Formation } from './formation.ts';
+import { GroupKey } from './group-key.ts';
+import type { MembersHost } from './host.ts';
+import { Upgrade } from './version.ts';
+import { Zones } from './zones.ts';
 
 const invitationMs = 5000;
 const removedMax = 32;
 /** A learner has caught up if it has what was committed this long ago. */
 const lagMs = 100;
 
-type ChangesContext = Pick<
-  Raft,
-  'consensus' | 'contacts' | 'host' | 'leader' | 'log' | 'peers' | 'state'
->;
-
-export class MembershipChanges {
-  readonly #raft: ChangesContext;
+export class Members {
+  readonly formation: Formation;
+  readonly key: GroupKey;
+  readonly upgrade: Upgrade;
+  readonly zones: Zones;
+  readonly #raft: MembersHost;
   /** `isOrdered`: an operator has asked, so even a removed member is accepted. */
   readonly #invitations = new Map<string, { untilMs: number; isOrdered: boolean }>();
   /** Whether the latest offer on each channel was on an operator's order. */
   readonly #offered = new WeakMap<Channel, boolean>();
   #recent = { commitIndex: 0, atMs: 0, earlierIndex: 0 };
 
-  constructor(raft: ChangesContext) {
+  constructor(raft: MembersHost) {
     this.#raft = raft;
+    this.formation = new Formation(raft, this);
+    this.key = new GroupKey(raft);
+    this.upgrade = new Upgrade(raft);
+    this.zones = new Zones(raft);
   }
 
   get invited(): Iterable<string> {
@@ -68,7 +78,7 @@ export class MembershipChanges {
 
   /** Removes a member if that is possible now. Returns an error message if it never is. */
   remove(id: MemberId): string | undefined {
-    const { consensus, contacts, log, state } = this.#raft;
+    const { consensus, log, state, transport } = this.#raft;
     const { membership } = log;
     const member = memberOf(membership, id);
     if (member === undefined || !consensus.mayChangeMembership) return undefined;
@@ -79,8 +89,8 @@ export class MembershipChanges {
     };
     if (votersOf(next).length === 0) return 'the last voter cannot be removed';
     const hasQuorum = isQuorum(next, (other) => {
-      if (other === state.id) return consensus.standing;
-      return contacts.isResponsive(other) ? contacts.of(other)?.ping.standing : undefined;
+      if (other === state.id) return consensus.integrity;
+      return transport.isResponsive(other) ? transport.of(other)?.ping.integrity : undefined;
     });
     if (!hasQuorum) return 'the remaining members would have no majority that is up';
     this.#invitations.delete(member.address);
@@ -89,7 +99,9 @@ export class MembershipChanges {
   }
 
   tick(): void {
-    const { consensus, log, peers } = this.#raft;
+    this.formation.tick();
+    const { consensus, log } = this.#raft;
+    const { peers } = this.#raft.transport;
     const { commitIndex, leadership, nowMs } = consensus;
     for (const [address, { untilMs }] of this.#invitations) {
       if (untilMs <= nowMs) this.#invitations.delete(address);
@@ -118,7 +130,8 @@ export class MembershipChanges {
 
   /** Sends the key to a server that lacks it, if it wants to join or an operator wants it to. */
   #offer(channel: Channel): void {
-    const { log, peers, state } = this.#raft;
+    const { log, state } = this.#raft;
+    const { peers } = this.#raft.transport;
     const { members, removed } = log.membership;
     const { dialed = '', id, isMember, peer } = channel;
     const invitation = this.#invitations.get(dialed);
@@ -160,13 +173,14 @@ export class MembershipChanges {
   }
 
   #updateAddress(): boolean {
-    const { contacts, log, peers, state } = this.#raft;
+    const { log, state, transport } = this.#raft;
+    const { peers } = transport;
     const { membership } = log;
     for (const member of membership.members) {
       // The member itself decides, because a second name may reach it only by a stale DNS record.
-      const announced = contacts.of(member.id)?.ping.address ?? '';
+      const announced = transport.of(member.id)?.ping.address ?? '';
       const confirmed = peers.idAt(announced) === member.id ? announced : undefined;
-      const address = member.id === state.id ? contacts.ownAddress : confirmed;
+      const address = member.id === state.id ? transport.ownAddress : confirmed;
       if (address === undefined || address === '' || address === member.address) continue;
       const members = membership.members.map((one) => (one === member ? { ...one, address } : one));
       this.#change(
@@ -179,18 +193,18 @@ export class MembershipChanges {
   }
 
   #promote(leadership: LeadershipView): void {
-    const { contacts, log, peers, state } = this.#raft;
+    const { log, state, transport } = this.#raft;
     const { membership } = log;
     const isReady = ({ id }: Member): boolean => {
       const progress = leadership.peers.get(id);
       if (id === state.id) return true;
-      if (progress?.heardMs === undefined || progress.standing !== 'sound') return false;
-      return contacts.isResponsive(id) && progress.durableIndex >= this.#recent.earlierIndex;
+      if (progress?.heardMs === undefined || progress.integrity !== 'sound') return false;
+      return transport.isResponsive(id) && progress.durableIndex >= this.#recent.earlierIndex;
     };
     for (const member of membership.members.filter(isReady)) {
       const { address } = member;
       const former = membership.members.find(({ address: same, id }) => {
-        return same === address && id !== member.id && id !== state.id && !peers.outbound(id);
+        return same === address && id !== member.id && id !== state.id && !transport.outbound(id);
       });
       if (former !== undefined) {
         const members = membership.members.filter((one) => one !== former);

@@ -3,16 +3,10 @@
  * behind, and the loss of the majority. `services/journal/timeline.ts` has the text of each event.
  */
 
-import { Journal } from '../base/journal.ts';
-import {
-  hasMajority,
-  type MemberStatus,
-  membersOf,
-  type StatusContext,
-  whyNoMajority,
-} from './admin/status.ts';
-import type { MemberId } from './core/membership.ts';
-import type { Raft } from './raft.ts';
+import { Journal } from '../../base/journal.ts';
+import type { MemberId } from '../core/membership.ts';
+import type { StatusHost } from './status.ts';
+import { hasMajority, type MemberStatus, membersOf, whyNoMajority } from './status.ts';
 
 interface Observed {
   readonly address: string;
@@ -23,16 +17,14 @@ interface Observed {
   readonly sinceMs: number;
 }
 
-type JournalContext = StatusContext & Pick<Raft, 'host' | 'nameOf'>;
-
 export class RaftJournal {
   readonly entries = new Journal();
-  readonly #raft: JournalContext;
+  readonly #raft: StatusHost;
   #members = new Map<MemberId, Observed>();
   #hasMajority: boolean | undefined;
   #firstMs: number | undefined;
 
-  constructor(raft: JournalContext) {
+  constructor(raft: StatusHost) {
     this.#raft = raft;
   }
 
@@ -44,7 +36,7 @@ export class RaftJournal {
 
   /** This member's name in the timeline. */
   get witness(): string {
-    return this.#raft.contacts.ownAddress || this.#raft.state.id;
+    return this.#raft.transport.ownAddress || this.#raft.state.id;
   }
 
   /** Records what has changed since the last call. */
@@ -64,14 +56,14 @@ export class RaftJournal {
   }
 
   #observe(member: MemberStatus, before: Observed | undefined, isLive: boolean): Observed {
-    const { consensus, contacts, state: own } = this.#raft;
+    const { consensus, state: own, transport } = this.#raft;
     const { address, id, lagBytes, role } = member;
     const sinceMs = before?.sinceMs ?? consensus.nowMs;
     const isVoter = role !== 'learner';
     if (isLive && before === undefined) this.add('member-added', address, `ID ${id}`);
     if (isLive && isVoter && before?.isVoter !== true) this.add('member-votes', address);
     const isConnecting =
-      before?.state === undefined && consensus.nowMs - sinceMs < contacts.timeoutMs;
+      before?.state === undefined && consensus.nowMs - sinceMs < transport.timeoutMs;
     const state = isConnecting && member.state !== 'up' ? undefined : member.state;
     if (state === 'down' && before?.state !== 'down') this.add('suspected', address);
     if (state !== 'down' && before?.state === 'down') this.add('reachable', address);
@@ -80,7 +72,7 @@ export class RaftJournal {
     const wasBehind = before?.isBehind === true;
     const isBehind = state !== 'up' && (wasBehind || (isKnown && state === 'syncing'));
     if (isBehind && !wasBehind) {
-      const obstacle = id === own.id ? this.#raft.fitness.obstacle : undefined;
+      const obstacle = id === own.id ? this.#raft.leaderRole.eligibility.obstacle : undefined;
       this.add(
         'member-behind',
         address,
@@ -93,11 +85,11 @@ export class RaftJournal {
 
   #observeMajority(): void {
     const raft = this.#raft;
-    const { consensus, contacts, state } = raft;
+    const { consensus, state, transport } = raft;
     const has = hasMajority(raft);
     const had = this.#hasMajority;
     this.#firstMs ??= consensus.nowMs;
-    if (!has && had === undefined && consensus.nowMs - this.#firstMs < contacts.timeoutMs) return;
+    if (!has && had === undefined && consensus.nowMs - this.#firstMs < transport.timeoutMs) return;
     this.#hasMajority = has;
     if (!has && had !== false)
       this.add('majority-lost', raft.nameOf(state.id), whyNoMajority(raft));

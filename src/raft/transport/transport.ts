@@ -8,17 +8,26 @@
  * (2) A running member loses no entries, so it believes that only in the first ping from each other
  *     member. False claims could otherwise take the votes of a majority, again and again.
  */
+
+import { denials } from '../../engine/acl/selector.ts';
+import type { User } from '../../engine/acl/user.ts';
+import { Args } from '../../engine/args.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
-import type { Network, TcpEndpoint } from '../../platform/network.ts';
-import { checkClientFrame } from '../clients/frame-checks.ts';
+import type { Engine } from '../../engine/engine.ts';
+import type { Connection, Network, TcpEndpoint } from '../../platform/network.ts';
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
-import { Malformed } from '../storage/fields.ts';
+import { hasFeature } from '../features.ts';
+import type { Sharding } from '../host.ts';
+import type { LocalMember } from '../local-member.ts';
+import type { Formation } from '../membership/formation.ts';
+import type { GroupKey } from '../membership/group-key.ts';
+import type { Members } from '../membership/members.ts';
 import { endpointOf, listedAddresses, type TlsPolicy, tlsPolicyOf } from './address.ts';
 import type { Channel } from './channel.ts';
 import type { Credentials } from './handshake.ts';
 import type { Message, MessageOf } from './messages.ts';
 import type { PeersHost } from './peers.ts';
+import { Peers } from './peers.ts';
 
 const passwordsMax = 8;
 const pingsPerTimeout = 5;
@@ -26,15 +35,6 @@ const pingsPerTimeout = 5;
 const busyTimeoutsMax = 50;
 /** A larger difference between two members' clocks is reported. */
 const skewMsMax = 2000;
-
-/** What only a current member may ask for. A removed one may not know that it was removed. */
-const forLeader = new Set<Message['type']>([
-  'attach',
-  'compareAll',
-  'configure',
-  'order',
-  'wantSnapshot',
-]);
 
 export interface Contact {
   readonly ping: MessageOf<'ping'>;
@@ -45,34 +45,27 @@ export interface Contact {
   readonly atMs: number;
 }
 
-type ContactsContext = Pick<
-  Raft,
-  | 'changes'
-  | 'consensus'
-  | 'event'
-  | 'formation'
-  | 'host'
-  | 'isAdministrator'
-  | 'key'
-  | 'leader'
-  | 'log'
-  | 'nameOf'
-  | 'peers'
-  | 'perform'
-  | 'preference'
-  | 'receive'
-  | 'room'
-  | 'router'
-  | 'sharding'
-  | 'state'
-  | 'transfers'
-  | 'version'
-  | 'zones'
+/** The fields of a ping that other owners supply. */
+export type Announcement = Pick<
+  MessageOf<'ping'>,
+  'endpoints' | 'keyProof' | 'pressure' | 'priority' | 'readyVersion' | 'zone'
 >;
 
-export class Contacts implements PeersHost {
+export interface TransportHost extends LocalMember {
+  readonly members: Pick<Members, 'invited'> & {
+    readonly formation: Pick<Formation, 'hasData'>;
+    readonly key: Pick<GroupKey, 'accepted'>;
+  };
+  readonly sharding: Pick<Sharding, 'kind'> | undefined;
+  announcement(channel: Channel): Announcement;
+  deliver(channel: Channel, message: Message): void;
+  disconnected(channel: Channel): void;
+}
+
+export class Transport implements PeersHost {
   readonly network: Network;
-  readonly #raft: ContactsContext;
+  readonly peers: Peers = new Peers(this);
+  readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
   /** See (1). */
   readonly #seenIndexes = new Map<MemberId, number>();
@@ -81,10 +74,22 @@ export class Contacts implements PeersHost {
   #pingedMs = 0;
   readonly #firstPasswords: readonly string[];
 
-  constructor(raft: ContactsContext) {
+  constructor(raft: TransportHost) {
     this.#raft = raft;
     this.network = raft.host.platform.network;
     this.#firstPasswords = this.#passwords();
+  }
+
+  inbound(id: MemberId): Channel | undefined {
+    return this.peers.inbound(id);
+  }
+
+  outbound(id: MemberId): Channel | undefined {
+    return this.peers.outbound(id);
+  }
+
+  accept(connection: Connection, isLocal: boolean): void {
+    this.peers.accept(connection, isLocal);
   }
 
   of(id: MemberId): Contact | undefined {
@@ -93,8 +98,8 @@ export class Contacts implements PeersHost {
 
   /** Returns true if the member has been heard from just now. */
   isResponsive(id: MemberId): boolean {
-    const { consensus, peers } = this.#raft;
-    const silentMs = peers.outbound(id)?.silentMs ?? Number.POSITIVE_INFINITY;
+    const { consensus } = this.#raft;
+    const silentMs = this.peers.outbound(id)?.silentMs ?? Number.POSITIVE_INFINITY;
     return silentMs < 0.75 * consensus.electionTimeoutMs;
   }
 
@@ -112,13 +117,13 @@ export class Contacts implements PeersHost {
 
   /** The address under which this server reaches itself, or empty if none is known. */
   get ownAddress(): string {
-    const { host, log, peers, state } = this.#raft;
+    const { host, log, state } = this.#raft;
     const recorded = memberOf(log.membership, state.id)?.address;
     const listed = listedAddresses(host.config);
-    const own = listed.filter((address) => peers.isSelf(address));
+    const own = listed.filter((address) => this.peers.isSelf(address));
     // Another listed name may resolve to this server only because its member is restarting.
     if (recorded !== undefined && (own.length === 0 || listed.includes(recorded))) {
-      const isTaken = ![undefined, state.id].includes(peers.idAt(recorded));
+      const isTaken = ![undefined, state.id].includes(this.peers.idAt(recorded));
       if (own.length === 0 || !isTaken) return recorded;
     }
     return own[0] ?? '';
@@ -131,16 +136,17 @@ export class Contacts implements PeersHost {
 
   // Pings.
 
-  tick(): void {
-    const { consensus, log, peers, room, state } = this.#raft;
-    const announced = [consensus.mayLead, consensus.standing, state.version, room.own].join();
+  tick(pressure: number): void {
+    const { consensus, log, state } = this.#raft;
+    const announced = [consensus.mayLead, consensus.integrity, state.version, pressure].join();
     const isDue = consensus.nowMs - this.#pingedMs >= consensus.electionTimeoutMs / pingsPerTimeout;
     if (!isDue && announced === this.#announced) return;
     this.#announced = announced;
     this.#pingedMs = consensus.nowMs;
-    for (const channel of peers.channels) this.#ping(channel);
+    for (const channel of this.peers.channels) this.#ping(channel);
     for (const id of this.#contacts.keys()) {
-      if (memberOf(log.membership, id) !== undefined || peers.inbound(id) !== undefined) continue;
+      if (memberOf(log.membership, id) !== undefined || this.peers.inbound(id) !== undefined)
+        continue;
       this.#contacts.delete(id);
       this.#seenIndexes.delete(id);
     }
@@ -159,16 +165,13 @@ export class Contacts implements PeersHost {
       offset: log.lastOffset,
       wallMs: Math.max(0, host.platform.clock.nowMs()),
       mayLead: consensus.mayLead,
-      standing: consensus.standing,
+      integrity: consensus.integrity,
       address: this.ownAddress,
       markedVersion: this.#raft.state.version,
-      readyVersion: this.#raft.version.ready,
-      priority: this.#raft.preference.announced,
-      zone: this.#raft.zones.announced,
-      room: this.#raft.state.version < 2 ? 0 : this.#raft.room.own,
-      keyProof: this.#raft.key.proofOn(channel),
-      sentinelPort: this.#raft.state.version < 2 ? 0 : host.config.integer('raft-sentinel-port'),
-      endpoints: this.#raft.sharding?.announced ?? '',
+      sentinelPort: hasFeature(this.#raft.state.version, 'sentinelPort')
+        ? host.config.integer('raft-sentinel-port')
+        : 0,
+      ...this.#raft.announcement(channel),
     });
   }
 
@@ -177,11 +180,8 @@ export class Contacts implements PeersHost {
   }
 
   pinged(channel: Channel, ping: MessageOf<'ping'>): void {
-    const { consensus, host, log, version } = this.#raft;
+    const { consensus, host, log } = this.#raft;
     const { id } = channel;
-    version.pinged(channel, ping);
-    if (channel.isClosed) return;
-    this.#raft.key.pinged(channel, ping.keyProof);
     const skewMs = ping.wallMs - host.platform.clock.nowMs();
     const previous = this.of(id);
     // The pings that queued up during a stall of this member are all late, and count as one.
@@ -195,7 +195,7 @@ export class Contacts implements PeersHost {
       this.log('warning', `The clock of ${this.#raft.nameOf(id)} is ${how} this server's clock`);
     }
     const isOutdated = previous === undefined && ping.yourIndex > log.lastIndex;
-    if (!isOutdated || consensus.standing === 'damaged') return;
+    if (!isOutdated || consensus.integrity === 'damaged') return;
     this.log(
       'warning',
       `The Raft directory is out of date: it ends at entry ${log.lastIndex}, but ` +
@@ -203,14 +203,14 @@ export class Contacts implements PeersHost {
         'will not vote until it has caught up.',
     );
     this.#raft.perform(consensus.distrust());
-    this.#raft.peers.reconnect();
+    this.peers.reconnect();
   }
 
   /** Call when the outbound channels, the role or the election timeout have changed. */
   aimBeacon(): void {
-    const { consensus, host, peers } = this.#raft;
+    const { consensus, host } = this.#raft;
     const busyMsMax = busyTimeoutsMax * consensus.electionTimeoutMs;
-    const targets = peers.beaconTargets(consensus.leadership ? consensus.term : 0);
+    const targets = this.peers.beaconTargets(consensus.leadership ? consensus.term : 0);
     const plan = { periodMs: consensus.heartbeatMs, busyMsMax, targets };
     host.platform.beacon?.follow(plan, ({ message }) => {
       this.log('warning', `Long commands will cause Raft elections. No beacon thread: ${message}`);
@@ -224,7 +224,8 @@ export class Contacts implements PeersHost {
   }
 
   credentials(isLocal: boolean): Credentials {
-    const { formation, host, state } = this.#raft;
+    const { host, state } = this.#raft;
+    const { formation } = this.#raft.members;
     const { config } = host;
     const identity = {
       id: state.id,
@@ -234,7 +235,7 @@ export class Contacts implements PeersHost {
       listed: listedAddresses(config).sort().join(' '),
       hasData: formation.hasData,
       databases: config.integer('databases'),
-      version: this.#raft.version.supported,
+      version: this.#raft.storage.supportedVersion,
       markedVersion: state.version,
       sharding: this.#raft.sharding?.kind ?? '',
     };
@@ -243,14 +244,14 @@ export class Contacts implements PeersHost {
     const isForming = state.group === '' || this.#raft.log.membership.awaited.length > 0;
     const known = new Set([...(isForming ? this.#firstPasswords : []), ...this.#passwords()]);
     const passwords = [...known].filter((digest) => digest !== '' || !isProtected);
-    return { identity, keys: this.#raft.key.accepted, passwords };
+    return { identity, keys: this.#raft.members.key.accepted, passwords };
   }
 
   /** A user who may run RAFT ADD may also add a member by starting it. */
   #passwords(): string[] {
     const { acl } = this.#raft.host.engine;
     const users = [acl.users.default, ...acl.users.all()].filter((user) => {
-      return user.isEnabled && this.#raft.isAdministrator(user);
+      return user.isEnabled && isAdministrator(this.#raft.host.engine, user);
     });
     const digests = users.flatMap((user) => (user.needsNoPassword ? [''] : user.passwords));
     return [...new Set(digests)].slice(0, passwordsMax);
@@ -261,7 +262,7 @@ export class Contacts implements PeersHost {
   }
 
   addresses(): ReadonlySet<string> {
-    const { changes, host, log } = this.#raft;
+    const { host, log } = this.#raft;
     const { awaited, members } = log.membership;
     const announced = [...this.#contacts.values()].map(({ ping }) => ping.address);
     return new Set([
@@ -269,7 +270,7 @@ export class Contacts implements PeersHost {
       ...awaited,
       ...listedAddresses(host.config),
       ...announced.filter((address) => parseMemberAddress(address) !== undefined),
-      ...changes.invited,
+      ...this.#raft.members.invited,
     ]);
   }
 
@@ -299,8 +300,7 @@ export class Contacts implements PeersHost {
     const { consensus } = raft;
     const { dialed, id } = channel;
     raft.event(() => {
-      raft.transfers.cancel(channel);
-      raft.router.disconnected(channel);
+      raft.disconnected(channel);
       if (dialed === undefined) {
         raft.perform(consensus.disconnected(id));
         return;
@@ -309,30 +309,11 @@ export class Contacts implements PeersHost {
       const acknowledged = consensus.leadership?.peers.get(id)?.durableIndex ?? 0;
       this.#saw(id, Math.min(acknowledged, consensus.commitIndex));
       consensus.leadership?.reconnected(id);
-      raft.leader?.remote.drop(id);
     });
   }
 
   message(channel: Channel, message: Message): void {
-    const raft = this.#raft;
-    checkClientFrame(message);
-    if (forLeader.has(message.type) && !raft.changes.isMember(channel.id)) channel.close('', true);
-    else if (message.type === 'request') raft.leader?.remote.request(channel, message);
-    else if (message.type === 'reply' || message.type === 'withheld') {
-      // These come in long runs, and change nothing but one client's held output.
-      raft.router.receive(channel, message);
-      this.wake();
-    } else raft.event(() => this.#receive(channel, message));
-  }
-
-  /** An event must run to its end, so an invalid message is dealt with inside it. */
-  #receive(channel: Channel, message: Message): void {
-    try {
-      this.#raft.receive(channel, message);
-    } catch (error) {
-      if (!(error instanceof Malformed)) throw error;
-      channel.close(`it sent an invalid message: ${error.message}`);
-    }
+    this.#raft.deliver(channel, message);
   }
 
   receiving({ id }: Channel): void {
@@ -348,4 +329,17 @@ export class Contacts implements PeersHost {
   wake(): void {
     this.#raft.host.endTurnSoon(false);
   }
+}
+
+function isAdministrator({ acl, registry }: Engine, user: User): boolean {
+  const args = new Args();
+  args.set(
+    Uint8Array.from('raftadd', (one) => one.charCodeAt(0)),
+    Int32Array.of(0, 4, 4, 7),
+    2,
+  );
+  const container = registry.find(args.bytes, 0, 4);
+  const command = container && registry.findSubcommand(container, args.bytes, 4, 7);
+  if (command === undefined) return user.isFree;
+  return user.check(command, args, acl.placeIn(0)) === denials.none;
 }

@@ -1,21 +1,22 @@
-/** Opens a member's directory at start-up: its state, its snapshot and its log. */
+/** The owner of a member's directory: its state file, its snapshots and its log. */
+
 import type { Disk } from '../../platform/disk.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { HardState } from '../core/protocol.ts';
+import { newestVersion } from '../features.ts';
 import { noBase, RaftLog } from './log.ts';
 import type { LogFilesHost } from './log-files.ts';
 import { recoverLog } from './recovery.ts';
 import { firstIndexOf } from './segment.ts';
-import type { SnapshotStore } from './snapshot-store.ts';
+import { SnapshotStore } from './snapshot-store.ts';
 import { loadState, type MemberState, saveState } from './state-file.ts';
 
-export interface DirectoryHost extends LogFilesHost {
-  readonly store: SnapshotStore;
+export interface StorageHost extends LogFilesHost {
   newId(): string;
   log(level: 'notice' | 'warning', text: string): void;
 }
 
-export interface OpenDirectory {
+interface OpenDirectory {
   readonly state: MemberState;
   readonly hardState: HardState;
   readonly log: RaftLog;
@@ -27,11 +28,50 @@ const privateMode = 0o700;
 const corrupt = "the file 'snapshot' is corrupt; the files are kept with the suffix .damaged";
 const abstains = 'This member will not vote until it has caught up.';
 
-export function openDirectory(host: DirectoryHost): OpenDirectory | Failure {
-  const { directory, disk, store } = host;
+export class Storage {
+  readonly state: MemberState;
+  readonly log: RaftLog;
+  readonly snapshots: SnapshotStore;
+  /** What the directory held at start-up. The consensus core has the current values. */
+  readonly recovered: { readonly hardState: HardState; readonly commitIndex: number };
+  /** The highest version that this server supports. The simulator lowers it. */
+  supportedVersion = newestVersion;
+  /** The error of the latest attempt to save the state, if it failed. */
+  unsaved: Failure | undefined;
+  readonly #host: StorageHost;
+
+  /** The caller has locked the directory. */
+  static open(host: StorageHost): Storage | Failure {
+    const store = new SnapshotStore(host.disk, host.directory);
+    const opened = openDirectory(host, store);
+    return opened instanceof Failure ? opened : new Storage(host, store, opened);
+  }
+
+  private constructor(host: StorageHost, store: SnapshotStore, opened: OpenDirectory) {
+    this.#host = host;
+    this.state = opened.state;
+    this.log = opened.log;
+    this.snapshots = store;
+    this.recovered = opened;
+  }
+
+  /** Returns false if the state could not be saved. */
+  save(hardState: HardState): boolean {
+    const host = this.#host;
+    const failed = saveState(host.disk, host.directory, { ...this.state, ...hardState });
+    if (failed !== undefined && this.unsaved === undefined) {
+      host.log('warning', `Can't save the Raft state: ${failed.message}`);
+    }
+    this.unsaved = failed;
+    return failed === undefined;
+  }
+}
+
+function openDirectory(host: StorageHost, store: SnapshotStore): OpenDirectory | Failure {
+  const { directory, disk } = host;
   const state = create(disk, directory) ?? loadState(disk, directory);
   if (state instanceof Failure) return state;
-  if (state === undefined) return openEmpty(host);
+  if (state === undefined) return openEmpty(host, store);
   const unopened = store.open();
   if (unopened instanceof Failure) return unopened;
   const base = store.current ?? noBase;
@@ -39,23 +79,23 @@ export function openDirectory(host: DirectoryHost): OpenDirectory | Failure {
   const damaged = (why: string): Failure | undefined => {
     const cause = unopened === 'corrupt' ? corrupt : why;
     host.log('warning', `The Raft log is damaged: ${cause}. ${abstains}`);
-    state.standing = 'damaged';
+    state.integrity = 'damaged';
     return saveState(disk, directory, state);
   };
   const notice = (text: string): void => host.log('notice', text);
   const commitIndex = recoverLog({ disk, directory, damaged, notice }, log, base);
   if (commitIndex instanceof Failure) return commitIndex;
-  if (base === noBase && state.standing !== 'damaged') damaged('its snapshot is missing');
+  if (base === noBase && state.integrity !== 'damaged') damaged('its snapshot is missing');
   const unmoved = unopened === 'corrupt' ? store.setAside() : undefined;
   if (unmoved !== undefined) return unmoved;
-  if (state.standing === 'sound' && log.files.segments.length === 0) {
+  if (state.integrity === 'sound' && log.files.segments.length === 0) {
     host.log('warning', `The Raft directory has no log file. ${abstains}`);
-    state.standing = 'unverified';
+    state.integrity = 'unverified';
   }
   // If its state could not be saved, a member may have stored entries of a later term.
   if (state.term < log.lastTerm) Object.assign(state, { term: log.lastTerm, votedFor: state.id });
-  const { standing, term, votedFor, ...own } = state;
-  return { state: own, hardState: { term, votedFor, standing }, log, commitIndex };
+  const { integrity, term, votedFor, ...own } = state;
+  return { state: own, hardState: { term, votedFor, integrity }, log, commitIndex };
 }
 
 function create(disk: Disk, directory: string): Failure | undefined {
@@ -64,8 +104,8 @@ function create(disk: Disk, directory: string): Failure | undefined {
   return failed.code === 'EEXIST' ? undefined : failed;
 }
 
-function openEmpty(host: DirectoryHost): OpenDirectory | Failure {
-  const { directory, disk, store } = host;
+function openEmpty(host: StorageHost, store: SnapshotStore): OpenDirectory | Failure {
+  const { directory, disk } = host;
   const names = disk.readDirectoryNow(directory);
   if (names instanceof Failure) return names;
   if (names.some((name) => firstIndexOf(name) !== undefined)) {
@@ -75,7 +115,7 @@ function openEmpty(host: DirectoryHost): OpenDirectory | Failure {
   disk.unlinkNow(store.pathOf('snapshot'));
   const failed = store.open();
   if (failed instanceof Failure) return failed;
-  const hardState = { term: 0, votedFor: '', standing: 'sound' } as const;
+  const hardState = { term: 0, votedFor: '', integrity: 'sound' } as const;
   const own = { id: host.newId(), group: '', key: '', configured: {} };
   return {
     state: { ...own, version: 1 },

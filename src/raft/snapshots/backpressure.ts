@@ -1,5 +1,5 @@
 /**
- * Bounds the log, and keeps a group with full disks usable. Each member reports its *room*:
+ * Bounds the log, and keeps a group with full disks usable. Each member reports its pressure:
  *
  *   free   nothing is in the way
  *   late   its log has outrun its snapshot or its disk, so writes must wait
@@ -12,13 +12,16 @@
  *     The last quarter is granted as the snapshot advances, so writes slow down but do not stop.
  * (2) A member that has run out of space stays full until a snapshot and the reserve both fit.
  */
+
 import { isQuorum, type MemberId } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature } from '../features.ts';
 import { isLackOfSpace, Reserve } from '../storage/reserve.ts';
 import { GarbageLimit } from './garbage-limit.ts';
+import type { SnapshotsHost } from './host.ts';
+import type { Snapshots } from './snapshots.ts';
 
 /** Members send the position in this list. */
-export const roomNames = ['free', 'late', 'full'] as const;
+export const pressureNames = ['free', 'late', 'full'] as const;
 export const [free, late, full] = [0, 1, 2];
 
 /** With a small `raft-log-size`, snapshots are frequent, and writes should not wait for each. */
@@ -31,26 +34,14 @@ const refusal =
   'MISCONF The Raft group is out of disk space or cannot save a snapshot. Commands that may add ' +
   'data are disabled until keys are deleted or the disks have room. See the log for details.';
 
-type RoomContext = Pick<
-  Raft,
-  | 'consensus'
-  | 'contacts'
-  | 'host'
-  | 'leader'
-  | 'log'
-  | 'preference'
-  | 'snapshots'
-  | 'state'
-  | 'unsaved'
->;
-
-export class Room {
+export class Backpressure {
   own = free;
   /** See (2). */
   isOutOfSpace = false;
   /** For how long this member has paused writes as the leader. */
   pausedMs = 0;
-  readonly #raft: RoomContext;
+  readonly #raft: SnapshotsHost;
+  readonly #snapshots: Snapshots;
   readonly #reserve: Reserve;
   readonly #garbage: GarbageLimit;
   /** What this member imposes on clients as the leader. */
@@ -59,26 +50,27 @@ export class Room {
   #updatedMs = 0;
   #refillAtMs = 0;
 
-  constructor(raft: RoomContext, directory: string) {
+  constructor(raft: SnapshotsHost, snapshots: Snapshots) {
     this.#raft = raft;
-    this.#reserve = new Reserve(raft.host.platform.disk, directory);
+    this.#snapshots = snapshots;
+    this.#reserve = new Reserve(raft.host.platform.disk, raft.storage.snapshots.directory);
     this.#garbage = new GarbageLimit(raft.host.engine);
   }
 
   of(id: MemberId): number {
-    const { consensus, contacts } = this.#raft;
-    return id === consensus.id ? this.own : Math.min(contacts.of(id)?.ping.room ?? free, full);
+    const { consensus, transport } = this.#raft;
+    return id === consensus.id ? this.own : Math.min(transport.of(id)?.ping.pressure ?? free, full);
   }
 
   get limitBytes(): number {
-    const { thresholdBytes } = this.#raft.snapshots;
+    const { thresholdBytes } = this.#snapshots;
     return thresholdBytes + Math.max(thresholdBytes, slackBytesMin);
   }
 
   /** The size of the log since the last snapshot at which writes must wait now; see (1). */
   get allowedBytes(): number {
     const { limitBytes } = this;
-    const { progress, thresholdBytes } = this.#raft.snapshots;
+    const { progress, thresholdBytes } = this.#snapshots;
     return limitBytes - ((limitBytes - thresholdBytes) * (1 - progress)) / 2;
   }
 
@@ -90,12 +82,13 @@ export class Room {
   /** One turn can add more to the log, and to memory, than a tick should. */
   afterFlush(): void {
     this.#garbage.enforce();
-    if (this.own === free && this.#raft.snapshots.backlogBytes > this.#allowedBytes) this.update();
+    if (this.own === free && this.#snapshots.backlogBytes > this.#allowedBytes) this.update();
   }
 
   /** Call when the leader has changed. */
   update(): void {
-    const { consensus, leader, log, snapshots } = this.#raft;
+    const { consensus, leader, log } = this.#raft;
+    const snapshots = this.#snapshots;
     this.#allowedBytes = this.allowedBytes;
     const isLate = snapshots.backlogBytes > this.#allowedBytes;
     if (this.isOutOfSpace || (isLate && snapshots.problem !== '')) this.own = full;
@@ -109,21 +102,26 @@ export class Room {
   /** A leader that is about to hand over for lack of space lets writes wait for its successor. */
   get #ownAsLeader(): number {
     if (this.own !== full) return this.own;
-    return this.#raft.preference.successors.some((id) => this.of(id) !== full) ? late : full;
+    return this.#raft.leaderRole.preference.successors.some((id) => this.of(id) !== full)
+      ? late
+      : full;
   }
 
-  /** Withholds entries where possible. Returns the least room among the members that are needed. */
+  /**
+   * Withholds entries where possible. Returns the highest pressure among the members that are
+   * needed.
+   */
   #chooseQuorum(): number {
-    const { consensus, contacts, log } = this.#raft;
+    const { consensus, log, transport } = this.#raft;
     const { id: ownId, leadership } = consensus;
     if (leadership === undefined) return free;
     const { peers } = leadership;
     const isCounted = (id: MemberId): boolean => {
-      return peers.get(id)?.isWithheld === false && contacts.isResponsive(id);
+      return peers.get(id)?.isWithheld === false && transport.isResponsive(id);
     };
-    const standingOf = (id: MemberId) => {
-      if (id === ownId) return consensus.standing;
-      return isCounted(id) ? peers.get(id)?.standing : undefined;
+    const integrityOf = (id: MemberId) => {
+      if (id === ownId) return consensus.integrity;
+      return isCounted(id) ? peers.get(id)?.integrity : undefined;
     };
     for (const id of peers.keys()) leadership.withhold(id, this.of(id) !== free);
     const storedBy = (id: MemberId): number => peers.get(id)?.durableIndex ?? 0;
@@ -132,9 +130,9 @@ export class Room {
       .sort((one, other) => this.of(one) - this.of(other) || storedBy(other) - storedBy(one));
     let needed = free;
     for (const id of withheld) {
-      if (isQuorum(log.membership, standingOf)) break;
+      if (isQuorum(log.membership, integrityOf)) break;
       leadership.withhold(id, false);
-      if (contacts.isResponsive(id)) needed = this.of(id);
+      if (transport.isResponsive(id)) needed = this.of(id);
     }
     for (const id of withheld) if (this.#isResuming(id)) leadership.withhold(id, false);
     return needed;
@@ -148,26 +146,33 @@ export class Room {
     return log.lastIndex - progress.nextIndex < resumingEntriesMax;
   }
 
-  #impose(room: number): void {
+  #impose(pressure: number): void {
     const { engine, log } = this.#raft.host;
     const before = this.#imposed;
-    if (room === before) return;
-    this.#imposed = room;
-    engine.gates.noSpace = room === full ? refusal : undefined;
-    if (room === full)
+    if (pressure === before) return;
+    this.#imposed = pressure;
+    engine.gates.noSpace = pressure === full ? refusal : undefined;
+    if (pressure === full)
       log.write('warning', 'Refusing commands that add data: the disks have no room');
-    if (room === late) engine.beginPause('snapshot', 'write', Number.MAX_SAFE_INTEGER);
+    if (pressure === late) engine.beginPause('snapshot', 'write', Number.MAX_SAFE_INTEGER);
     else if (before === late) engine.unpause('snapshot');
   }
 
   #watchSpace(): void {
-    const { consensus, host, log, snapshots, state, unsaved } = this.#raft;
+    const { consensus, host, log, state, storage } = this.#raft;
+    const { unsaved } = storage;
+    const snapshots = this.#snapshots;
     const problem = (log.files.problem ?? unsaved)?.message ?? snapshots.problem;
     if (isLackOfSpace(problem)) this.#ranOut();
-    if (problem !== '' || state.version < 2 || consensus.nowMs < this.#refillAtMs) return;
+    if (
+      problem !== '' ||
+      !hasFeature(state.version, 'backpressure') ||
+      consensus.nowMs < this.#refillAtMs
+    )
+      return;
     const wanted = Math.max(
       host.config.integer('raft-log-size') / 256,
-      (snapshots.store.current?.bytes ?? 0) / 16,
+      (storage.snapshots.current?.bytes ?? 0) / 16,
     );
     const bytes = Math.ceil(Math.min(Math.max(wanted, reserveBytesMin), reserveBytesMax));
     if (2 * this.#reserve.bytes > bytes || (this.isOutOfSpace && snapshots.isTaking)) return;
@@ -181,7 +186,7 @@ export class Room {
 
   #ranOut(): void {
     const { consensus, host, log, state } = this.#raft;
-    if (this.isOutOfSpace || state.version < 2) return;
+    if (this.isOutOfSpace || !hasFeature(state.version, 'backpressure')) return;
     this.isOutOfSpace = true;
     this.#refillAtMs = consensus.nowMs + refillPeriodMs;
     this.#reserve.release();

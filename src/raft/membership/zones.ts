@@ -1,29 +1,31 @@
 /** Warns if one `availability-zone` holds so many voters that its failure would stop the group. */
+
 import { type MemberId, votersOf } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
+import { hasFeature } from '../features.ts';
+import type { MembersHost } from './host.ts';
 
 const nameLengthMax = 64;
-
-type ZonesContext = Pick<Raft, 'consensus' | 'contacts' | 'host' | 'log' | 'state'>;
 
 export class Zones {
   /** The zone without which there is no majority, or empty. */
   critical = '';
-  readonly #raft: ZonesContext;
+  readonly #raft: MembersHost;
 
-  constructor(raft: ZonesContext) {
+  constructor(raft: MembersHost) {
     this.#raft = raft;
   }
 
   get announced(): string {
     const { host, state } = this.#raft;
-    return state.version < 2 ? '' : host.config.text('availability-zone').slice(0, nameLengthMax);
+    return hasFeature(state.version, 'zones')
+      ? host.config.text('availability-zone').slice(0, nameLengthMax)
+      : '';
   }
 
   /** Returns the member's zone in a form that is safe in INFO, or empty if it has none. */
   of(id: MemberId): string {
-    const { consensus, contacts } = this.#raft;
-    const zone = id === consensus.id ? this.announced : (contacts.of(id)?.ping.zone ?? '');
+    const { consensus, transport } = this.#raft;
+    const zone = id === consensus.id ? this.announced : (transport.of(id)?.ping.zone ?? '');
     return zone.slice(0, nameLengthMax).replace(/[^\w.-]/g, '_');
   }
 

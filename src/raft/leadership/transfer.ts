@@ -6,9 +6,12 @@
  * (1) The leader steps down with nothing uncommitted, so no client is in doubt and nothing is
  *     rolled back. The paused commands run on the new leader.
  */
+import { assert } from '../../base/assert.ts';
 import { isVoter, type MemberId } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
+import { because } from '../core/protocol.ts';
+import type { LeaderHost } from './host.ts';
 import type { Leader } from './leader.ts';
+import type { LeaderRole } from './leader-role.ts';
 
 /** Commands are paused only when the successor is at most this many entries behind. */
 const lagEntriesMax = 256;
@@ -26,17 +29,14 @@ interface Attempt {
   final: { readonly round: number; readonly sinceMs: number } | undefined;
 }
 
-type HandoverContext = Pick<
-  Raft,
-  'consensus' | 'contacts' | 'host' | 'leader' | 'log' | 'nameOf' | 'perform' | 'preference'
->;
-
-export class Handover {
-  readonly #raft: HandoverContext;
+export class LeadershipTransfer {
+  readonly #raft: LeaderHost;
+  readonly #leaderRole: LeaderRole;
   #attempt: Attempt | undefined;
 
-  constructor(raft: HandoverContext) {
+  constructor(raft: LeaderHost, leaderRole: LeaderRole) {
     this.#raft = raft;
+    this.#leaderRole = leaderRole;
   }
 
   get isRunning(): boolean {
@@ -45,7 +45,8 @@ export class Handover {
 
   /** Starts a handover unless one is running. Returns an error message if it is impossible. */
   begin(reason: string, wanted?: MemberId): string | undefined {
-    const { consensus, leader, preference } = this.#raft;
+    const { consensus } = this.#raft;
+    const { leader, preference } = this.#leaderRole;
     const isMoot = this.#attempt !== undefined || wanted === consensus.id;
     if (leader === undefined || isMoot) return undefined;
     const successor = preference.successors.find((id) => id === (wanted ?? id));
@@ -63,7 +64,8 @@ export class Handover {
 
   /** Called at the end of each turn. */
   advance(): void {
-    const { consensus, contacts, host, leader, log } = this.#raft;
+    const { consensus, host, log, transport } = this.#raft;
+    const { leader } = this.#leaderRole;
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     const { successor } = attempt;
@@ -94,11 +96,12 @@ export class Handover {
     }
     const { round, sinceMs } = attempt.final;
     const isAwaited = [...peers].some(
-      ([id, one]) => one.round < round && contacts.isResponsive(id),
+      ([id, one]) => one.round < round && transport.isResponsive(id),
     );
     if (isAwaited && nowMs - sinceMs < stragglersMs) return;
+    assert(consensus.commitIndex === log.lastIndex, 'raft: a transfer leaves nothing uncommitted');
     const reason = `handing over to ${this.#raft.nameOf(successor)}: ${attempt.reason}`;
-    this.#raft.perform(consensus.resign(reason, successor));
+    this.#raft.perform(consensus.resign(because(reason, 'handover'), successor));
   }
 
   /** Call after the paused commands have been taken out of the engine, if they must not run. */

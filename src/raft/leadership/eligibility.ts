@@ -1,5 +1,5 @@
 /**
- * Decides whether this member is fit to lead, and makes a leader that is not give way: by a
+ * Decides whether this member is eligible to lead, and makes a leader that is not give way: by a
  * handover if possible, otherwise by resigning. A shutdown is one such reason.
  *
  * (1) A member that has won an election keeps the others from holding another one. If it does not
@@ -11,8 +11,10 @@
 
 import type { Drain } from '../clients/drain.ts';
 import { isVoter, votersOf } from '../core/membership.ts';
-import type { Raft } from '../raft.ts';
+import { because } from '../core/protocol.ts';
 import { listedAddresses } from '../transport/address.ts';
+import type { LeaderHost } from './host.ts';
+import type { LeaderRole } from './leader-role.ts';
 
 /** An fsync that takes this many election timeouts counts as a stalled disk. */
 const stalledTimeouts = 5;
@@ -27,35 +29,18 @@ const drainMsMin = 1000;
 const clockAhead = "its clock is ahead of the majority's";
 const notServing = 'it was elected, but did not begin to serve';
 
-type FitnessContext = Pick<
-  Raft,
-  | 'applier'
-  | 'comparison'
-  | 'consensus'
-  | 'contacts'
-  | 'elections'
-  | 'handover'
-  | 'host'
-  | 'leader'
-  | 'log'
-  | 'perform'
-  | 'preference'
-  | 'router'
-  | 'transfers'
-  | 'unsaved'
->;
-
 interface Leaving {
   done: (() => void) | undefined;
   readonly wasLeader: boolean;
   drain: Drain | undefined;
 }
 
-export class Fitness {
+export class Eligibility {
   /** Why this member must not lead, or undefined. */
   obstacle: string | undefined;
-  readonly #raft: FitnessContext;
-  #unfitSinceMs = 0;
+  readonly #raft: LeaderHost;
+  readonly #leaderRole: LeaderRole;
+  #ineligibleSinceMs = 0;
   #write = { number: 0, sinceMs: 0 };
   #diskProblem = '';
   /** Set during a shutdown. */
@@ -66,8 +51,9 @@ export class Fitness {
   /** When this member last knew a leader. */
   #ledMs = 0;
 
-  constructor(raft: FitnessContext) {
+  constructor(raft: LeaderHost, leaderRole: LeaderRole) {
     this.#raft = raft;
+    this.#leaderRole = leaderRole;
   }
 
   get isLeaving(): boolean {
@@ -81,7 +67,7 @@ export class Fitness {
   leave(done: () => void): void {
     const { consensus } = this.#raft;
     this.#leaving = { done, wasLeader: consensus.leadership !== undefined, drain: undefined };
-    this.#unfitSinceMs = consensus.nowMs;
+    this.#ineligibleSinceMs = consensus.nowMs;
   }
 
   /** Called if the shutdown has failed. */
@@ -91,47 +77,58 @@ export class Fitness {
   }
 
   tick(): void {
-    const { consensus, handover, host, log } = this.#raft;
+    const { consensus, host, log } = this.#raft;
+    const { transfer } = this.#leaderRole;
     const { electionTimeoutMs, leadership, nowMs } = consensus;
     if (consensus.leader !== undefined) this.#ledMs = nowMs;
     const obstacle = this.#findObstacle();
-    if (this.obstacle === undefined) this.#unfitSinceMs = nowMs;
+    if (this.obstacle === undefined) this.#ineligibleSinceMs = nowMs;
     this.obstacle = obstacle;
     consensus.mayLead = obstacle === undefined;
-    const unfitMs = nowMs - this.#unfitSinceMs;
+    const ineligibleMs = nowMs - this.#ineligibleSinceMs;
     const isRemoved =
       log.membershipIndex <= consensus.commitIndex && !isVoter(log.membership, consensus.id);
     const reason = obstacle ?? (isRemoved ? 'it was removed from the group' : undefined);
     let hasSuccessor = false;
     if (leadership !== undefined && reason !== undefined) {
-      hasSuccessor = this.#raft.leader !== undefined && handover.begin(reason) === undefined;
-      const isHopeless = unfitMs > stalledTimeouts * electionTimeoutMs && this.#diskProblem !== '';
-      if (isHopeless || (isRemoved && !hasSuccessor)) this.#raft.perform(consensus.resign(reason));
+      hasSuccessor = this.#leaderRole.leader !== undefined && transfer.begin(reason) === undefined;
+      const isHopeless =
+        ineligibleMs > stalledTimeouts * electionTimeoutMs && this.#diskProblem !== '';
+      if (isHopeless || (isRemoved && !hasSuccessor))
+        this.#raft.perform(consensus.resign(because(reason)));
     }
     const timeoutMs = host.config.integer('raft-wait-timeout');
-    if (this.#raft.leader !== undefined && nowMs - (leadership?.committedMs ?? 0) > timeoutMs) {
-      this.#raft.perform(consensus.resign('a majority has stopped storing entries'));
+    if (
+      this.#leaderRole.leader !== undefined &&
+      nowMs - (leadership?.committedMs ?? 0) > timeoutMs
+    ) {
+      this.#raft.perform(
+        consensus.resign(because('a majority has stopped storing entries', 'lost_majority')),
+      );
     }
-    if (obstacle === clockAhead && this.#raft.leader === undefined) this.#passOn();
+    if (obstacle === clockAhead && this.#leaderRole.leader === undefined) this.#passOn();
     else this.#checkStart();
-    this.#checkLeaving(hasSuccessor, unfitMs);
+    this.#checkLeaving(hasSuccessor, ineligibleMs);
   }
 
   /** See (2). */
   #passOn(): void {
-    const { consensus, log, preference } = this.#raft;
+    const { consensus, log } = this.#raft;
+    const { preference } = this.#leaderRole;
     const successor = preference.successors.find(
       (id) => consensus.leadership?.peers.get(id)?.durableIndex === log.lastIndex,
     );
-    if (successor !== undefined) this.#raft.perform(consensus.resign(clockAhead, successor));
+    if (successor !== undefined)
+      this.#raft.perform(consensus.resign(because(clockAhead, 'handover'), successor));
   }
 
   /** See (1). */
   #checkStart(): void {
-    const { applier, consensus, host, log, router, transfers } = this.#raft;
+    const { applier, consensus, host, log } = this.#raft;
+    const { transfers } = this.#raft.snapshots;
     const { electionTimeoutMs, leadership, nowMs } = consensus;
-    if (leadership === undefined || router.isLeading) return;
-    if (this.#raft.leader === undefined && host.engine.gates.busy !== undefined) {
+    if (leadership === undefined || this.#raft.isLeading) return;
+    if (this.#leaderRole.leader === undefined && host.engine.gates.busy !== undefined) {
       // The script is read-only, and keeps the log from being applied.
       host.log.write('warning', 'Ending a slow script, because this member has become the leader');
       host.scripting.runner.abort();
@@ -146,17 +143,18 @@ export class Fitness {
     const timeouts = leadership.isEstablished ? applyTimeouts : stalledTimeouts;
     if (nowMs - this.#start.sinceMs <= timeouts * electionTimeoutMs) return;
     this.#abstainsUntilMs = nowMs + abstainTimeouts * electionTimeoutMs;
-    this.#raft.perform(consensus.resign(notServing));
+    this.#raft.perform(consensus.resign(because(notServing)));
   }
 
-  #checkLeaving(hasSuccessor: boolean, unfitMs: number): void {
-    const { consensus, host, preference, router } = this.#raft;
+  #checkLeaving(hasSuccessor: boolean, ineligibleMs: number): void {
+    const { consensus, host, router } = this.#raft;
+    const { preference } = this.#leaderRole;
     const leaving = this.#leaving;
     if (leaving?.done === undefined) return;
     leaving.drain ??= router.beginDrain();
     const { remaining } = leaving.drain;
     const drainMs = Math.max(drainMsMin, 1000 * host.config.integer('shutdown-timeout'));
-    if (remaining > 0 && unfitMs < drainMs) return;
+    if (remaining > 0 && ineligibleMs < drainMs) return;
     if (remaining > 0) {
       host.log.write('warning', `Disconnecting ${remaining} clients that still wait for replies`);
       leaving.drain.abort();
@@ -164,25 +162,27 @@ export class Fitness {
     // The successor may need this member's vote, and then waits for its sessions.
     const isElecting = !router.isCurrent && preference.successors.length > 0;
     const isWaiting = consensus.leadership === undefined ? isElecting : hasSuccessor;
-    if (leaving.wasLeader && isWaiting && unfitMs < 8 * consensus.electionTimeoutMs) return;
+    if (leaving.wasLeader && isWaiting && ineligibleMs < 8 * consensus.electionTimeoutMs) return;
     const { done } = leaving;
     leaving.done = undefined;
     done();
   }
 
   #findObstacle(): string | undefined {
-    const { applier, comparison, consensus, contacts, transfers } = this.#raft;
+    const { applier, comparison, consensus, transport } = this.#raft;
+    const { transfers } = this.#raft.snapshots;
     const diskProblem = this.#checkDisk();
     if (this.#leaving !== undefined) return 'it is shutting down';
     if (diskProblem !== '') return `it cannot write its log: ${diskProblem}`;
     if (comparison.repair.obstacle !== undefined) return comparison.repair.obstacle;
     if (applier.state !== 'ready' || transfers.isReceiving) return 'its data set is not loaded';
-    if (this.#raft.elections.conflict !== undefined) return this.#raft.elections.conflict;
+    if (this.#leaderRole.elections.conflict !== undefined)
+      return this.#leaderRole.elections.conflict;
     if (consensus.nowMs < this.#abstainsUntilMs) return notServing;
     if (this.#mayBeOutdated) return 'its directory may be out of date';
     const isNeeded =
       consensus.nowMs - this.#ledMs > leaderlessTimeouts * consensus.electionTimeoutMs;
-    return contacts.isClockAhead && !isNeeded ? clockAhead : undefined;
+    return transport.isClockAhead && !isNeeded ? clockAhead : undefined;
   }
 
   /**
@@ -190,14 +190,15 @@ export class Fitness {
    * say that it is old, and for good if its configuration names members that it does not know.
    */
   get #mayBeOutdated(): boolean {
-    const { consensus, contacts, host, log } = this.#raft;
-    if (consensus.standing === 'sound' || votersOf(log.membership).length > 1) return false;
+    const { consensus, host, log, transport } = this.#raft;
+    if (consensus.integrity === 'sound' || votersOf(log.membership).length > 1) return false;
     const isListedAlone = listedAddresses(host.config).length === 1;
-    return !isListedAlone || consensus.nowMs < contacts.timeoutMs;
+    return !isListedAlone || consensus.nowMs < transport.timeoutMs;
   }
 
   #checkDisk(): string {
-    const { consensus, host, log, unsaved } = this.#raft;
+    const { consensus, host, log } = this.#raft;
+    const { unsaved } = this.#raft.storage;
     const { isWriting, problem, writes } = log.files;
     const { electionTimeoutMs, nowMs } = consensus;
     if (!isWriting || writes !== this.#write.number)
