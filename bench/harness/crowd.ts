@@ -127,6 +127,7 @@ export class Crowd {
       isSynced: true,
       isLinkUp: true,
       isStalled: false,
+      isPrimaryRolledBack: false,
       keysInSlot: () => 0,
     };
   }

@@ -30,6 +30,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} had to give up {{ $value }} writes in a failover: REPLICATION LEDGER has them"
+      - alert: PrimaryRolledBack
+        expr: increase(starling_primary_rollbacks[1h]) > 0 or (starling_primary_rollbacks > 0 and redis_uptime_in_seconds < 3600)
+        labels: { severity: critical }
+        annotations:
+          summary: "The primary of {{ $labels.instance }} restarted with less data: the replica's log says what was kept"
       - alert: LostWritesUnsaved
         expr: starling_lost_writes_unsaved > 0
         labels: { severity: critical }

@@ -93,6 +93,10 @@ const stats: Field[] = [
     'lost_writes_unsaved',
     'Lost writes that cannot be saved to the ledger, for example because the disk is full. The server keeps its data and refuses a full sync until these writes are saved',
   ],
+  [
+    'primary_rollbacks',
+    'Times that this server, as a replica, found that its primary had restarted with less data',
+  ],
 ];
 
 const replication: Field[] = [
@@ -109,6 +113,14 @@ const replication: Field[] = [
   [
     'master_link_retry_seconds',
     'Seconds until the replica tries to sync again; -1 if an operator has to intervene',
+  ],
+  [
+    'master_rollback',
+    'On a replica that keeps data which its primary lost in a restart: `failover` while it waits for a failover, otherwise `refused`',
+  ],
+  [
+    'startup_data_seconds',
+    'On a primary: seconds since it loaded its data, or -1 if it has synced with another primary since. Replicas use it to tell a restart from a failover',
   ],
   ['slave_stalled', '1 if the replica has stopped at a command that it cannot apply'],
   [
@@ -168,6 +180,7 @@ export const textFields: readonly string[] = [
   'sync_reasons',
   'last_full_sync_reason',
   'former_replids',
+  'master_rollback',
   'master_link_setback',
   'sync_writes_state',
 ];

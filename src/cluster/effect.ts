@@ -119,5 +119,7 @@ export interface DataState {
   readonly isLinkUp: boolean;
   /** Whether replication is stalled on data that this server cannot apply or load. */
   readonly isStalled: boolean;
+  /** Whether the primary has just restarted without writes that this replica has. */
+  readonly isPrimaryRolledBack: boolean;
   keysInSlot(slot: number): number;
 }

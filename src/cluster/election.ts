@@ -16,6 +16,8 @@
  * (3) A replica is stalled if it cannot apply or load its primary's data. A stalled replica does
  *     not stand for election while a sibling that is ahead of it could still win. It waits long
  *     enough for that sibling to hold two elections.
+ * (4) A primary that was rolled back is replaced although it is up. The vote request is marked as
+ *     in a manual failover, so Redis and Valkey nodes grant it too.
  */
 import { marks } from './bus/packet.ts';
 import type { Cluster } from './cluster.ts';
@@ -102,7 +104,7 @@ export class Election {
     const { health, manual, myself, nowMs } = cluster;
     const { primary } = myself;
     const isManual = manual.mayStart;
-    const isWanted = primary?.hasFailed === true;
+    const isWanted = primary?.hasFailed === true || cluster.dataState.isPrimaryRolledBack;
     if (primary === undefined || primary.slots.size === 0 || !(isManual || isWanted)) {
       this.#reason = undefined;
       return;
@@ -269,7 +271,8 @@ export class Election {
     cluster.changedDurably();
     cluster.log('notice', `Starting a failover election for epoch ${attempt.epoch}.`);
     cluster.note('election-started', myself, `offset=${cluster.dataState.offset}`);
-    cluster.broadcast({ is: 'auth-req' }, manual.mayStart ? marks.forced : 0);
+    const isForced = manual.mayStart || cluster.dataState.isPrimaryRolledBack;
+    cluster.broadcast({ is: 'auth-req' }, isForced ? marks.forced : 0);
   }
 
   voted(voter: ClusterNode, epoch: number): void {

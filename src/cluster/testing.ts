@@ -137,6 +137,7 @@ export class Lab {
     const lab = this;
     return {
       isLoading: false,
+      isPrimaryRolledBack: false,
       replicasKnowMigrations: true,
       get isReplicating() {
         return node.follows !== '';

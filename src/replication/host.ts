@@ -89,6 +89,8 @@ interface HostPreviousData {
 
 interface HostCluster {
   readonly cluster: { readonly myself: ClusterNode };
+  /** True if this node's primary has slots, and a replica that may be promoted. */
+  readonly canFailOver: boolean;
   /** Adds an entry to the cluster journal. */
   note(
     event: 'writes-lost' | 'writes-unsaved' | 'writes-unconfirmed' | 'writes-confirmed',

@@ -23,6 +23,15 @@ export interface Lineage {
   readonly ancestors?: readonly (readonly [id: string, offset: number])[];
 }
 
+/** What a replica learns about its primary during the handshake. */
+export interface PrimaryReport {
+  readonly lineage: Lineage;
+  readonly isReplica?: boolean;
+  readonly isSemiSync?: boolean;
+  /** The INFO field `startup_data_seconds`, which Redis and earlier releases lack. */
+  readonly startupDataSeconds?: number;
+}
+
 /** Returns the offset up to which both histories agree, or undefined if they share no ID. */
 export function sharedOffset(ours: Lineage, theirs: Lineage): number | undefined {
   let shared: number | undefined;
@@ -79,6 +88,19 @@ export class LineageReader {
   }
 
   /** Undefined if the primary did not report its IDs. */
+  get report(): PrimaryReport | undefined {
+    const { lineage } = this;
+    if (lineage === undefined) return undefined;
+    const fields = this.#fields;
+    const seconds = Number(fields.get('startup_data_seconds'));
+    return {
+      lineage,
+      isReplica: fields.get('role') === 'slave',
+      isSemiSync: fields.has('sync_writes_replicas'),
+      ...(Number.isSafeInteger(seconds) ? { startupDataSeconds: seconds } : {}),
+    };
+  }
+
   get lineage(): Lineage | undefined {
     const fields = this.#fields;
     const id = fields.get('master_replid');

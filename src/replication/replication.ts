@@ -24,9 +24,11 @@ import type { StreamPosition } from './lost-writes/lost-writes.ts';
 import { Handover } from './primary/handover.ts';
 import { StreamProducer } from './primary/producer.ts';
 import { Replicas } from './primary/replicas.ts';
+import { StartupData } from './primary/startup-data.ts';
 import { SyncWrites } from './primary/sync-writes.ts';
 import { Waits } from './primary/waits.ts';
 import { type LinkOptions, PrimaryLink } from './replica/primary-link.ts';
+import { RollbackGuard } from './replica/rollback-guard.ts';
 import type { PrimaryStream } from './replica/stream.ts';
 import { Restart } from './restart/restart.ts';
 import {
@@ -42,6 +44,7 @@ import {
 import { performRoleEffect } from './role-change.ts';
 
 const secondUs = 1_000_000;
+const rolledBack = 'ROLLEDBACK A replica has writes that this master lost in a restart.';
 
 /**
  * Where the data set came from. `local`: from this server's disk or clients, so an empty data set
@@ -61,6 +64,9 @@ export class Replication {
   readonly ledger: Ledger;
   readonly divergence: DivergenceState;
   readonly restart: Restart;
+  readonly startupData: StartupData;
+  /** How often this server has found that its primary was rolled back. */
+  primaryRollbacks = 0;
   dataSource: DataSource = 'local';
   /** Set on a replica that only makes backups, so that it does not acknowledge any write. */
   withholdsAcks = false;
@@ -84,6 +90,7 @@ export class Replication {
     this.ledger = new Ledger(server, this);
     this.divergence = new DivergenceState(engine.keyspace.observers);
     this.restart = new Restart(server, this);
+    this.startupData = new StartupData(server, this);
     server.loading.memo = (name, text) => this.divergence.take([name, text]);
     engine.fed = (author) => {
       author.writtenOffset = this.offset;
@@ -132,18 +139,27 @@ export class Replication {
     const primary = this.#server.config.replicaOf();
     const { source } = this.restart;
     const resumed = { canResume: source !== undefined, startsWithFile: source === 'rdb' };
+    const rollback = new RollbackGuard(this.#server, resumed.canResume);
+    this.startupData.loaded();
     if (primary === undefined) this.restart.startedAsPrimary();
-    else this.#connectTo({ ...primary, ...resumed });
+    else this.#connectTo({ ...primary, ...resumed, rollback });
+    // Semi-synchronous writes need the stream anyway. This way it includes the first write.
+    if (this.syncWrites.state !== 'off') this.producer.ensureBacklog();
     // The loaded AOF may not be on disk yet. With this write pending, no ACK claims that it is.
     this.restart.updateResumePoint();
   }
 
-  /** Makes this server a replica of `host:port`. */
-  replicateFrom(host: string, port: number): void {
+  /**
+   * Makes this server a replica of `host:port`. `hasMoved` means that this is only a new address of
+   * its primary.
+   */
+  replicateFrom(host: string, port: number, hasMoved = false): void {
     // A primary that is being demoted is allowed to try a partial resync, because its new primary
     // might be its former replica.
     const canResume = this.link?.hasUsablePosition ?? true;
-    this.#connectTo({ host, port, canResume, startsWithFile: false });
+    const kept = hasMoved ? this.link?.rollback : undefined;
+    const rollback = kept ?? new RollbackGuard(this.#server, false);
+    this.#connectTo({ host, port, canResume, rollback, startsWithFile: false });
   }
 
   #connectTo(options: LinkOptions): void {
@@ -181,6 +197,7 @@ export class Replication {
   updateGuard(): void {
     const { config, engine } = this.#server;
     engine.role = sourceGuard(this.groupSource) ?? guardOf(config, this.#role, this.replicas);
+    engine.gates.sentinelRefusal = this.startupData.awaitsFailover ? rolledBack : undefined;
   }
 
   /** Must be called when `isFollowed` or `isPartial` of `groupSource` changes. */
@@ -231,12 +248,12 @@ export class Replication {
 
   /**
    * Invalidates the replication history before the data set is dropped. If this server has writes
-   * that the new primary lacks, the file that saves them is finalized first. If that fails, returns
-   * an error message, and the caller must keep the data.
+   * that the new primary lacks, a copy of the data and the ledger are saved first. If that fails,
+   * returns an error message, and the caller must keep the data.
    */
   discardHistory(): string | undefined {
     const { link } = this;
-    const unsaved = link?.hasOwnData === true ? this.ledger.keep() : undefined;
+    const unsaved = link?.hasOwnData === true ? (link.keepCopy() ?? this.ledger.keep()) : undefined;
     if (unsaved !== undefined) return unsaved;
     link?.disown();
     this.dataSource = 'none';
@@ -255,7 +272,10 @@ export class Replication {
 
   /** Changes the replication ID, for DEBUG CHANGE-REPL-ID. A Raft member keeps its group's ID. */
   changeId(): void {
-    if (!this.isRaftMember) this.history.rename(this.#server.randomId());
+    if (this.isRaftMember) return;
+    // The replicas must not take the unknown ID for a rollback.
+    this.startupData.superseded();
+    this.history.rename(this.#server.randomId());
   }
 
   /** Adopts the primary's new replication ID after a partial resync. */
@@ -387,7 +407,11 @@ export class Replication {
   trimBacklog(): void {
     const { backlog, retainedFrom } = this.history;
     if (backlog === undefined) return;
-    const neededFrom = Math.min(retainedFrom, this.replicas.neededFrom);
+    const neededFrom = Math.min(
+      retainedFrom,
+      this.replicas.neededFrom,
+      this.startupData.retainedFrom,
+    );
     this.#server.engine.keyspace.arena.droppedBytes += backlog.trim(neededFrom);
     this.ledger.landmarks.trim(backlog.start);
   }

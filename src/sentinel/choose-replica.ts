@@ -9,6 +9,8 @@
  *     only as a last resort, and only in the cases that `tiers` lists.
  * (2) A replica that waits for a full sync can lack any amount of data. SENTINEL FAILOVER does not
  *     promote it unless the primary is marked as down.
+ * (3) If the primary was rolled back, only the replicas that have kept their data compete. The
+ *     offsets of the others belong to a different history.
  */
 
 import { asciiLower } from '../base/ascii.ts';
@@ -52,8 +54,8 @@ export function chooseReplica(
   primary: Primary,
   suits: (state: State, replica: Replica) => boolean = () => true,
 ): Replica | undefined {
-  const fit = [...primary.replicas.values()].filter((replica) =>
-    isEligible(state, primary, replica),
+  const fit = withLostData(
+    [...primary.replicas.values()].filter((replica) => isEligible(state, primary, replica)),
   );
   const firstTier = Math.min(...fit.map(tierOf));
   assert(firstTier !== tiers.never, 'sentinel: a replica in the last tier is never eligible');
@@ -67,6 +69,31 @@ export function chooseReplica(
   });
   const best = isFenced ? [...furthest(primary, left)] : left;
   return best.sort((one, other) => tierOf(one) - tierOf(other) || compare(one, other))[0];
+}
+
+/** Returns true if the primary has lost data in a restart, and a replica can take over with it. */
+export function isRolledBack(state: State, primary: Primary): boolean {
+  if (primary.role !== 'master') return false;
+  for (const replica of primary.replicas.values()) {
+    if (offersLostData(replica) && isEligible(state, primary, replica)) return true;
+  }
+  return false;
+}
+
+/** A replica that an operator or another Sentinel has promoted since its report also counts. */
+function offersLostData({ role, rollback }: Replica): boolean {
+  return rollback === 'failover' || (rollback !== undefined && role === 'master');
+}
+
+/** Applies (3). Returns all of `replicas` if there was no rollback. */
+function withLostData(replicas: readonly Replica[]): readonly Replica[] {
+  const offering = replicas.filter(offersLostData);
+  if (offering.length === 0) return replicas;
+  const promoted = offering.filter(({ role }) => role === 'master');
+  if (promoted.length > 0) return promoted;
+  // A replica that has not reached the restarted primary yet may be the most advanced.
+  const ids = new Set(offering.map(({ replicationId }) => replicationId));
+  return replicas.filter(({ isSyncing, replicationId }) => !isSyncing && ids.has(replicationId));
 }
 
 /** Returns true if the replica is reachable and is not in the tier `never`. */
@@ -112,11 +139,15 @@ function isEligible(state: State, primary: Primary, replica: Replica): boolean {
   const { nowMs, periods } = state;
   const { infoMs, linkDownMs } = replica;
   const infoMsMax = primary.isDown ? periods.pingMs * pingPeriods : periods.infoMs * infoPeriods;
+  // A rolled-back primary has been of no use since its restart, however long it took to load.
+  const isKept = replica.rollback === 'failover' && primary.rebootedMs !== 0;
+  const rolledBackMs = isKept ? nowMs - primary.rebootedMs + roundingMs : 0;
+  const outageMs = Math.max(rolledBackMs, primaryDownMs(state, primary));
   return (
     isCandidate(state, replica) &&
     infoMs !== 0 &&
     nowMs - infoMs <= infoMsMax &&
-    linkDownMs <= primaryDownMs(state, primary) + primary.downAfterMs * linkDownPeriods
+    linkDownMs <= outageMs + primary.downAfterMs * linkDownPeriods
   );
 }
 

@@ -412,8 +412,8 @@ export function promotionSeen(state: State, primary: Primary, replica: Replica):
     // Disconnect the clients, so that they ask a Sentinel for the new address and reconnect.
     dropClients(state, primary);
     dropClients(state, replica);
-  } else if (primary.isForced) {
-    // In a failover forced with SENTINEL FAILOVER, the old primary may be alive or resume later.
+  } else if (primary.isForced || replica.rollback !== undefined) {
+    // After SENTINEL FAILOVER or a rollback, the old primary may be alive or resume later.
     // Demote it immediately, to limit the number of writes that it accepts and that are then lost.
     sendReplicaOf(state, primary, replica.address);
   }

@@ -4,6 +4,7 @@
  * quorum of Sentinels agrees.
  */
 import { asciiLower } from '../base/ascii.ts';
+import { isRolledBack } from './choose-replica.ts';
 import { helloChannel, sendHello } from './hello.ts';
 import { closeChannel, removeIfDuplicate } from './members.ts';
 import type { State } from './state.ts';
@@ -102,12 +103,20 @@ function askInfo(state: State, about: Primary | Replica): void {
   // promoted again before it is marked as down.
   const isWatchedClosely =
     about.kind === 'replica'
-      ? primary.isObjectivelyDown || primary.isFailingOver || about.linkDownMs !== 0
+      ? primary.isObjectivelyDown ||
+        primary.isFailingOver ||
+        about.linkDownMs !== 0 ||
+        mayReportRollback(state, about)
       : about.replicas.size === 0 || about.role === 'slave';
   const periodMs = isWatchedClosely ? Math.min(fastInfoPeriodMs, periods.infoMs) : periods.infoMs;
   if (infoMs !== 0 && nowMs - infoMs <= periodMs) return;
   // Do not query an unresponsive server on every tick.
   if (nowMs - infoAskedMs > Math.min(fastInfoPeriodMs, periodMs)) askInfoNow(state, about);
+}
+
+function mayReportRollback({ nowMs, periods }: State, { primary, rollback }: Replica): boolean {
+  const hasRebooted = primary.rebootedMs !== 0 && nowMs - primary.rebootedMs < periods.infoMs;
+  return hasRebooted || rollback !== undefined;
 }
 
 export function askInfoNow(state: State, about: Primary | Replica): void {
@@ -126,6 +135,10 @@ function ping(state: State, about: AnyWatched): void {
 export function takePong(state: State, about: AnyWatched, text: string): void {
   const { contact } = about;
   contact.repliedMs = state.nowMs;
+  // A new connection may lead to a new process, which may have lost its data.
+  if (about.kind === 'primary' && about.infoAskedMs < contact.openedMs.commands) {
+    askInfoNow(state, about);
+  }
   if (['PONG', 'LOADING', 'MASTERDOWN'].some((word) => text.startsWith(word))) {
     contact.availableMs = state.nowMs;
     contact.waitsSinceMs = 0;
@@ -186,9 +199,10 @@ function closeSilentConnections(state: State, { contact, downAfterMs }: AnyWatch
 
 /**
  * Returns a note for the event journal (SENTINEL JOURNAL) if the primary is marked as down only
- * because it reports the replica role.
+ * because it was rolled back or reports the replica role.
  */
 function reasonOf(state: State, about: AnyWatched): string {
+  if (about.kind === 'primary' && isRolledBack(state, about)) return ' #rolled back';
   const isLive = about.kind === 'primary' && about.role === 'slave' && !isSilent(state, about);
   return about.isDown && isLive ? ' #role slave' : '';
 }
@@ -200,12 +214,13 @@ function isSilent({ nowMs }: State, about: AnyWatched): boolean {
 }
 
 /**
- * Returns true if the primary has reported the replica role for too long, or has taken too long to
- * load its data after a restart.
+ * Returns true if the primary has reported the replica role for too long, or if it has restarted
+ * and either lost data or taken too long to load it.
  */
 function isNoPrimary(state: State, primary: Primary): boolean {
   const { nowMs, periods } = state;
   const { downAfterMs, isRebooting, rebootDownAfterMs, rebootedMs, role, roleSinceMs } = primary;
+  if (isRolledBack(state, primary)) return true;
   if (role === 'slave' && nowMs - roleSinceMs > downAfterMs) {
     // Allow time for a hello message with the new configuration. The primary may have swapped roles
     // with one of its replicas. If another Sentinel caused that swap, that Sentinel sends a hello

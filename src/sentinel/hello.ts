@@ -26,6 +26,7 @@ import type { AnyWatched, Peer, Primary } from './watched.ts';
 export const helloChannel = '__sentinel__:hello';
 const fieldCount = 8;
 const idBytesMax = 128;
+const duplicateWarningPeriodMs = 60_000;
 /**
  * The largest accepted epoch, which is never reached in normal operation. It keeps epochs well
  * below 2^53, where incrementing a number loses precision.
@@ -84,7 +85,11 @@ export function sendHellosSoon({ periods }: State, primary: Primary): void {
 
 export function takeHello(state: State, text: string): void {
   const hello = parseHello(text);
-  if (hello === undefined || hello.runId === state.myId) return;
+  if (hello === undefined) return;
+  if (hello.runId === state.myId) {
+    warnIfDuplicate(state, hello);
+    return;
+  }
   const primary = state.primaries.get(hello.primaryName);
   const address = state.addressOf(hello.host, hello.port);
   if (primary === undefined || address === undefined) return;
@@ -100,6 +105,24 @@ export function takeHello(state: State, text: string): void {
   const isNewer = hello.configEpoch > primary.configEpoch;
   if (isNewer || isBetter(state, primary, hello)) adoptConfiguration(state, primary, peer, hello);
   else if (winsEpochTie(state, primary, hello)) bumpEpoch(state, primary);
+}
+
+/** Sentinels with one ID ignore each other, and the others count them as a single voter. */
+function warnIfDuplicate(state: State, hello: Hello): void {
+  const { duplicateIdMs, myId, nowMs, primaries } = state;
+  const primary = primaries.get(hello.primaryName);
+  if (primary === undefined || isOwnAddress(state, primary, hello)) return;
+  // After a failover, our own address is unknown until we have reconnected.
+  if ([primary, ...primary.replicas.values()].every(({ contact }) => contact.localHost === ''))
+    return;
+  if (nowMs - duplicateIdMs < duplicateWarningPeriodMs) return;
+  state.duplicateIdMs = nowMs;
+  state.log(
+    'warning',
+    `The Sentinel at ${hello.host}:${hello.port} has the same ID as this one (${myId}), so the ` +
+      "two count as one and a failover may be impossible. Stop one of them, delete the 'sentinel " +
+      "myid' line from its configuration file, and start it again.",
+  );
 }
 
 /**

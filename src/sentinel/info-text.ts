@@ -36,6 +36,11 @@ export interface Report {
   readonly withheldPriority: number;
   /** True if the replica has stopped at a replicated command that it could not apply. */
   readonly isStalled: boolean;
+  readonly replicationId: string;
+  /** True during a full sync. */
+  readonly isSyncing: boolean;
+  /** Set if the replica keeps writes that its primary has lost in a restart. */
+  readonly rollback: 'failover' | 'refused' | undefined;
   readonly offset: number | undefined;
   readonly isAnnounced: boolean | undefined;
 }
@@ -73,6 +78,7 @@ export function readInfo(text: string): Report {
   }
   const role = fields.get('role');
   const linkStatus = fields.get('master_link_status');
+  const rollback = fields.get('master_rollback');
   const clockUs = integer(fields.get('server_time_usec'));
   const announced = integer(fields.get('replica_announced'));
   return {
@@ -93,6 +99,9 @@ export function readInfo(text: string): Report {
     priority: integer(fields.get('slave_priority')),
     withheldPriority: integer(fields.get('slave_priority_configured')) ?? 0,
     isStalled: fields.get('slave_stalled') === '1',
+    replicationId: fields.get('master_replid') ?? '',
+    isSyncing: fields.get('master_sync_in_progress') === '1',
+    rollback: rollback === 'failover' || rollback === 'refused' ? rollback : undefined,
     offset: integer(fields.get('slave_repl_offset')),
     isAnnounced: announced === undefined ? undefined : announced !== 0,
   };

@@ -157,6 +157,7 @@ export function resetPrimary(state: State, primary: Primary, keepsPeers: boolean
   primary.isDown = false;
   primary.isObjectivelyDown = false;
   primary.isRebooting = false;
+  primary.rebootedMs = 0;
   primary.isScriptKilled = false;
   primary.leader = '';
   primary.failover = 'none';

@@ -87,9 +87,11 @@ function noteRunId(state: State, about: Primary | Replica, runId: string): void 
   if (about.runId !== '') {
     state.event('notice', '+reboot', about);
     about.withheldPriority = 0;
-    if (about.kind === 'replica') about.isAttached = false;
-    if (about.kind === 'primary' && about.rebootDownAfterMs !== 0) {
-      about.isRebooting = true;
+    if (about.kind === 'replica') {
+      about.isAttached = false;
+      about.rollback = undefined;
+    } else {
+      about.isRebooting = about.rebootDownAfterMs !== 0;
       about.rebootedMs = state.nowMs;
     }
   }
@@ -151,16 +153,23 @@ function meetReplicas(state: State, primary: Primary, { replicas }: Report): voi
   }
 }
 
-function noteReplica({ nowMs }: State, replica: Replica, report: Report): void {
+function noteReplica(state: State, replica: Replica, report: Report): void {
   if (report.role !== 'slave') return;
   const host = report.primaryHost ?? replica.primaryHost;
   const port = report.primaryPort ?? replica.primaryPort;
   const isSame = asciiLower(host) === asciiLower(replica.primaryHost);
-  if (!isSame || port !== replica.primaryPort) replica.primaryChangedMs = nowMs;
+  if (!isSame || port !== replica.primaryPort) replica.primaryChangedMs = state.nowMs;
   replica.primaryHost = host;
   replica.primaryPort = port;
   replica.isLinkUp = report.isLinkUp ?? replica.isLinkUp;
+  replica.isSyncing = report.isSyncing;
+  replica.replicationId = report.replicationId;
   replica.isStalled = report.isStalled;
+  const rollback = state.isAt(replica.primary.address, host, port) ? report.rollback : undefined;
+  if (rollback !== undefined && replica.rollback === undefined) {
+    state.event('warning', '+master-rollback', replica);
+  }
+  replica.rollback = rollback;
   replica.offset = report.offset ?? replica.offset;
   replica.isAnnounced = report.isAnnounced ?? replica.isAnnounced;
 }

@@ -81,6 +81,8 @@ export class State {
   isTilted = false;
   tiltedMs = 0;
   isChanged = false;
+  /** When we last warned that another Sentinel has our ID. */
+  duplicateIdMs = Number.NEGATIVE_INFINITY;
   /**
    * The primaries for which this Sentinel has started a failover election. A primary is listed
    * while this Sentinel's vote for itself is waiting to be saved.

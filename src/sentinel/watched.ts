@@ -8,7 +8,7 @@
  *     pinged over a single connection.
  */
 import type { Address } from './address.ts';
-import type { ReplicationPosition } from './info-text.ts';
+import type { ReplicationPosition, Report } from './info-text.ts';
 
 /** Commands use one connection, and the hello subscription uses another. */
 export type Channel = 'commands' | 'messages';
@@ -229,8 +229,12 @@ export class Replica extends DataServer {
   primaryHost = '';
   primaryPort = 0;
   isLinkUp = false;
+  isSyncing = false;
+  replicationId = '';
   /** The replica has stopped replicating at a command that it could not apply. */
   isStalled = false;
+  /** What it last reported, as a replica, about a rollback of `primary`. */
+  rollback: Report['rollback'];
   /** The primary's latest INFO listed this replica, and the replica has not restarted since. */
   isAttached = false;
   offset = 0;

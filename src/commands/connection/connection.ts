@@ -6,6 +6,7 @@ import { untilNul } from '../../engine/config/c-text.ts';
 import type { Context } from '../../engine/context.ts';
 import { replyModules } from '../../engine/modules.ts';
 import { fail, replyErrors, wrongArity } from '../../engine/reply-error.ts';
+import { isSentinel } from '../../engine/session.ts';
 import { takeProduced } from '../../keyspace/produced.ts';
 import { producedMark } from '../../values/stream/produced-text.ts';
 import { int32Argument } from '../int32-argument.ts';
@@ -32,6 +33,8 @@ function ping(ctx: Context): void {
     if (args.count === 1) reply.bulkText('');
     else reply.bulk(args.bytes, args.start(1), args.end(1));
   } else if (args.count === 1) {
+    const refusal = ctx.engine.gates.sentinelRefusal;
+    if (refusal !== undefined && isSentinel(session)) fail(refusal);
     reply.simple('PONG');
   } else {
     if (session.repeats) passAnnotations(ctx);

@@ -458,6 +458,7 @@ raft-wait-timeout 5000
 repl-sync-on-timeout error
 repl-sync-replicas 0
 repl-sync-timeout-ms 10000
+replica-on-rollback auto
 reported-redis-version ${redisVersion}
 warm-up-ms 0
 `;

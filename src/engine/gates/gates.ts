@@ -102,6 +102,8 @@ export class ServerGates {
   bits = gateBits.protected;
   #busy: string | undefined;
   #noSpace: string | undefined;
+  /** The error for a Sentinel's PING, which makes the Sentinel mark this server as down. */
+  sentinelRefusal: string | undefined;
   #raft: RaftHooks | undefined;
 
   /** Undefined outside Raft mode. */

@@ -4,11 +4,12 @@ import type { Args } from '../../engine/args.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
 import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
-import type { Session } from '../../engine/session.ts';
+import { isSentinel, type Session } from '../../engine/session.ts';
 import type { GroupSource } from '../group-source.ts';
 import { idLength } from '../history.ts';
 import type { FailoverPlan, FailoverTarget } from '../primary/failover.ts';
 import { type Preferences, readPreferences } from '../primary/preferences.ts';
+import type { RollbackState } from '../rollback.ts';
 import { replicationRows } from './rows.ts';
 
 export interface RoleReplyReplica {
@@ -74,6 +75,8 @@ export interface ReplicationMachine {
   preferences(session: Session): Preferences;
   /** Handles REPLCONF ACK. `syncedOffset` is the fsynced AOF offset, or -1 if not given. */
   acknowledged(session: Session, offset: number, syncedOffset: number): void;
+  /** Handles REPLCONF ROLLBACK, from a replica that has more data than this server. */
+  rollbackReported(state: RollbackState): void;
   /** Handles REPLCONF GETACK from our primary. */
   acknowledge(): void;
   /**
@@ -96,8 +99,6 @@ export interface ReplicationMachine {
 /** The exclusive upper bound of a signed 64-bit integer. */
 const int64Limit = 2 ** 63;
 const portMax = 65_535;
-/** The client name prefix of Sentinel connections. */
-const sentinelPrefix = 'sentinel-';
 const partialData =
   "ERR The group has only part of its master's data. Wait for the full sync, or delete that " +
   'part with REPLICAOF NO DATA';
@@ -129,7 +130,7 @@ function failover({ args, reply, session }: Context, machine: ReplicationMachine
   if (args.count === 2 && args.is(1, 'abort')) {
     if (!machine.abortFailover()) fail('ERR No failover in progress.');
   } else {
-    const refusal = machine.failOver(readFailover(args, session.name.startsWith(sentinelPrefix)));
+    const refusal = machine.failOver(readFailover(args, isSentinel(session)));
     if (refusal !== undefined) fail(refusal);
   }
   reply.ok();
@@ -169,8 +170,7 @@ function replicaOf(ctx: Context, machine: ReplicationMachine): void {
   if (machine.isFailingOver) {
     // REPLICAOF from a Sentinel aborts our failover. The Sentinels have already chosen a primary,
     // and the replica that we are failing over to might be hung.
-    const isForSentinel = session.name.startsWith(sentinelPrefix);
-    if (!isForSentinel) fail('ERR REPLICAOF not allowed while failing over.');
+    if (!isSentinel(session)) fail('ERR REPLICAOF not allowed while failing over.');
     machine.abortFailover();
   }
   if (args.is(1, 'no') && args.is(2, 'one')) {
@@ -188,7 +188,7 @@ function replicaOf(ctx: Context, machine: ReplicationMachine): void {
 function groupReplicaOf(ctx: Context, source: GroupSource | undefined): void {
   const { args, engine, keyspace, reply, session } = ctx;
   // A Sentinel that once saw the group as a replica would undo the takeover, and so erase its data.
-  if (source === undefined || session.isReplica || session.name.startsWith(sentinelPrefix)) {
+  if (source === undefined || session.isReplica || isSentinel(session)) {
     fail('ERR REPLICAOF not allowed in Raft mode for a Sentinel or a replica.');
   }
   const request = `user request from '${engine.describe(session)}'`;
@@ -271,6 +271,7 @@ function replconf(ctx: Context, machine: ReplicationMachine): void {
     }
     if (args.is(i, 'set-cluster-node-id')) setNodeId(ctx, i + 1, machine);
     else if (args.is(i, 'expect-cluster-node-id')) expectNodeId(args, i + 1, machine);
+    else if (args.is(i, 'rollback')) machine.rollbackReported(rollbackStateAt(args, i + 1));
     else readPreferences(args, i, machine.preferences(session));
   }
   reply.ok();
@@ -284,6 +285,11 @@ function setNodeId({ args, session }: Context, at: number, machine: ReplicationM
   if (!machine.isCluster) fail('ERR This instance has cluster support disabled');
   if (args.length(at) !== idLength) fail(`ERR Unknown node ${args.text(at).slice(0, idLength)}`);
   machine.preferences(session).nodeId = args.text(at);
+}
+
+function rollbackStateAt(args: Args, at: number): RollbackState {
+  if (args.is(at, 'failover')) return 'failover';
+  return args.is(at, 'refused') ? 'refused' : fail(replyErrors.syntax);
 }
 
 function expectNodeId(args: Args, at: number, { nodeId }: ReplicationMachine): void {

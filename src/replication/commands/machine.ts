@@ -1,12 +1,13 @@
 /** The server operations behind the replication commands, such as REPLICAOF, PSYNC and WAIT. */
 import { asciiLower } from '../../base/ascii.ts';
-import type { Session } from '../../engine/session.ts';
+import { isSentinel, type Session } from '../../engine/session.ts';
 import type { GroupSource } from '../group-source.ts';
 import { isSameId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { FailoverPlan } from '../primary/failover.ts';
 import type { Preferences } from '../primary/preferences.ts';
 import type { Replication } from '../replication.ts';
+import type { RollbackState } from '../rollback.ts';
 import type { DiskRequirement, ReplicationMachine, RoleReply } from './commands.ts';
 
 export class ServerReplication implements ReplicationMachine {
@@ -64,7 +65,8 @@ export class ServerReplication implements ReplicationMachine {
     const replication = this.#replication;
     const { link } = replication;
     const isSame = link?.port === port && asciiLower(link.host) === asciiLower(host);
-    if (isSame && link.syncFailures.reason === undefined) {
+    const acceptsRollback = link?.rollback.state !== undefined && !isSentinel(session);
+    if (isSame && link.syncFailures.reason === undefined && !acceptsRollback) {
       log.write(
         'notice',
         'REPLICAOF would result into synchronization with the master we are already connected ' +
@@ -113,8 +115,10 @@ export class ServerReplication implements ReplicationMachine {
   }
 
   syncRefusal(): string | undefined {
-    const { link } = this.#replication;
-    if (this.isFailingOver) return "NOMASTERLINK Can't SYNC while failing over";
+    const { link, startupData } = this.#replication;
+    if (this.isFailingOver || startupData.awaitsFailover) {
+      return "NOMASTERLINK Can't SYNC while failing over";
+    }
     if (link === undefined || link.state === 'connected') return undefined;
     return "NOMASTERLINK Can't SYNC while not connected with my master";
   }
@@ -144,6 +148,10 @@ export class ServerReplication implements ReplicationMachine {
     waits.check();
     syncWrites.acknowledged();
     handover.advance();
+  }
+
+  rollbackReported(state: RollbackState): void {
+    this.#replication.startupData.rollbackReported(state);
   }
 
   acknowledge(): void {

@@ -9,7 +9,8 @@
  *           └──▶ an error: fall back to SYNC, or retry later
  *
  * The reply to INFO shows where the primary's history diverged from the replica's. The replica can
- * therefore tell which of its writes a full sync would discard.
+ * therefore tell which of its writes a full sync would discard. If it would rather keep them, it
+ * sends REPLCONF ROLLBACK instead of PSYNC, and the handshake fails.
  *
  * In a cluster the replica also sends its own node ID, and the ID that it expects the primary to
  * have. After a restart another node might have the primary's address, and that node's data must
@@ -23,8 +24,9 @@
  * The primary sends empty lines to keep the connection alive while it prepares its reply.
  */
 import { idLength } from '../history.ts';
-import { type Lineage, LineageReader } from '../lineage.ts';
+import { type Lineage, LineageReader, type PrimaryReport } from '../lineage.ts';
 import { backupCapability, rdbCapabilities } from '../primary/preferences.ts';
+import type { RollbackState } from '../rollback.ts';
 
 export interface HandshakePlan {
   readonly user: string;
@@ -41,6 +43,8 @@ export interface HandshakePlan {
    * diverged.
    */
   readonly asksLineage: boolean;
+  /** Returns the reason not to sync with this primary, if there is one. */
+  readonly declines?: (report: PrimaryReport) => RollbackState | undefined;
   readonly makesBackups: boolean;
   /** In cluster mode: our node ID and that of our primary. */
   readonly nodeIds?: { readonly own: string; readonly primary: string } | undefined;
@@ -66,7 +70,7 @@ export interface HandshakeStep {
 }
 
 type ReplconfStep = 'port' | 'address' | 'capabilities' | 'version' | 'ownId' | 'primaryId';
-type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'psync';
+type Waiting = 'ping' | 'auth' | ReplconfStep | 'lineage' | 'rollback' | 'psync';
 
 /**
  * The newest Valkey version whose RDB files and replication stream we can read. A Valkey primary
@@ -139,7 +143,14 @@ export class Handshake {
       case 'auth':
         return this.#authenticated(text);
       case 'lineage':
-        return this.#lineage.take(text) ? this.#ask([]) : nothing;
+        return this.#lineage.take(text) ? this.#reported() : nothing;
+      case 'rollback':
+        // The refusal of a pipelined PSYNC precedes the reply.
+        if (this.#isAhead && text.startsWith('-')) {
+          this.#isAhead = false;
+          return nothing;
+        }
+        return { ...nothing, outcome: { is: 'failed' } };
       case 'psync':
         return text === '' ? nothing : this.#answered(text);
       default:
@@ -201,6 +212,14 @@ export class Handshake {
     else if (this.#asksLineage) this.#waiting = 'lineage';
     else return this.#ask(logs);
     return { sends: [], logs };
+  }
+
+  #reported(): HandshakeStep {
+    const { report } = this.#lineage;
+    const state = report && this.#plan.declines?.(report);
+    if (state === undefined) return this.#ask([]);
+    this.#waiting = 'rollback';
+    return { sends: [['REPLCONF', 'rollback', state]], logs: [] };
   }
 
   #ask(logs: (readonly [LogLevel, string])[]): HandshakeStep {

@@ -9,14 +9,17 @@ import type { Connection } from '../../platform/network.ts';
 import { ReplyBuffers } from '../../resp/reply-buffers.ts';
 import { ReplyWriter } from '../../resp/reply-writer.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
+import { noId } from '../history.ts';
 import type { ReplicationHost } from '../host.ts';
 import { explain, type Resync, reasonOf } from '../journal.ts';
-import type { Lineage } from '../lineage.ts';
+import type { Lineage, PrimaryReport } from '../lineage.ts';
+import type { RollbackState } from '../rollback.ts';
 import { Fence } from './fence.ts';
 import { Handshake, type HandshakeOutcome } from './handshake.ts';
 import { identityOf } from './identity.ts';
 import { LinkCarrier } from './link-carrier.ts';
 import { PayloadReceiver, type SyncPoint } from './payload-receiver.ts';
+import type { RollbackGuard } from './rollback-guard.ts';
 import { PrimaryStream } from './stream.ts';
 import type { Transfer } from './transfer.ts';
 import { UpstreamLink, type UpstreamOptions } from './upstream-link.ts';
@@ -27,9 +30,12 @@ const nothing = new Uint8Array(0);
  * further data stays in the primary's buffers.
  */
 const deferredBytesMax = 16 * 1024 * 1024;
+/** The pause after declining a full sync that the primary has already begun to prepare. */
+const declinedPauseSeconds = 10;
 
 export interface LinkOptions extends UpstreamOptions {
   readonly startsWithFile: boolean;
+  readonly rollback: RollbackGuard;
 }
 
 export class PrimaryLink extends UpstreamLink {
@@ -47,6 +53,7 @@ export class PrimaryLink extends UpstreamLink {
    * server, such as this one, discards in a full sync because its primary lacks them.
    */
   canReplay = false;
+  readonly rollback: RollbackGuard;
   readonly session: Session;
   protected readonly stream: PrimaryStream;
   readonly #server: ReplicationHost;
@@ -59,6 +66,9 @@ export class PrimaryLink extends UpstreamLink {
   #isDeferred = false;
   /** An ACK is due once the AOF is fsynced up to this offset. -1 means that no ACK is pending. */
   #owedOffset = -1;
+  #pauseSeconds = 0;
+  /** Describes the data of the current full sync, if it lacks some of our writes. */
+  #lesserData: string | undefined;
   readonly #fence = new Fence();
   #receiver: PayloadReceiver | undefined;
 
@@ -66,6 +76,7 @@ export class PrimaryLink extends UpstreamLink {
     super(server, options);
     this.#server = server;
     this.startedWithFile = options.startsWithFile;
+    this.rollback = options.rollback;
     this.#carrier = new LinkCarrier(() => this.lost(''));
     const nowMs = server.engine.keyspace.nowMs;
     const reply = new ReplyWriter(new ReplyBuffers());
@@ -108,9 +119,16 @@ export class PrimaryLink extends UpstreamLink {
     return this.canResume && !this.syncFailures.isFinal;
   }
 
+  /** Saves the local data if the full sync would lose some of it. Returns an error message. */
+  keepCopy(): string | undefined {
+    if (this.#lesserData === undefined) return undefined;
+    return this.#server.previousData.keep(this.#lesserData, () => this.keepAlive());
+  }
+
   /** Called when the local data is dropped for a full sync. */
   disown(): void {
     this.hasOwnData = false;
+    this.rollback.disarm();
     this.machine.canResume = false;
   }
 
@@ -144,9 +162,22 @@ export class PrimaryLink extends UpstreamLink {
       known: this.canResume ? { id: history.id, offset: history.offset } : undefined,
       handsOver,
       asksLineage: ledger.asksLineage,
+      declines: (report) => this.#declines(report),
       makesBackups: this.#server.backups.isOn,
       isPipelined: this.downSinceMs > 0 && this.canResume && !handsOver && !this.#avoidsPipelining,
     });
+  }
+
+  #declines(report: PrimaryReport): RollbackState | undefined {
+    const { cluster, config } = this.#server;
+    const state = this.rollback.judge(report, `${this.host}:${this.port}`);
+    // A replica that cannot be promoted waits for the others, but does not hold up the primary.
+    const isBarred = cluster === undefined && config.integer('replica-priority') === 0;
+    return state !== undefined && isBarred ? 'refused' : state;
+  }
+
+  protected override setBack(reason: string): void {
+    if (reason.includes('-LOADING')) this.rollback.primaryIsLoading();
   }
 
   protected override heard(count: number): void {
@@ -177,6 +208,7 @@ export class PrimaryLink extends UpstreamLink {
       return;
     }
     handover.answered('accepted');
+    if (outcome.is === 'full' && this.#declinesWithoutInfo(outcome)) return;
     this.#record(outcome);
     this.#server.replication.ledger.warnOfUnrecoverableWrites();
     if (outcome.is === 'continue') {
@@ -221,8 +253,19 @@ export class PrimaryLink extends UpstreamLink {
 
   // Full sync.
 
+  /** If the primary does not let us run INFO, its offer is the first sign of a rollback. */
+  #declinesWithoutInfo(point: SyncPoint): boolean {
+    if (this.lineage !== undefined || point.offset < 0) return false;
+    if (this.#declines({ lineage: lineageAt(point) }) === undefined) return false;
+    this.#pauseSeconds = declinedPauseSeconds;
+    this.abandon();
+    return true;
+  }
+
   #beginTransfer(point: SyncPoint): void {
     const { engine, replication } = this.#server;
+    const shortfall = this.rollback.shortfallOf(this.lineage ?? lineageAt(point));
+    this.#lesserData = shortfall && `the ${shortfall} data of primary ${this.host}:${this.port}`;
     const unsaved = this.hasOwnData ? replication.ledger.prepare(this.lineage) : undefined;
     if (unsaved !== undefined) {
       this.perform(this.machine.unsaved(unsaved, engine.keyspace.nowMs));
@@ -267,6 +310,9 @@ export class PrimaryLink extends UpstreamLink {
     const { engine, replication } = this.#server;
     this.#receiver = undefined;
     this.machine.online();
+    this.rollback.inSync();
+    replication.startupData.superseded();
+    this.#lesserData = undefined;
     this.hasOwnData = true;
     // The sync succeeded, so this server has no writes that the primary lacks.
     replication.ledger.ownSince = undefined;
@@ -373,6 +419,7 @@ export class PrimaryLink extends UpstreamLink {
     this.#receiver = undefined;
     replication.ledger.cancel();
     if (this.state === 'connected') {
+      if (this.hasOwnData) this.rollback.inSync();
       engine.sessionClosed(this.session);
       this.#carrier.isDestroyed = true;
     }
@@ -394,11 +441,16 @@ export class PrimaryLink extends UpstreamLink {
 
   /** Called once a second. */
   tick(): void {
-    this.secondPassed();
+    if (this.#pauseSeconds > 0) this.#pauseSeconds--;
+    else this.secondPassed();
     this.acknowledge();
   }
 
   wallClockChanged(): void {
     this.machine.lastIoMs = this.#server.engine.keyspace.nowMs;
   }
+}
+
+function lineageAt({ id, offset }: SyncPoint): Lineage {
+  return { id, offset, secondId: noId, secondOffset: -1 };
 }

@@ -16,7 +16,7 @@ import type { Effect } from '../../cluster/effect.ts';
 import type { FanOut } from '../../cluster/fan-out/fan-out.ts';
 import * as deferredFanOut from '../../cluster/fan-out/fan-out.ts';
 import { JournalFile } from '../../cluster/journal-file.ts';
-import type { Link } from '../../cluster/node.ts';
+import { type Link, nodeFlags } from '../../cluster/node.ts';
 import { readNodes, writeNodes } from '../../cluster/nodes-file.ts';
 import { NodesStore } from '../../cluster/nodes-store.ts';
 import { Redirects } from '../../cluster/redirects.ts';
@@ -147,6 +147,12 @@ export class ClusterMode implements ClusterService {
     return this.#fanOut;
   }
 
+  get canFailOver(): boolean {
+    const { primary } = this.cluster.myself;
+    if (primary?.isVoter !== true) return false;
+    return primary.replicas.some((replica) => !replica.is(nodeFlags.noFailover));
+  }
+
   get nowMs(): number {
     return this.#baseMs + Math.floor(this.#server.platform.clock.monotonicUs() / 1000);
   }
@@ -264,7 +270,7 @@ export class ClusterMode implements ClusterService {
       case 'follow':
         if (effect.isSamePrimary) this.dataState.primaryMoves();
         else this.dataState.primaryChanged();
-        replication.replicateFrom(effect.host, effect.port);
+        replication.replicateFrom(effect.host, effect.port, effect.isSamePrimary);
         return;
       case 'fence':
         replication.link?.fence(effect.forMs);

@@ -95,6 +95,10 @@ export class ServerDataState implements DataState {
     return this.#server.replication.link?.state === 'connected';
   }
 
+  get isPrimaryRolledBack(): boolean {
+    return this.#server.replication.link?.rollback.state === 'failover';
+  }
+
   get isStalled(): boolean {
     const { link } = this.#server.replication;
     if (link === undefined) return false;

@@ -18,6 +18,7 @@ export function replicationSection(server: Server): InfoSection {
         ...(link === undefined ? (groupSource?.infoFields ?? []) : linkFields(server, link)),
         ...replicaFields(server),
         ...historyFields(server),
+        ...startupFields(server),
         ...latestFullFields(server),
         ...syncFields(server),
       ];
@@ -63,6 +64,7 @@ function linkFields({ config, engine, replication }: Server, link: PrimaryLink):
       ['master_link_retry_seconds', link.syncFailures.isFinal ? -1 : Math.ceil(waitMs / secondMs)],
     );
   }
+  if (link.rollback.state !== undefined) fields.push(['master_rollback', link.rollback.state]);
   const priority = config.integer('replica-priority');
   // A replica that must not be promoted reports priority 0, which Sentinels never select.
   if (replication.isPromotable) fields.push(['slave_priority', priority]);
@@ -108,6 +110,10 @@ function historyFields({ config, replication }: Server): InfoField[] {
     ['repl_backlog_first_byte_offset', backlog === undefined ? 0 : backlog.start + 1],
     ['repl_backlog_histlen', backlog === undefined ? 0 : offset - backlog.start],
   ];
+}
+
+function startupFields({ replication: { role, startupData } }: Server): InfoField[] {
+  return role.is === 'primary' ? [['startup_data_seconds', startupData.seconds]] : [];
 }
 
 function syncFields({ config, replication: { link, syncWrites } }: Server): InfoField[] {

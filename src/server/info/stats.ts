@@ -58,7 +58,7 @@ function traffic({ engine: { stats }, metrics }: Runtime): InfoField[] {
   ];
 }
 
-function writes({ replication: { ledger, syncWrites } }: DataParts): InfoField[] {
+function writes({ replication: { ledger, primaryRollbacks, syncWrites } }: DataParts): InfoField[] {
   return [
     ['sync_writes_confirmed', syncWrites.confirmed],
     ['sync_writes_failed', syncWrites.failed],
@@ -66,6 +66,7 @@ function writes({ replication: { ledger, syncWrites } }: DataParts): InfoField[]
     ['lost_writes_commands', ledger.lostCommands],
     ['lost_writes_missing_bytes', ledger.missingBytes],
     ['lost_writes_unsaved', ledger.unsavedCommands],
+    ['primary_rollbacks', primaryRollbacks],
   ];
 }
 

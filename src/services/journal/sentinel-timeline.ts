@@ -38,6 +38,7 @@ const words: ReadonlyMap<string, readonly [event: string, about: 'subject' | 'wi
   ['+failover-requested', ['failover-asked', 'subject']],
   ['+failover-without-handover', ['handover-missed', 'subject']],
   ['+lost-writes', ['writes-lost', 'subject']],
+  ['+master-rollback', ['rollback-found', 'subject']],
   ['+unsaved-writes', ['writes-unsaved', 'subject']],
 ]);
 /** Events which show that a server has replied. */

@@ -166,6 +166,10 @@ const templates: ReadonlyMap<string, EventTemplate> = new Map([
   ],
   ['silent-role', template('reach', 'warning', '{node} reports the replica role to {seen}')],
   ['unseated', explains('failover', 'warning', '{node} IS A REPLICA and must be replaced')],
+  [
+    'rollback-found',
+    explains('failover', 'warning', '{node} has writes that its primary LOST IN A RESTART'),
+  ],
   ['chosen', template('failover', 'info', '{seen} selects {node} for promotion')],
   ['switched', template('failover', 'warning', '{node} MOVES {detail}')],
   ['given-up', explains('failover', 'warning', '{seen} aborts the failover of {node}')],

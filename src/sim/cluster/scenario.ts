@@ -16,10 +16,18 @@ export const clusterProfiles = ['all', 'moves', 'partitions', 'restarts', 'failo
  *   node restarts.
  * - `confirmed`: writes are persisted and replicated semi-synchronously. In scenarios where only
  *   some replicas must acknowledge a write, only one node fails at a time.
+ * - `rollbacks`: nodes restart quickly with less data, and no confirmed write may be lost.
  * - `addresses`: nodes restart at new or reused addresses. Unlike the others, this profile is also
  *   chosen for some seeds if no profile is requested.
  */
-export const namedProfiles = ['handovers', 'rushes', 'losses', 'confirmed', 'addresses'] as const;
+export const namedProfiles = [
+  'handovers',
+  'rushes',
+  'losses',
+  'confirmed',
+  'rollbacks',
+  'addresses',
+] as const;
 export type ClusterProfile = (typeof clusterProfiles | typeof namedProfiles)[number];
 
 type OwnFault =
@@ -142,6 +150,7 @@ const faultsOf: Record<ClusterProfile, readonly FaultKind[]> = {
   rushes: ['rush'],
   losses: ['cut', 'split', 'split', 'pause', 'failover', 'move', 'assign'],
   confirmed: ['cut', 'split', 'snip', 'pause', 'kill', 'crash', 'failover', 'rush', 'move'],
+  rollbacks: [],
   addresses: ['readdress', 'readdress', 'readdress', 'kill', 'pause', 'cut'],
 };
 
@@ -192,9 +201,31 @@ export function drawCluster(seed: number, requested?: ClusterProfile): ClusterSc
     givesSlot: late.chance(0.3),
     movesWhole: profile === 'handovers' || seed % 2 === 1,
   };
+  if (profile === 'rollbacks') return withRollbacks(late, scenario);
   if (!isConfirmed || replicasEach === 1) return scenario;
   if (late.chance(0.6)) return withFewer(late, scenario);
   return late.chance(0.5) ? withApart(late, scenario) : scenario;
+}
+
+/**
+ * Builds a scenario with semi-synchronous writes, in which one node at a time restarts quickly. It
+ * comes back empty, or with the RDB file of its last full sync.
+ */
+function withRollbacks(random: Prng, scenario: ClusterScenario): ClusterScenario {
+  const { nodeTimeoutMs, replicasEach, shards } = scenario;
+  const periodMs = 3 * nodeTimeoutMs + 5 * second;
+  const shard = random.below(shards);
+  const steps = Array.from(
+    { length: 1 + random.below(3) },
+    (_, i): ClusterStep => ({
+      atMs: i * periodMs + second + random.below(second),
+      is: random.pick(['kill', 'crash']),
+      member: shard + shards * (i % (1 + replicasEach)),
+      forMs: random.below(random.pick([20, nodeTimeoutMs])),
+    }),
+  );
+  const troubleMs = steps.length * periodMs;
+  return { ...scenario, appendsAlways: false, syncReplicas: 1, steps, troubleMs };
 }
 
 /**

@@ -249,7 +249,8 @@ export class ClusterStage extends Stage<ClusterScenario, ClusterMember> {
    */
   get #losesNothing(): boolean {
     const { appendsAlways, nodeTimeoutMs, profile, steps } = this.scenario;
-    if (profile !== 'handovers') return ['moves', 'rushes', 'confirmed'].includes(profile);
+    if (profile !== 'handovers')
+      return ['moves', 'rushes', 'confirmed', 'rollbacks'].includes(profile);
     return steps.every((step) => {
       if (step.is !== 'strike' || step.how === 'cancel' || step.how === 'snip') return true;
       const isShort = step.forMs < nodeTimeoutMs / 2;

@@ -18,11 +18,11 @@ export class TestCluster {
   readonly members: readonly ClusterMember[];
   readonly #operator = this.world.addMachine('operator').boot();
 
-  constructor(replicasEach: number, emptyNodes = 0) {
+  constructor(replicasEach: number, emptyNodes = 0, more: readonly string[] = []) {
     const { world } = this;
     const settings = { nodeTimeoutMs: 2000, appendsAlways: true, syncReplicas: 0 };
     this.members = Array.from({ length: shards * (1 + replicasEach) + emptyNodes }, (_, i) => {
-      return new ClusterMember(world.addMachine(`n${i + 1}`), settings);
+      return new ClusterMember(world.addMachine(`n${i + 1}`), settings, more);
     });
     bootCluster(this.members, { shards, replicasEach }, world.forkRandom());
     this.settle();

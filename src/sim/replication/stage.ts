@@ -94,7 +94,20 @@ export class ReplicationStage extends Stage<ReplicationScenario, Member> {
   #tick(): void {
     for (const journal of this.#journals) journal.sample();
     for (const caller of this.#callers) caller.checkTimeout();
+    if (this.isHealed) for (const member of this.members) this.#acceptRollback(member);
     this.world.after(samplePeriodUs, () => this.#tick());
+  }
+
+  /** Repeats REPLICAOF on a replica that keeps confirmed writes which its primary has lost. */
+  #acceptRollback(member: Member): void {
+    const { server } = member;
+    const link = server?.replication.link;
+    if (server === undefined || link?.rollback.state === undefined) return;
+    if (this.#lacks('kill', 'crash', 'blackout', 'end', 'promote')) {
+      this.observer.report('L', `${member.name} reports a rollback, but no server has restarted`);
+    }
+    this.record(member, '⚡ accepts the rollback');
+    server.event(() => server.replication.replicateFrom(link.host, link.port));
   }
 
   protected override logged(member: Member, line: string): void {

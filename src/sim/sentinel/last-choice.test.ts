@@ -54,7 +54,9 @@ test('a replica that has never received the keys of its primary is not promoted'
 });
 
 test('a replica that was emptied by a restarted primary does not replace one with data', () => {
-  const group = new Group(3, { serverLines: (i) => [`replica-priority ${i === 1 ? 1 : 100}`] });
+  const group = new Group(3, {
+    serverLines: (i) => [`replica-priority ${i === 1 ? 1 : 100}`, 'replica-on-rollback follow'],
+  });
   group.settle();
   const [old, emptied, full] = group.servers;
   group.order(old.machine, serverPort, ['SET', 'k', 'v']);

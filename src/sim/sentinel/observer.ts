@@ -236,6 +236,8 @@ export class SentinelObserver extends Observer<DataMember | SentinelMember> {
     }
     const isFresh = (atMs: number): boolean => atMs !== 0 && state.nowMs - atMs <= freshMs;
     for (const other of chosen.primary.replicas.values()) {
+      // A replica that has followed a rolled-back primary has lost the data.
+      if (chosen.rollback !== undefined && other.rollback === undefined) continue;
       const { contact, infoMs, isDown, linkDownMs, priority } = other;
       const { commands, messages } = contact.openedMs;
       const isThere = !isDown && commands !== 0 && messages !== 0 && isFresh(contact.availableMs);

@@ -23,6 +23,8 @@ type OwnFault =
   | { is: 'renew'; sentinel: number; forMs: number }
   /** A Sentinel's disk is full, so the Sentinel cannot write its configuration file. */
   | { is: 'fill'; sentinel: number; forMs: number }
+  /** The first shard's primary saves an RDB file, from which it will restart. */
+  | { is: 'save' }
   /** An operator asks a Sentinel for a failover. */
   | { is: 'failover'; sentinel: number; shard: number }
   /**
@@ -90,14 +92,15 @@ const renewalMsMin = 11 * second;
  */
 const lateSeed = 1e12;
 
-/** The kinds of scenario. A seed never chooses `confirmed`, which must be requested by name. */
-export const groupProfiles = ['accidents', 'rushes', 'confirmed'] as const;
+/** The kinds of scenario. A seed never chooses the last two, which must be requested by name. */
+export const groupProfiles = ['accidents', 'rushes', 'confirmed', 'rollbacks'] as const;
 export type GroupProfile = (typeof groupProfiles)[number];
 
 /** Generates the scenario for a seed. If `profile` is undefined, the seed chooses the profile. */
 export function scenarioOf(seed: number, profile?: GroupProfile): SentinelScenario {
   const late = new Prng(seed + lateSeed);
   if (profile === 'confirmed') return confirmedOf(late, seed);
+  if (profile === 'rollbacks') return rollbacksOf(late, seed);
   const own = late.chance(0.5) ? 'rushes' : 'accidents';
   return (profile ?? own) === 'rushes'
     ? rushesOf(late, seed)
@@ -207,6 +210,24 @@ function confirmedOf(random: Prng, seed: number): SentinelScenario {
   const priorities = group.priorities.map((priority) => priority || 100);
   const troubleMs = endMs + (syncReplicas === servers - 1 ? random.below(12 * second) : 0);
   return { ...group, profile, priorities, steps, syncReplicas, troubleMs, writes: profile };
+}
+
+/**
+ * Generates restarts of the primary under semi-synchronous writes, most of them too quick for
+ * failure detection. The primary comes back empty or from an older file.
+ */
+function rollbacksOf(random: Prng, seed: number): SentinelScenario {
+  const group = confirmedOf(random, seed);
+  const steps: SentinelStep[] = [];
+  let atMs = 0;
+  for (let left = 1 + random.below(3); left > 0; left--) {
+    // By then the Sentinels know all replicas, and the previous primary has rejoined.
+    atMs += 25 * second + random.below(5 * second);
+    if (random.chance(0.5)) steps.push({ atMs: atMs - second - random.below(second), is: 'save' });
+    const forMs = random.below(random.pick([20, 500, 3 * second]));
+    steps.push({ atMs, is: 'lose', shard: 0, how: random.pick(['kill', 'crash']), forMs });
+  }
+  return { ...group, profile: 'rollbacks', steps, troubleMs: atMs + 5 * second };
 }
 
 interface RushSize {

@@ -128,6 +128,9 @@ export class SentinelStage extends Stage<SentinelScenario, Member> {
       for (const { primary } of step.shard < 0 ? group.shards : [group.shards[step.shard]]) {
         if (primary !== undefined) this.stop(primary, step.how, step.forMs);
       }
+    } else if (step.is === 'save') {
+      const { primary } = group.shards[0];
+      if (primary !== undefined) group.order(primary.machine, serverPort, ['SAVE']);
     } else if (step.is === 'hide') {
       const { primary } = group.shards[step.shard];
       this.partition(

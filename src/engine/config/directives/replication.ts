@@ -75,6 +75,8 @@ export const replicationDirectives = {
   'repl-sync-replicas': { kind: 'integer', default: 0 },
   'repl-sync-timeout-ms': { kind: 'integer', default: 10_000 },
   'repl-sync-on-timeout': { kind: 'enum', default: 'error', choices: ['error', 'fallback'] },
+  /** Starling only. */
+  'replica-on-rollback': { kind: 'enum', default: 'auto', choices: ['auto', 'follow', 'refuse'] },
   'min-replicas-to-write': { kind: 'integer', alias: 'min-slaves-to-write', default: 0 },
   'min-replicas-max-lag': { kind: 'integer', alias: 'min-slaves-max-lag', default: 10 },
   /** `stop` is Starling only: a replica stops replicating at a command that it cannot apply. */

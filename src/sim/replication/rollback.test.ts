@@ -1,0 +1,150 @@
+/** A primary restarts with less data, and nothing can promote its replica. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Machine } from '../machine.ts';
+import { asked, type Settings, Shard } from '../shard/testing.ts';
+import { serverPort } from '../simulation.ts';
+
+const semiSync = ['repl-sync-replicas', '1'] as const;
+const refuse = ['replica-on-rollback', 'refuse'] as const;
+
+/** The primary has two keys. With `older`, its RDB file has one. */
+function pairOf(from: 'empty' | 'older', ...settings: Settings) {
+  const shard = new Shard(1, ['primary', 'replica'], settings);
+  const [primary, replica] = shard.machines;
+  const ask = (to: Machine, ...words: string[]) => asked(shard, shard.connect(to), ...words);
+  ask(primary, 'SET', 'saved', '1');
+  if (from === 'older') ask(primary, 'SAVE');
+  ask(primary, 'SET', 'later', '1');
+  shard.advance(100);
+  const restart = (...more: Settings): void => {
+    primary.stop();
+    shard.boot(primary, ...more);
+    shard.advance(3000);
+  };
+  const state = () => {
+    const { engine, replication } = shard.server(replica);
+    const keys = engine.keyspace.databases[0].size;
+    return { keys, isLinked: shard.isLinked(replica), rollbacks: replication.primaryRollbacks };
+  };
+  return { ask, primary, replica, restart, shard, state };
+}
+
+/** Returns the contents of the previous data set that the server has kept. */
+function copyOn(shard: Shard, machine: Machine): string {
+  const bytes = machine.disk.contentOf(shard.server(machine).previousData.latest ?? '');
+  return String.fromCharCode(...(bytes ?? []));
+}
+
+const kept = { keys: 2, isLinked: false, rollbacks: 1 };
+const untroubled = { keys: 2, isLinked: true, rollbacks: 0 };
+
+for (const from of ['empty', 'older'] as const) {
+  const followed = { keys: from === 'empty' ? 0 : 1, isLinked: true, rollbacks: 1 };
+
+  for (const load of ['disabled', 'flushdb', 'swapdb']) {
+    test(`a replica follows an ${from} primary, warns and keeps a copy (${load})`, () => {
+      const { ask, replica, restart, shard, state } = pairOf(from, ['repl-diskless-load', load]);
+      ask(replica, 'CONFIG', 'SET', 'save', '3600 1');
+      restart();
+      assert.deepEqual(state(), followed);
+      assert.equal(replica.lines.filter((line) => line.includes('Primary rolled back')).length, 1);
+      assert.match(copyOn(shard, replica), /later/);
+    });
+  }
+
+  for (const setting of [semiSync, refuse]) {
+    test(`with ${setting.join(' ')}, only REPLICAOF makes it follow an ${from} primary`, () => {
+      const { ask, primary, replica, restart, shard, state } = pairOf(from, setting);
+      restart();
+      shard.advance(70_000);
+      restart();
+      assert.deepEqual(state(), kept);
+      assert.equal(shard.server(primary).engine.stats.fullSyncs, 0);
+      ask(replica, 'REPLICAOF', primary.address, String(serverPort));
+      shard.advance(2000);
+      assert.deepEqual(state(), followed);
+    });
+  }
+
+  test(`a replica that may not run INFO recognizes an ${from} primary`, () => {
+    const { ask, replica, restart, shard, state } = pairOf(from, refuse);
+    restart(['user default on nopass ~* +@all', '-info']);
+    assert.deepEqual(state(), kept);
+    ask(replica, 'CONFIG', 'SET', 'replica-on-rollback', 'follow');
+    shard.advance(15_000);
+    assert.deepEqual(state(), followed);
+  });
+}
+
+test('a replica that has restarted too keeps its confirmed writes', () => {
+  const { ask, primary, replica, restart, shard, state } = pairOf('empty', semiSync);
+  ask(replica, 'SAVE');
+  replica.stop();
+  restart();
+  shard.boot(replica, [`replicaof ${primary.address}`, String(serverPort)]);
+  shard.advance(3000);
+  assert.deepEqual(state(), kept);
+});
+
+test('a confirmed FLUSHDB is replicated, and an older file does not undo it', () => {
+  const { ask, primary, restart, state } = pairOf('older', semiSync);
+  ask(primary, 'FLUSHDB');
+  assert.deepEqual(state(), { ...untroubled, keys: 0 });
+  restart();
+  assert.deepEqual(state(), { ...kept, keys: 0 });
+});
+
+test('a primary that has lost only PINGs was not rolled back', () => {
+  const { ask, primary, restart, shard, state } = pairOf('empty', semiSync);
+  ask(primary, 'SAVE');
+  shard.advance(25_000);
+  restart();
+  assert.deepEqual(state(), untroubled);
+});
+
+for (const isBlackout of [false, true]) {
+  const who = isBlackout ? 'both servers' : 'the primary';
+  test(`a crash of ${who} with a complete AOF is no rollback`, () => {
+    const pair = pairOf('empty', semiSync, ['appendonly', 'yes'], ['appendfsync', 'always']);
+    const { ask, primary, replica, restart, shard, state } = pair;
+    shard.advance(2000);
+    ask(primary, 'SET', 'later', '2');
+    shard.advance(12_000);
+    if (isBlackout) replica.crash();
+    restart();
+    if (isBlackout) shard.boot(replica, [`replicaof ${primary.address}`, String(serverPort)]);
+    shard.advance(3000);
+    assert.deepEqual(state(), untroubled);
+  });
+}
+
+test('REPLICAOF on the wrong server keeps a copy of its data', () => {
+  const { ask, primary, shard } = pairOf('empty', ['save', '3600 1'], refuse);
+  const other = shard.world.addMachine('other');
+  shard.boot(other);
+  ask(primary, 'REPLICAOF', other.address, String(serverPort));
+  shard.advance(4000);
+  for (const machine of shard.machines) {
+    assert.ok(shard.isLinked(machine));
+    assert.match(copyOn(shard, machine), /later/);
+  }
+});
+
+test('a full sync that loses nothing keeps no copy', () => {
+  const pair = pairOf(
+    'empty',
+    ['save', '3600 1'],
+    ['repl-backlog-ttl', '1'],
+    ['repl-timeout', '12'],
+    refuse,
+  );
+  const { primary, replica, shard, state } = pair;
+  shard.cut(replica, primary);
+  shard.until('the backlog is freed', () => !shard.server(primary).replication.history.backlog);
+  shard.heal(replica, primary);
+  shard.advance(30_000);
+  assert.equal(shard.server(primary).engine.stats.fullSyncs, 2);
+  assert.deepEqual(state(), untroubled);
+  assert.equal(shard.server(replica).previousData.latest, undefined);
+});

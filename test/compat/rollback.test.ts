@@ -1,0 +1,133 @@
+/** A primary is killed and restarted with less data, in deployments that include Redis. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, type TestContext, test } from 'node:test';
+import { shippedProgram } from '../../scripts/bundle.ts';
+import { freePort } from '../system/ports.ts';
+import { scratchDirectory } from '../system/program.ts';
+import { until } from '../until.ts';
+import { info, linked, type Node, nodeOf, replicateFrom } from './nodes.ts';
+import { Peer, starling } from './peer.ts';
+
+const redis = 'redis-server';
+const ownSentinel = [process.execPath, await shippedProgram('starling-sentinel')];
+
+/** Leaves two keys on both servers. With `older`, the primary's RDB file has one. */
+async function fill({ peer }: Node, replica: Node, from: 'empty' | 'older'): Promise<void> {
+  await peer.text('SET', 'saved', '1');
+  if (from === 'older') await peer.text('SAVE');
+  await peer.text('SET', 'later', '1');
+  await hasKeys(replica, 2);
+}
+
+function hasKeys(node: Node, count: number): Promise<unknown> {
+  return until(`${node.kind} has ${count} keys`, async () =>
+    (await info(node, 'db0')).startsWith(`keys=${count},`),
+  );
+}
+
+async function restarted(t: TestContext, node: Node, args: readonly string[] = []): Promise<Node> {
+  const { kind, peer, port } = node;
+  peer.kill();
+  await peer.end();
+  rmSync(join(peer.directory, 'socket'));
+  const all = [
+    '--port',
+    `${port}`,
+    '--bind',
+    '127.0.0.1',
+    '--repl-diskless-sync-delay',
+    '0',
+    ...args,
+  ];
+  return { kind, port, peer: await Peer.start(t, kind, peer.directory, all) };
+}
+
+async function watch(
+  t: TestContext,
+  command: readonly string[],
+  lines: readonly string[],
+): Promise<void> {
+  const directory = scratchDirectory(t);
+  const file = join(directory, 'sentinel.conf');
+  const own = [
+    `port ${await freePort()}`,
+    'bind 127.0.0.1',
+    `unixsocket ${join(directory, 'socket')}`,
+  ];
+  writeFileSync(file, [...own, ...lines, ''].join('\n'));
+  const child = spawn(command[0], [...command.slice(1), file], { cwd: directory });
+  t.after(() => child.kill('SIGKILL'));
+  const sentinel = await Peer.of(command[0], child, directory);
+  await until('the Sentinel has reached the replica', async () => {
+    const [raw] = await sentinel.run(['SENTINEL', 'REPLICAS', 'ours']);
+    return raw.includes('master-link-status\r\n$2\r\nok');
+  });
+}
+
+async function isReplaced(old: Node, by: Node): Promise<void> {
+  await until('the replica is promoted', async () => (await info(by, 'role')) === 'master');
+  assert.match(await info(by, 'db0'), /^keys=2,/);
+  await hasKeys(old, 2);
+}
+
+describe('a primary that restarts with less data', { concurrency: 2 }, () => {
+  test('is replaced by a Redis Sentinel, although it is reachable', async (t) => {
+    const [primary, replica] = await Promise.all([nodeOf(t, starling), nodeOf(t, starling)]);
+    await replicateFrom(replica, primary);
+    await fill(primary, replica, 'empty');
+    await watch(
+      t,
+      ['redis-sentinel'],
+      [
+        `sentinel monitor ours 127.0.0.1 ${primary.port} 1`,
+        'sentinel down-after-milliseconds ours 5000',
+      ],
+    );
+    await restarted(t, primary);
+    await until('the replica is promoted', async () => (await info(replica, 'role')) === 'master');
+    assert.match(await info(replica, 'db0'), /^keys=2,/);
+  });
+
+  for (const from of ['empty', 'older'] as const) {
+    test(`is replaced under Sentinel if it is an ${from} Redis`, async (t) => {
+      const [primary, replica] = await Promise.all([nodeOf(t, redis), nodeOf(t, starling)]);
+      await replicateFrom(replica, primary);
+      await fill(primary, replica, from);
+      await watch(t, ownSentinel, [`sentinel monitor ours 127.0.0.1 ${primary.port} 1`]);
+      await isReplaced(await restarted(t, primary), replica);
+    });
+
+    test(`is replaced in a cluster if it is an ${from} Redis`, async (t) => {
+      const busPorts = [`${await freePort()}`, `${await freePort()}`];
+      const args = busPorts.map((port) => ['--cluster-enabled', 'yes', '--cluster-port', port]);
+      const primary = await nodeOf(t, redis, args[0]);
+      const replica = await nodeOf(t, starling, args[1]);
+      await primary.peer.text('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+      await replica.peer.text('CLUSTER', 'MEET', '127.0.0.1', `${primary.port}`, busPorts[0]);
+      for (const { peer } of [primary, replica]) {
+        await until(async () => (await peer.text('CLUSTER', 'INFO')).includes('cluster_state:ok'));
+      }
+      await replica.peer.text('CLUSTER', 'REPLICATE', await primary.peer.text('CLUSTER', 'MYID'));
+      await linked(replica);
+      await until(async () => (await primary.peer.text('CLUSTER', 'NODES')).includes(' slave '));
+      await fill(primary, replica, from);
+      await isReplaced(await restarted(t, primary, args[0]), replica);
+    });
+  }
+
+  test('is followed in plain replication, unless the replica refuses', async (t) => {
+    const primary = await nodeOf(t, redis);
+    const replica = await nodeOf(t, starling, ['--replica-on-rollback', 'refuse']);
+    await replicateFrom(replica, primary);
+    await fill(primary, replica, 'older');
+    await restarted(t, primary);
+    await until(async () => (await info(replica, 'master_rollback')) === 'refused');
+    assert.match(await info(replica, 'db0'), /^keys=2,/);
+    await replica.peer.text('CONFIG', 'SET', 'replica-on-rollback', 'auto');
+    await hasKeys(replica, 1);
+    assert.equal(await info(replica, 'primary_rollbacks'), '1');
+  });
+});
