@@ -11,9 +11,9 @@
  * (4) The groups are given the map of a finished cluster, because simulating their joins is slow.
  */
 import { slotCount } from '../src/base/crc16.ts';
-import { changeClaims, mergeMaps, type ShardMap } from '../src/cluster/shards/shard-map.ts';
-import type { ShardState } from '../src/cluster/shards/shard-state.ts';
-import type { Shard } from '../src/server/shards/shard.ts';
+import { changeClaims, mergeMaps, type ShardMap } from '../src/shards/map/shard-map.ts';
+import type { ShardState } from '../src/shards/map/shard-state.ts';
+import type { Shard } from '../src/shards/shard.ts';
 import { Group } from '../src/sim/raft/group.ts';
 import { World } from '../src/sim/world.ts';
 

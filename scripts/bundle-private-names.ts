@@ -17,7 +17,16 @@ import type { Plugin } from 'esbuild';
 
 const directories = [
   ...['base', 'memory', 'resp', 'lua', 'structures', 'values', 'keyspace', 'engine', 'commands'],
-  ...['persistence', 'scripting', 'replication', 'raft', 'server', 'node/direct', 'node/network'],
+  ...[
+    'persistence',
+    'scripting',
+    'replication',
+    'raft',
+    'shards',
+    'server',
+    'node/direct',
+    'node/network',
+  ],
 ];
 const filter = new RegExp(
   `/dist/src/(?:${directories.join('|')})/.*js$`.replaceAll('/', '[\\\\/]'),

@@ -25,16 +25,18 @@ export const layers: readonly Layer[] = [
   { layer: 5, directories: ['engine'], pure: true },
   { layer: 6, directories: ['commands', 'persistence', 'scripting', 'link'], pure: true },
   { layer: 7, directories: ['types', 'replication', 'cluster', 'sentinel'], pure: true },
-  { layer: 8, directories: ['services', 'raft'], pure: true },
-  { layer: 9, directories: ['server'], pure: true },
-  { layer: 10, directories: ['sim'], pure: true },
-  { layer: 10, directories: ['node', 'tools', 'options'], pure: false },
+  { layer: 8, directories: ['raft'], pure: true },
+  { layer: 9, directories: ['shards'], pure: true },
+  { layer: 10, directories: ['services'], pure: true },
+  { layer: 11, directories: ['server'], pure: true },
+  { layer: 12, directories: ['sim'], pure: true },
+  { layer: 12, directories: ['node', 'tools', 'options'], pure: false },
   { layer: 1, directories: ['local-socket', 'in-process'], pure: false },
   // The console runs in a browser, so it may import only the lowest layer.
   { layer: 1, directories: ['console'], pure: false },
-  { layer: 11, directories: ['testkit', 'embedded'], pure: false },
-  { layer: 12, directories: ['programs'], pure: false },
-  { layer: 13, directories: ['bin'], pure: false },
+  { layer: 13, directories: ['testkit', 'embedded'], pure: false },
+  { layer: 14, directories: ['programs'], pure: false },
+  { layer: 15, directories: ['bin'], pure: false },
 ];
 
 /** The libraries that each directory may import. They are bundled into the package. */

@@ -1,25 +1,25 @@
 /** The planted bugs of a cluster of Raft groups; see planted-bugs.ts. Each breaks one rule. */
 import type { PlantedBug } from './planted-bugs.ts';
 
-const exporting = 'server/shards/export.ts';
-const imports = 'server/shards/imports.ts';
-const routing = 'server/shards/routing.ts';
-const shard = 'server/shards/shard.ts';
+const exporting = 'shards/moves/export.ts';
+const imports = 'shards/moves/imports.ts';
+const routing = 'shards/routing.ts';
+const shard = 'shards/shard.ts';
 
 const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'TAKE is sent before the freeze is committed',
     about: "the source's next leader would serve the slots",
     file: exporting,
-    text: 'shard.change({ ...state, frozen }, () => this.#handOver());',
-    by: 'shard.change({ ...state, frozen }); this.#duties.after(0, () => this.#handOver());',
+    text: 'shard.change(state, () =>',
+    by: 'shard.change(state); this.#leader.after(0, () =>',
   },
   {
     name: 'the last changes before the freeze are not sent',
     about: 'the target must have every write',
     file: exporting,
-    text: "this.phase = 'frozen';",
-    by: "this.phase = 'frozen'; this.#queue.length = 0;",
+    text: 'this.#frozenMs = nowMs;',
+    by: 'this.#frozenMs = nowMs; this.#queue.length = 0;',
   },
   {
     name: 'frozen slots accept writes',
@@ -38,28 +38,28 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'frozen slots are served again when the target does not answer',
     about: 'safety must not depend on a timeout',
-    file: 'server/shards/moves.ts',
-    text: 'if (problem !== undefined || duties.state.frozen !== frozen) return;',
-    by: 'if (duties.state.frozen !== frozen) return;',
+    file: 'shards/moves/moves.ts',
+    text: 'problem === undefined && handover.step(',
+    by: 'handover.step(',
   },
   {
     name: 'RESOLVE leaves the import running',
     about: 'a late TAKE must fail',
-    file: 'server/shards/requests.ts',
-    text: 'duties.imports.drop(({ source }) => source === peer);',
+    file: 'shards/links/requests.ts',
+    text: 'leader.imports.drop(({ source }) => source === peer);',
     by: ';',
   },
   {
     name: 'a claim is announced before it is committed',
     about: "the target's next leader may not have it",
     file: shard,
-    text: 'this.change(withMap(state, map), () => this.duties?.gossip.announce());',
-    by: 'this.change(withMap(state, map)); this.committed = this.state; this.duties?.gossip.announce();',
+    text: 'this.change(withMap(state, map), () => this.leader?.gossip.announce());',
+    by: 'this.change(withMap(state, map)); this.committed = this.state; this.leader?.gossip.announce();',
   },
   {
     name: 'a taken slot keeps its generation',
     about: 'the later claim must win every merge',
-    file: 'cluster/shards/shard-map.ts',
+    file: 'shards/map/shard-map.ts',
     text: 'taker, claim[3] + 1]',
     by: 'taker, claim[3]]',
   },
@@ -71,7 +71,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
     by: ';',
   },
   {
-    name: 'keys that are being imported are deleted as strays',
+    name: 'keys that are being imported are deleted as orphaned keys',
     about: 'the target must have every key',
     file: imports,
     text: '!routing.owns(slot) && !this.has(slot);',
@@ -80,7 +80,7 @@ const bugs: readonly Omit<PlantedBug, 'world'>[] = [
   {
     name: 'a blocked client stays after its slot has left',
     about: 'it would wait for ever',
-    file: 'server/shards/duties.ts',
+    file: 'shards/shard-leader.ts',
     text: 'if (refusal !== undefined) engine.unblock(session, refusal);',
     by: ';',
   },

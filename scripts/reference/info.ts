@@ -33,7 +33,7 @@ function fieldsInSource(root: string): Set<string> {
     ...files,
     'src/services/backup/info.ts',
     'src/raft/admin/status.ts',
-    'src/server/shards/status.ts',
+    'src/shards/admin/status.ts',
   ]
     .map((path) => readFileSync(join(root, path), 'utf8'))
     .join('');

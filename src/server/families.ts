@@ -7,7 +7,6 @@ import { clusterFamily } from '../cluster/commands.ts';
 import { clusterDocs } from '../cluster/docs.ts';
 import { migrateFamily } from '../cluster/migrate.ts';
 import { migrateDocs } from '../cluster/migrate-rows.ts';
-import { shardDocs } from '../cluster/shards/rows.ts';
 import { aclFamily } from '../commands/acl/acl.ts';
 import { bitmapCommands } from '../commands/bitmap/bitmap.ts';
 import { connectionCommands } from '../commands/connection/connection.ts';
@@ -59,6 +58,8 @@ import { journalFamily } from '../services/journal/commands.ts';
 import { eventsOf } from '../services/journal/events.ts';
 import { serverJournal } from '../services/journal/journals.ts';
 import { journalDocs } from '../services/journal/rows.ts';
+import { shardCommands } from '../shards/admin/commands.ts';
+import { shardDocs } from '../shards/admin/rows.ts';
 import { commandsOf, registeredTypes, typeDocs } from '../types/registry.ts';
 import { ServerAcl } from './acl-file.ts';
 import { debugDropPackets, debugKillLink } from './cluster/debug.ts';
@@ -68,7 +69,6 @@ import { ServerDebug } from './debug-machine.ts';
 import { debugChangeId, debugReload, debugReplicate } from './debug-reload.ts';
 import { infoSections } from './info/sections.ts';
 import type { Server } from './server.ts';
-import { shardCommands } from './shards/commands.ts';
 import { ServerLife } from './shutdown.ts';
 
 export const families: readonly (readonly CommandDefinition[])[] = [

@@ -8,7 +8,7 @@ import type { InitialData } from '../raft/host.ts';
 import * as deferred from '../raft/raft.ts';
 import { hasDataFiles, restoreOrLoad } from '../services/backup/restore-on-start.ts';
 import type { Server } from './server.ts';
-import * as deferredShard from './shards/shard.ts';
+import * as deferredShard from './shard-mode.ts';
 
 const directoryName = 'raft';
 
@@ -58,7 +58,7 @@ export function openRaft(server: Server, opened: () => void): void {
     }
     warnOfWeakLock(server, directory, taken);
     server.raft = raft;
-    if (server.config.bool('cluster-enabled')) server.shard = new deferredShard.Shard(server, raft);
+    if (server.config.bool('cluster-enabled')) deferredShard.openShard(server, raft);
     if (!(taken instanceof Failure)) server.keepsRaftDirectory = guard(server, taken, directory);
     opened();
   });

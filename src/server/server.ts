@@ -23,6 +23,7 @@ import { Replication } from '../replication/replication.ts';
 import { Backups } from '../services/backup/backups.ts';
 import { cutMark } from '../services/backup/names.ts';
 import { StallMonitor } from '../services/journal/stall-monitor.ts';
+import type { Shard } from '../shards/shard.ts';
 import { ActiveDefrag } from './active-defrag.ts';
 import type { ClientConnection } from './clients/connection.ts';
 import { ownPort } from './clients/tls.ts';
@@ -37,7 +38,6 @@ import { rdbFormat } from './persistence/rdb-format.ts';
 import { Saving } from './persistence/saving.ts';
 import { type Peers, Runtime, type RuntimeOptions } from './runtime.ts';
 import { Scripting } from './scripting.ts';
-import type { Shard } from './shards/shard.ts';
 import { Shutdown } from './shutdown.ts';
 import { TypeWork } from './type-work.ts';
 

@@ -1,6 +1,6 @@
 /*
  * A model of a slot's handover between Raft groups, for the Spin model checker. It follows
- * export.ts, imports.ts, moves.ts and requests.ts in src/server/shards. shards.test.ts sets the
+ * src/shards/moves/handover.ts and the code that performs its effects. shards.test.ts sets the
  * bounds of each search.
  *
  * There is one slot with one key. Shard 0 owns it at first, and any owner may move it to any shard.
@@ -44,7 +44,7 @@
 #define PEER_IDENTITY 11
 #define IMPORT_ENDS_WITH_LEADER 12
 #define SPARE_IMPORTS 13
-#define STRAYS_FIRST 14
+#define ORPHANS_FIRST 14
 #define HIGHER_GENERATION 15
 #define MERGE_FIRST 16
 #define SAME_FREEZE 17
@@ -181,7 +181,7 @@ inline write(value_) {
   && !DIFFERS(generation) && !DIFFERS(frozen) && (l[me].answer == 0 || !RULE(SAME_FREEZE)))
 /* A deposed leader could not reply to IMPORT. */
 #define ACCEPTS(j) (MAY_EXPORT && j != me && IS_CURRENT(j) && l[j].shard != l[me].shard \
-  && !l[j].latest.hasLeft && (l[j].latest.value == ABSENT || !RULE(STRAYS_FIRST)))
+  && !l[j].latest.hasLeft && (l[j].latest.value == ABSENT || !RULE(ORPHANS_FIRST)))
 
 #define MUST_RESOLVE (l[me].latest.frozen != NONE && l[me].move == NONE && l[me].answer == 0 \
   && (l[me].hasFrozen || RULE(NEW_LEADER_RESOLVES)))
@@ -268,7 +268,7 @@ proctype leader(byte me) {
     d_step { merge(me, l[peer].latest.owner, l[peer].latest.generation); peer = 0 }
   }
 
-  /* Strays are deleted. */
+  /* Orphaned keys are deleted. */
   :: d_step {
     l[me].latest.owner != l[me].shard && l[me].latest.value != ABSENT &&
       (!IS_IMPORTING(me) || !RULE(SPARE_IMPORTS)) ->

@@ -26,7 +26,7 @@ const searches: readonly Search[] = [
   {
     name: 'a move that is repeated or reversed, a write and an election',
     bounds: { shards: 2, moves: 2, writes: 1, elections: 1 },
-    needs: ['STRAYS_FIRST'],
+    needs: ['ORPHANS_FIRST'],
   },
   {
     name: 'three moves among three shards',

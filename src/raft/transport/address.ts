@@ -1,7 +1,6 @@
 /** The `host:port` addresses of members. An IPv6 address is written in brackets. */
 import type { Config } from '../../engine/config/config.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
-import type { TcpEndpoint } from '../../platform/network.ts';
 
 /** The addresses in the `raft-members` directive. */
 export function listedAddresses(config: Config): string[] {
@@ -10,15 +9,6 @@ export function listedAddresses(config: Config): string[] {
 
 export function hostAndPort(address: string): { readonly host: string; readonly port: number } {
   return parseMemberAddress(address) ?? { host: address, port: 0 };
-}
-
-/** With `raft-tls optional`, the protocol is a guess from this server's own ports. */
-export function endpointOf(config: Config, address: string): TcpEndpoint {
-  const from = config.text('bind-source-addr');
-  const { host, port } = hostAndPort(address);
-  const isOptional = config.enumeration('raft-tls') === 'optional';
-  const isTls = isOptional ? port !== config.integer('port') : usesTls(config);
-  return from === '' ? { host, port, isTls } : { host, port, isTls, from };
 }
 
 /** By default, a server with a TLS port uses TLS, unless the list names its other port. */

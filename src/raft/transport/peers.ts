@@ -14,6 +14,7 @@
  * (2) A server that was reached but did not finish its handshake is probably short of CPU time.
  *     Each such attempt doubles the time that the next one gets, and the wait before it.
  */
+
 import { assert } from '../../base/assert.ts';
 import type { BeaconTarget } from '../../platform/beacon.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -21,6 +22,7 @@ import type { Connecting, Connection, Network, TcpEndpoint } from '../../platfor
 import type { MemberId } from '../core/membership.ts';
 import type { TlsPolicy } from './address.ts';
 import { Channel, type ChannelOwner } from './channel.ts';
+import type { Dialer } from './dialer.ts';
 import { type Credentials, greeting, Handshake, wrongSecret } from './handshake.ts';
 import { frameOf, type Message, type MessageOf } from './messages.ts';
 
@@ -38,6 +40,7 @@ const inClear =
 
 export interface PeersHost extends Omit<ChannelOwner, 'closed'> {
   readonly network: Network;
+  readonly dialer: Dialer;
   readonly timeoutMs: number;
   readonly tls: TlsPolicy;
   /** `isLocal` is false if the peer connected from another machine. */
@@ -45,7 +48,6 @@ export interface PeersHost extends Omit<ChannelOwner, 'closed'> {
   nonce(): string;
   /** All addresses at which members are or may be. */
   addresses(): ReadonlySet<string>;
-  endpointOf(address: string): TcpEndpoint;
   log(level: 'notice' | 'warning', text: string): void;
   connected(channel: Channel): void;
   disconnected(channel: Channel): void;
@@ -59,10 +61,8 @@ interface Dial {
   waitMs: number;
   /** The number of consecutive handshakes that took too long; see (2). */
   doublings: number;
-  /** True to try the protocol that is not expected at this address. */
-  isOtherProtocol: boolean;
-  /** False once the attempt has had an answer, or has found nobody listening. */
-  isProtocolInDoubt: boolean;
+  /** The endpoint of the attempt, until it has had an answer or has found nobody listening. */
+  unanswered: TcpEndpoint | undefined;
   isSelf: boolean;
   /** The server that was last found at the address, until an attempt fails. */
   id: MemberId | undefined;
@@ -104,7 +104,7 @@ export class Peers implements ChannelOwner {
   /** The beacon uses IP addresses, so that it does not wait for DNS. */
   beaconTargets(term: number): BeaconTarget[] {
     return [...this.#outbound.values()].map(({ connection, dialed = '', token }) => {
-      const to = this.#host.endpointOf(dialed);
+      const to = this.#host.dialer.endpointOf(dialed);
       const host = connection?.remote.kind === 'tcp' ? connection.remote.host : to.host;
       return {
         to: { ...to, host, isTls: connection?.isTls === true },
@@ -190,18 +190,16 @@ export class Peers implements ChannelOwner {
 
   #dial(address: string, dial: Dial): void {
     const host = this.#host;
-    const expected = host.endpointOf(address);
-    const isOther = dial.isOtherProtocol && host.tls === 'optional';
-    const to = isOther ? { ...expected, isTls: expected.isTls !== true } : expected;
+    const to = host.dialer.endpointOf(address);
     const channel = new Channel(this, address);
     dial.channel = channel;
-    dial.isProtocolInDoubt = true;
+    dial.unanswered = to;
     this.#channels.add(channel);
     dial.connecting = host.network.connect(to, channel, (result) => {
       if (dial.channel === channel) dial.connecting = undefined;
       if (result instanceof Failure) {
         if (result.code === 'ECONNREFUSED' && dial.channel === channel) {
-          Object.assign(dial, { doublings: 0, isProtocolInDoubt: false });
+          Object.assign(dial, { doublings: 0, unanswered: undefined });
         }
         channel.close(result.message);
       } else if (channel.isClosed) {
@@ -246,7 +244,7 @@ export class Peers implements ChannelOwner {
     }
     const handshake = this.#handshakes.get(channel) as Handshake;
     const dial = this.#dials.get(channel.dialed ?? '');
-    if (dial !== undefined) dial.isProtocolInDoubt = false;
+    if (dial !== undefined) dial.unanswered = undefined;
     const step = handshake.take(message);
     if (step.send !== undefined) channel.send(step.send);
     if (step.is === 'failed') this.#refused(channel, step.reason);
@@ -339,7 +337,7 @@ export class Peers implements ChannelOwner {
       dial.channel = undefined;
       const waitMs = channel.peer === undefined ? redialMs * 2 ** dial.doublings : 0;
       dial.waitMs = dial.isSelf ? selfRedialMs : waitMs;
-      if (dial.isProtocolInDoubt) dial.isOtherProtocol = !dial.isOtherProtocol;
+      if (dial.unanswered) this.#host.dialer.unanswered(dialed as string, dial.unanswered);
       if (reason !== '' && reason !== dial.problem) {
         this.#host.log('notice', `No Raft connection to ${dialed}: ${reason}`);
       }
@@ -355,6 +353,12 @@ export class Peers implements ChannelOwner {
 
 function newDial(): Dial {
   const unconnected = { channel: undefined, connecting: undefined, id: undefined };
-  const protocol = { isOtherProtocol: false, isProtocolInDoubt: false };
-  return { ...unconnected, ...protocol, waitMs: 0, doublings: 0, isSelf: false, problem: '' };
+  return {
+    ...unconnected,
+    unanswered: undefined,
+    waitMs: 0,
+    doublings: 0,
+    isSelf: false,
+    problem: '',
+  };
 }

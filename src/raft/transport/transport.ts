@@ -14,7 +14,7 @@ import type { User } from '../../engine/acl/user.ts';
 import { Args } from '../../engine/args.ts';
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
 import type { Engine } from '../../engine/engine.ts';
-import type { Connection, Network, TcpEndpoint } from '../../platform/network.ts';
+import type { Connection, Network } from '../../platform/network.ts';
 import { type MemberId, memberOf, votersOf } from '../core/membership.ts';
 import { hasFeature } from '../features.ts';
 import type { Sharding } from '../host.ts';
@@ -22,8 +22,9 @@ import type { LocalMember } from '../local-member.ts';
 import type { Formation } from '../membership/formation.ts';
 import type { GroupKey } from '../membership/group-key.ts';
 import type { Members } from '../membership/members.ts';
-import { endpointOf, listedAddresses, type TlsPolicy, tlsPolicyOf } from './address.ts';
+import { listedAddresses, type TlsPolicy, tlsPolicyOf } from './address.ts';
 import type { Channel } from './channel.ts';
+import { Dialer } from './dialer.ts';
 import type { Credentials } from './handshake.ts';
 import type { Message, MessageOf } from './messages.ts';
 import type { PeersHost } from './peers.ts';
@@ -64,6 +65,7 @@ export interface TransportHost extends LocalMember {
 
 export class Transport implements PeersHost {
   readonly network: Network;
+  readonly dialer: Dialer;
   readonly peers: Peers = new Peers(this);
   readonly #raft: TransportHost;
   readonly #contacts = new Map<MemberId, Contact>();
@@ -76,6 +78,7 @@ export class Transport implements PeersHost {
 
   constructor(raft: TransportHost) {
     this.#raft = raft;
+    this.dialer = new Dialer(raft.host.config);
     this.network = raft.host.platform.network;
     this.#firstPasswords = this.#passwords();
   }
@@ -276,10 +279,6 @@ export class Transport implements PeersHost {
 
   get tls(): TlsPolicy {
     return tlsPolicyOf(this.#raft.host.config);
-  }
-
-  endpointOf(address: string): TcpEndpoint {
-    return endpointOf(this.#raft.host.config, address);
   }
 
   log(level: 'notice' | 'warning', text: string): void {

@@ -1,11 +1,11 @@
 /** The interface through which the console accesses the server or Sentinel that it runs in. */
 import type { Cluster } from '../../cluster/cluster.ts';
-import type { ShardState } from '../../cluster/shards/shard-state.ts';
 import type { Config } from '../../engine/config/config.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Session } from '../../engine/session.ts';
 import type { Connection } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
+import type { ShardState } from '../../shards/map/shard-state.ts';
 import type { NodeEvent } from '../journal/events.ts';
 import type { ObservedEvent } from '../journal/timeline.ts';
 

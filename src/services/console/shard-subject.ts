@@ -2,9 +2,10 @@
  * The console's view of a cluster of Raft groups: this member's group as it sees it, and the other
  * shards as the map has them.
  */
-import { rangesOf, type ShardId } from '../../cluster/shards/shard-map.ts';
-import type { ShardState } from '../../cluster/shards/shard-state.ts';
+
 import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
+import { rangesOf, type ShardId } from '../../shards/map/shard-map.ts';
+import type { ShardState } from '../../shards/map/shard-state.ts';
 import type { KnownNode, KnownTopology, SlotRange } from './subject.ts';
 
 export function shardTopology(group: KnownTopology, state: ShardState): KnownTopology {

@@ -258,14 +258,15 @@ test('without a change log, the shards take snapshots when the moves are over', 
 test('a shard that copies one batch after another still takes its snapshots', () => {
   const cluster = new BackedUp(snapshotsOnly);
   const source = cluster.start();
-  const { duties, server } = cluster.shardOf(source);
+  const shardLeader = cluster.shardOf(source).leader;
+  const server = source.leader.server!;
   cluster.write(1);
   source.ask(source.leader, 'CONFIG', 'SET', 'rdb-key-save-delay', 500_000);
   boot(cluster.add(), cluster.bucket);
   source.until('it copies', () => server.snapshots.running === 'slots');
   source.ask(source.leader, 'BGBACKUP');
   source.until('it takes a snapshot', () => server.snapshots.running === 'backup');
-  assert.ok(Number(duties?.moves.totals.slots) <= 2048);
+  assert.ok(Number(shardLeader?.moves.totals.slots) <= 2048);
 });
 
 test('the backup of a group continues when it becomes a shard, and when its leader fails', () => {

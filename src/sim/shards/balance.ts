@@ -1,6 +1,6 @@
 /** Decides whether a simulated cluster of Raft groups has come to rest. */
-import { misplacedSlots } from '../../cluster/shards/shard-map.ts';
-import { isRemoved } from '../../cluster/shards/shard-state.ts';
+import { misplacedSlots } from '../../shards/map/shard-map.ts';
+import { isRemoved } from '../../shards/map/shard-state.ts';
 import type { RaftMember } from '../raft/member.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** A simulated cluster of Raft groups for tests that arrange one failure by hand. */
 import { latin1Bytes } from '../../base/bytes.ts';
 import { keySlot, slotCount } from '../../base/crc16.ts';
-import { countOf } from '../../cluster/shards/shard-map.ts';
 import type { RequestWord } from '../../resp/request-writer.ts';
-import type { Shard } from '../../server/shards/shard.ts';
+import { countOf } from '../../shards/map/shard-map.ts';
+import type { Shard } from '../../shards/shard.ts';
 import type { Answer } from '../answer.ts';
 import { Group, type GroupOptions } from '../raft/group.ts';
 import { World } from '../world.ts';
@@ -52,7 +52,7 @@ export class ShardedCluster {
     });
   }
 
-  /** Waits until all running members agree on a plan that is carried out, and have no strays. */
+  /** Waits until all running members agree on a plan that is carried out, and have no orphans. */
   balance(): void {
     let checkedUs = 0;
     this.groups[0].until('the cluster is balanced', () => {

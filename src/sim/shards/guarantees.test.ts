@@ -25,7 +25,7 @@ function oneShard(): [ShardedCluster, Group] {
 
 function untilPhase(cluster: ShardedCluster, source: Group, phase: string): void {
   const shard = cluster.shardOf(source);
-  source.until(phase, () => shard.duties?.moves.export?.phase === phase);
+  source.until(phase, () => shard.leader?.moves.export?.phase === phase);
 }
 
 /** Adds a shard, and partitions it from the source when that has frozen the first batch. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Bytes } from '../../base/bytes.ts';
-import { bytesOf, newHandshake, takeBytes } from '../../server/shards/handshake.ts';
+import { bytesOf, newHandshake, takeBytes } from '../../shards/links/handshake.ts';
 import type { GroupClient } from '../raft/client.ts';
 import { ShardedCluster } from './cluster.ts';
 

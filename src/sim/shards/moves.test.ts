@@ -38,7 +38,7 @@ function moveUntil(phase: string, seed = 1, args: string[] = []): [ShardedCluste
     const { state } = target.members.find(({ raft }) => raft?.leader)?.server?.shard ?? {};
     if (phase === 'taken')
       return state?.map?.claims.some((claim) => claim[2] === state.id) === true;
-    return shard.duties?.moves.export?.phase === phase;
+    return shard.leader?.moves.export?.phase === phase;
   });
   return [cluster, source, target];
 }

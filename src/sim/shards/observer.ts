@@ -7,10 +7,10 @@
  *   O3  a shard's copy of the map has only claims that their owners have committed
  */
 import { slotCount } from '../../base/crc16.ts';
-import { type Claim, rangesOf } from '../../cluster/shards/shard-map.ts';
-import type { ShardState } from '../../cluster/shards/shard-state.ts';
 import { shardSetting } from '../../raft/host.ts';
 import type { Raft } from '../../raft/raft.ts';
+import { type Claim, rangesOf } from '../../shards/map/shard-map.ts';
+import type { ShardState } from '../../shards/map/shard-state.ts';
 import { Observer } from '../harness/observer.ts';
 import type { RaftMember } from '../raft/member.ts';
 import { RaftObserver } from '../raft/observer.ts';

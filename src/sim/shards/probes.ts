@@ -4,7 +4,7 @@
  *   V  every other shard answers a write to its own slots at once, unless the slot is being handed
  *      to the victim
  */
-import { rangesOf } from '../../cluster/shards/shard-map.ts';
+import { rangesOf } from '../../shards/map/shard-map.ts';
 import type { RaftMember } from '../raft/member.ts';
 import { Caller, type Setting } from './caller.ts';
 import { tagsIn } from './tags.ts';

@@ -111,7 +111,7 @@ test('queries cover each key once while slots move, and the index outlives its f
   queryUntil(() => source.routing.foreign.length === 16_384);
   cluster.balance();
   assert.ok(answers > 4, `${answers} answers`);
-  assert.equal(source.duties?.moves.totals.slots, 16_384);
+  assert.equal(source.leader?.moves.totals.slots, 16_384);
   first.leader.machine.crash();
   assert.deepEqual(keysOf(askLeader(second, ...search)), docs);
 });
@@ -119,7 +119,7 @@ test('queries cover each key once while slots move, and the index outlives its f
 test('changing and synchronizing definitions aborts no move', () => {
   const cluster = new ShardedCluster(5, 1, { size: 1, args: ['--cluster-move-rate', '2000'] });
   const [first] = cluster.groups;
-  const { moves } = cluster.shardOf(first).duties!;
+  const { moves } = cluster.shardOf(first).leader!;
   fill(cluster);
   const second = cluster.add();
   first.until('a move has ended', () => moves.totals.slots > 0);

@@ -23,14 +23,14 @@ function fill(cluster: ShardedCluster, tag: string, megabytes: number): void {
 test('a stalled target does not keep the source from taking snapshots', () => {
   const [cluster, source] = oneShard('--raft-log-size', '64kb');
   fill(cluster, moving, 30);
-  const { snapshots } = cluster.shardOf(source).raft;
+  const { snapshots } = source.leader.raft!;
   const target = cluster.add();
-  const { duties } = cluster.shardOf(source);
-  source.until('the copy has begun', () => (duties?.moves.export?.sentBytes ?? 0) > 0);
+  const { leader: shardLeader } = cluster.shardOf(source);
+  source.until('the copy has begun', () => (shardLeader?.moves.export?.sentBytes ?? 0) > 0);
   target.leader.machine.crash();
   const startUs = cluster.world.nowUs;
   const { taken } = snapshots;
-  assert.equal(cluster.shardOf(source).server.snapshots.running, 'slots');
+  assert.equal(source.leader.server?.snapshots.running, 'slots');
   for (let i = 0; i < 30; i++) cluster.ask('SET', staying, 'x'.repeat(100_000));
   assert.ok(snapshots.taken > taken);
   assert.ok(cluster.world.nowUs - startUs < 5_000_000);
@@ -45,12 +45,12 @@ test('a move that does not fit leaves the target room for its own writes', () =>
   const memory = cluster.shardOf(target).server.engine.memoryLimit;
   assert.equal(cluster.ask('CONFIG', 'SET', 'maxmemory', memory.excessBytes + 3_500_000), 'OK');
   assert.equal(cluster.ask('SHARD', 'REMOVE', cluster.idOf(source)), 'OK');
-  const { duties } = cluster.shardOf(source);
+  const { leader: shardLeader } = cluster.shardOf(source);
   target.until('the move is reported', () => {
     assert.ok(memory.excessBytes < 0);
-    return duties?.moves.problem !== '';
+    return shardLeader?.moves.problem !== '';
   });
-  assert.match(String(duties?.moves.problem), /the target is too close to maxmemory/);
+  assert.match(String(shardLeader?.moves.problem), /the target is too close to maxmemory/);
 });
 
 test('no slot leaves during CLIENT PAUSE', () => {
@@ -66,8 +66,8 @@ test('a slow move outlasts the client timeout, and follows a new rate at once', 
   const [cluster, source] = oneShard('--timeout', '1', '--cluster-move-rate', '1kb');
   fill(cluster, keyIn(16_383), 1);
   cluster.add();
-  const { duties, moveTotals } = cluster.shardOf(source);
-  source.until('the copy has begun', () => (duties?.moves.export?.sentBytes ?? 0) > 0);
+  const { leader: shardLeader, moveTotals } = cluster.shardOf(source);
+  source.until('the copy has begun', () => (shardLeader?.moves.export?.sentBytes ?? 0) > 0);
   const { failures } = moveTotals;
   source.advance(4000);
   assert.equal(cluster.ask('CONFIG', 'SET', 'cluster-move-rate', 0), 'OK');

@@ -7,9 +7,10 @@
  *   L  in the end the plan is carried out and even, nothing is frozen, and no stray keys remain
  *   D  in the end the members of each group have the same data, and never raised an alarm
  */
-import { countOf, rangesOf } from '../../cluster/shards/shard-map.ts';
-import { type Frozen, isRemoved, type ShardState } from '../../cluster/shards/shard-state.ts';
+
 import { isInRanges } from '../../cluster/slot-migration/slot-ranges.ts';
+import { countOf, rangesOf } from '../../shards/map/shard-map.ts';
+import { type Frozen, isRemoved, type ShardState } from '../../shards/map/shard-state.ts';
 import type { Answer } from '../answer.ts';
 import type { Step, Stop } from '../harness/scenario.ts';
 import { Stage, usPerMs } from '../harness/stage.ts';
@@ -188,9 +189,9 @@ class ShardsStage extends Stage<ShardsScenario, RaftMember> {
   }
 
   #moveOf({ server }: RaftMember, before: Move | undefined): Move | undefined {
-    const { duties, state } = server?.shard ?? {};
-    if (duties === undefined || state === undefined) return undefined;
-    const running = duties.moves.export;
+    const { leader: shardLeader, state } = server?.shard ?? {};
+    if (shardLeader === undefined || state === undefined) return undefined;
+    const running = shardLeader.moves.export;
     const move = running ?? state.frozen ?? before;
     if (move === undefined) return undefined;
     const { ranges, target } = move;

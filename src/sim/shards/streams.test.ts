@@ -34,7 +34,7 @@ test('a stream that changes during a move arrives with all its state', () => {
   const shard = cluster.shardOf(source);
   cluster.ask('XGROUP', 'CREATE', key, 'group', 0, 'MKSTREAM');
   cluster.add();
-  source.until('the keys are copied', () => shard.duties?.moves.export?.phase === 'catching-up');
+  source.until('the keys are copied', () => shard.leader?.moves.export?.phase === 'catching-up');
   // No Redis command can repeat this write, because it trims its own entry.
   const produce = ['XADD', key, 'IDMP', 'producer', 'message', 'MAXLEN', 0, '*', 'field', 1];
   const produced = source.ask(source.leader, ...produce);

@@ -174,10 +174,10 @@ class RaftCluster extends SeededGroup implements RunningRaftCluster {
       const leader = this.#controller;
       if (leader === undefined) continue;
       const { server } = leader;
-      const duties = server.shard?.duties;
+      const shardLeader = server.shard?.leader;
       inEvent(server, () => new OwnRequests(server).run('SHARD', 'REMOVE', shard.id));
       const isOver = (): boolean =>
-        isLeaving(leader) || !leader.isAwake || duties?.hasEnded !== false;
+        isLeaving(leader) || !leader.isAwake || shardLeader?.hasEnded !== false;
       await this.until(isOver, 'the removal is not committed');
     }
   }

@@ -1,7 +1,8 @@
 /** What the test kit needs to know about a cluster of Raft groups: who serves, and what moves. */
-import { misplacedSlots, type ShardMap } from '../../cluster/shards/shard-map.ts';
-import { isRemoved, type ShardState } from '../../cluster/shards/shard-state.ts';
+
 import type { Server } from '../../server/server.ts';
+import { misplacedSlots, type ShardMap } from '../../shards/map/shard-map.ts';
+import { isRemoved, type ShardState } from '../../shards/map/shard-state.ts';
 import type { Member } from './members.ts';
 import { hasLeader, isGroupWhole, leaderAmong } from './raft-members.ts';
 

@@ -1,9 +1,10 @@
 /** Describes the state of a group's nodes in readable text. */
-import { countOf } from '../../cluster/shards/shard-map.ts';
+
 import type { Raft } from '../../raft/raft.ts';
 import type { Runtime } from '../../server/runtime.ts';
 import { SentinelNode } from '../../server/sentinel/node.ts';
 import { Server } from '../../server/server.ts';
+import { countOf } from '../../shards/map/shard-map.ts';
 import type { Member } from './members.ts';
 
 /** Returns one line per node. */

@@ -3,12 +3,14 @@
  * docs/formats/backup.md. The shard's data also has keys that it is importing or has given away, so
  * the record is part of the data: an aux field of each snapshot, and a PING at each later change.
  */
+
 import { latin1 } from '../../../base/bytes.ts';
 import { lzfDecompress } from '../../../base/lzf.ts';
-import { parseOwnership } from '../../../cluster/shards/map-text.ts';
-import type { Ownership } from '../../../cluster/shards/shard-map.ts';
 import { headerBytes, opcodes } from '../../../persistence/rdb/types.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
+import { parseOwnership } from '../../../shards/map/map-text.ts';
+import type { Ownership } from '../../../shards/map/shard-map.ts';
+import { ownershipMark } from '../../../shards/map/shard-map.ts';
 import type { RestorePlan } from '../catalog.ts';
 import { damagedFile } from '../file-faults.ts';
 import type { ChangesFile, SnapshotFile } from '../names.ts';
@@ -18,7 +20,6 @@ import { readWholeFile } from '../whole-file.ts';
 
 /** It is the second aux field of a snapshot. */
 export const ownershipField = 'backup-shard';
-export const ownershipMark = 'starling:shard ';
 /** Enough for one claim per slot. */
 const recordBytesMax = 1024 * 1024;
 const compressedString = 0xc3;

@@ -8,9 +8,10 @@
  *     move are set back to before it, if that is not far. If it is, the restore is refused.
  * (3) A gap matters only in a backup that slots come from. That of a removed shard just ends.
  */
-import { type Claim, claimOfEachSlot, mergeClaims } from '../../../cluster/shards/shard-map.ts';
+
 import { compactRangesText } from '../../../cluster/slot-migration/slot-ranges.ts';
 import { type Done, Failure } from '../../../platform/failure.ts';
+import { type Claim, claimOfEachSlot, mergeClaims } from '../../../shards/map/shard-map.ts';
 import { hasChangeLog, type RestorePlan, recoveryPointMs } from '../catalog.ts';
 import { skewMsMax } from '../change-buffer.ts';
 import { type BackupSource, idleMsMax, planFor, pointText, secondText } from '../source.ts';

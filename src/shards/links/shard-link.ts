@@ -1,0 +1,188 @@
+/**
+ * A connection to the leader of another shard. It is made on first use, by trying the shard's
+ * members and following their hints.
+ *
+ * (1) Requests are sent only after the peer has proved that it is that shard. Another shard may
+ *     have taken over the address, and its answer about a handover would be wrong.
+ * (2) Each request gets one reply, in order, and never during the call. A failure is an error
+ *     reply, and its `Outcome` says whether the request may have run.
+ */
+import { assert } from '../../base/assert.ts';
+import { latin1 } from '../../base/bytes.ts';
+import { parseMemberAddress } from '../../engine/config/directives/raft.ts';
+import { Link, type Words } from '../../link/link.ts';
+import type { Handshake } from '../../raft/transport/handshake.ts';
+import type { Reply } from '../../resp/reply.ts';
+import type { ShardId } from '../map/shard-map.ts';
+import type { ShardLeader } from '../shard-leader.ts';
+import { bytesOf, newHandshake, takeBytes } from './handshake.ts';
+
+export interface ShardLinkOptions {
+  /** Undefined for any shard of the cluster that this group is joining. */
+  readonly peer: ShardId | undefined;
+  readonly replyMsMax: number;
+  readonly replyBytesMax?: number;
+}
+
+export type Outcome = 'replied' | 'notSent' | 'unknown';
+export type Answered = (reply: Reply, outcome: Outcome) => void;
+
+interface Request {
+  readonly words: Words;
+  readonly done: Answered;
+}
+
+const attemptsMax = 20;
+
+export class ShardLink {
+  /** The handshake of the current connection. */
+  handshake: Handshake | undefined;
+  readonly #leader: ShardLeader;
+  readonly #options: ShardLinkOptions;
+  #link: Link | undefined;
+  #isReady = false;
+  #hasAnswered = false;
+  /** The requests that wait for the handshake. */
+  readonly #waiting: Request[] = [];
+  #untried: string[] = [];
+  readonly #tried = new Set<string>();
+  /** Where the member list had the leader when this connection was begun. */
+  #expected = '';
+  #address = '';
+  #problem = '';
+
+  constructor(leader: ShardLeader, options: ShardLinkOptions) {
+    this.#leader = leader;
+    this.#options = options;
+  }
+
+  ask(words: Words, done: Answered): void {
+    if (this.#isReady) {
+      this.#send({ words, done });
+      return;
+    }
+    this.#waiting.push({ words, done });
+    if (this.#link !== undefined) return;
+    this.#untried = this.#addresses;
+    this.#expected = this.#untried[0];
+    this.#tried.clear();
+    this.#problem = 'its members are unknown';
+    this.#dialNext();
+  }
+
+  /** Closes the connection if the shard has announced another leader, for it may hang. */
+  followLeader(): void {
+    const [leader] = this.#addresses;
+    if (this.#link === undefined || [this.#expected, this.#address].includes(leader)) return;
+    this.close('it has a new leader');
+  }
+
+  get #addresses(): string[] {
+    const { peer } = this.#options;
+    const { server } = this.#leader.shard;
+    if (peer === undefined) return server.config.text('cluster-join').split(' ');
+    return this.#leader.map.rosters[peer]?.members.map(({ address }) => address) ?? [];
+  }
+
+  #send({ done, words }: Request): void {
+    assert(this.#isReady && this.#link !== undefined, 'shard: the peer has proved its identity');
+    this.#link.send(words, (reply) => {
+      if (reply === undefined) this.#fail(done, 'the connection was lost', 'unknown');
+      else if (!this.#leader.hasEnded) done(reply, 'replied');
+    });
+  }
+
+  #fail(done: Answered, why: string, outcome: Outcome): void {
+    const who = this.#options.peer === undefined ? 'The cluster' : `Shard ${this.#options.peer}`;
+    const text = `CLUSTERDOWN ${who} is unreachable: ${why}`;
+    this.#leader.after(0, () => done({ is: 'error', text }, outcome));
+  }
+
+  #dialNext(): void {
+    const { raft, server } = this.#leader.shard;
+    const address = this.#untried.find((one) => !this.#tried.has(one));
+    if (address === undefined || this.#tried.size >= attemptsMax) {
+      this.close(this.#problem);
+      return;
+    }
+    const { dialer } = raft.transport;
+    const to = dialer.endpointOf(address);
+    const failed = (why: string): void => {
+      if (this.#link !== link) return;
+      if (!this.#hasAnswered) dialer.unanswered(address, to);
+      this.#problem = `${address}: ${why}`;
+      if (this.#isReady) this.close(why);
+      else {
+        this.#link = undefined;
+        link.close();
+        this.#dialNext();
+      }
+    };
+    const link = new Link({
+      ...this.#options,
+      platform: server.platform,
+      to,
+      listener: { lost: failed },
+      event: (work) => raft.event(work),
+    });
+    this.#link = link;
+    this.#address = address;
+    this.#hasAnswered = false;
+    this.#tried.add(address);
+    this.#leader.after(raft.transport.timeoutMs, () => {
+      if (!this.#isReady) failed('timed out');
+    });
+    link.open();
+    this.handshake = newHandshake(this.#leader.shard, true);
+    this.#shakeHands(link, ['SHARDLINK', 'CHALLENGE'], failed);
+  }
+
+  #shakeHands(link: Link, words: Words, failed: (why: string) => void): void {
+    link.send(words, (reply) => {
+      if (reply === undefined || this.#link !== link) return;
+      this.#hasAnswered = true;
+      if (reply.is !== 'bulk') {
+        const text = reply.is === 'error' ? reply.text : 'it does not follow the protocol';
+        const [code, hint = ''] = text.split(' ');
+        if (code === 'NOTLEADER' && parseMemberAddress(hint)) this.#untried.unshift(hint);
+        failed(code === 'NOTLEADER' ? 'it is not the leader' : text.replace(/^ERR /, ''));
+        return;
+      }
+      const { peer } = this.#options;
+      const step = takeBytes(this.handshake as Handshake, reply.bytes);
+      if (step.is === 'failed') failed(step.reason);
+      else if (step.is === 'continuing') {
+        this.#shakeHands(link, ['SHARDLINK', 'HELLO', bytesOf(step.send)], failed);
+      } else if (peer !== undefined && (!step.isMember || step.peer.id !== peer)) {
+        failed('it belongs to another shard');
+      } else {
+        this.#isReady = true;
+        for (const request of this.#waiting.splice(0)) this.#send(request);
+      }
+    });
+  }
+
+  /** Fails the pending requests. The next request makes a new connection. */
+  close(why = 'the connection was closed'): void {
+    const link = this.#link;
+    this.#link = undefined;
+    this.#isReady = false;
+    link?.close();
+    for (const { done } of this.#waiting.splice(0)) this.#fail(done, why, 'notSent');
+  }
+}
+
+/** Returns the text of a bulk reply, or an empty string for any other. */
+export function textOf(reply: Reply): string {
+  return reply.is === 'bulk' ? latin1(reply.bytes, 0, reply.bytes.length) : '';
+}
+
+/** Returns the first word of an error reply. */
+export function codeOf(reply: Reply): string | undefined {
+  return reply.is === 'error' ? reply.text.split(' ', 1)[0] : undefined;
+}
+
+/** Describes a reply that was not the expected one. */
+export function problemOf(reply: Reply): string {
+  return reply.is === 'error' ? reply.text.replace(/^[A-Z]+ /, '') : 'the reply is invalid';
+}

@@ -1,0 +1,246 @@
+/**
+ * Performs the source's side of one handover (handover.ts). All its requests use one connection,
+ * and the import ends with it.
+ *
+ *   IMPORT ──▶ DATA: the snapshot, then the changes ──▶ freeze: commit `frozen`, send the rest
+ *          ──▶ TAKE: the target commits its claims ──▶ its map releases the slots here
+ *
+ * (1) The slots are frozen only when the target has committed nearly everything.
+ * (2) The copy keeps the group from taking a snapshot, without which all writes would stop. It
+ *     gives way if the target stalls.
+ */
+
+import { keySlot } from '../../base/crc16.ts';
+import {
+  isInRanges,
+  rangesOfSlots,
+  type SlotRanges,
+  slotRangesText,
+} from '../../cluster/slot-migration/slot-ranges.ts';
+import { slicedThreads } from '../../persistence/sliced-threads.ts';
+import type { SlotSource } from '../host.ts';
+import { problemOf, ShardLink } from '../links/shard-link.ts';
+import { givesAll, type ShardId } from '../map/shard-map.ts';
+import type { ShardState } from '../map/shard-state.ts';
+import type { ShardLeader } from '../shard-leader.ts';
+import { DefinitionsCopy } from './definitions-copy.ts';
+import type { SourceEvent } from './handover.ts';
+import { HandoverSource } from './handover.ts';
+import { notItsTurn } from './imports.ts';
+
+const pieceBytes = 256 * 1024;
+/** This keeps the target's input below the smallest `client-query-buffer-limit`. */
+const unansweredMax = 3;
+const changedBytesMax = 256 * 1024 * 1024;
+/** See (1). Under heavy writes the remainder stays larger, so each round allows this much more. */
+const remainderBytes = 32 * 1024;
+/** A target may pause writes for a long time, for example to take a snapshot. */
+const replyMsMax = 60_000;
+/** A change of `cluster-move-rate` takes effect within this time. */
+const throttleMsMax = 100;
+const askPeriodMs = 100;
+export const planChanged = 'the plan has changed';
+
+export class Export {
+  readonly target: ShardId;
+  readonly slots: readonly number[];
+  readonly ranges: SlotRanges;
+  sentBytes = 0;
+  readonly #leader: ShardLeader;
+  readonly #link: ShardLink;
+  readonly #handover: HandoverSource;
+  readonly #copy: SlotSource;
+  readonly #definitions: DefinitionsCopy;
+  /** A piece of the snapshot must be released once it is sent. */
+  readonly #queue: { readonly bytes: Uint8Array; readonly isOfSnapshot: boolean }[] = [];
+  #pieces = 0;
+  #unanswered = 0;
+  #rounds = 0;
+  /** When the latest piece was sent, and by how much the move was then ahead of its rate. */
+  #sentMs = 0;
+  #aheadBytes = 0;
+  #isScheduled = false;
+  #frozenMs = 0;
+
+  constructor(leader: ShardLeader, target: ShardId, slots: readonly number[]) {
+    this.#leader = leader;
+    this.target = target;
+    this.slots = slots;
+    this.ranges = rangesOfSlots(slots);
+    this.#handover = new HandoverSource({ target, ranges: this.ranges }, 'asking');
+    this.#link = new ShardLink(leader, { peer: target, replyMsMax });
+    this.#definitions = new DefinitionsCopy(leader, target);
+    this.#copy = leader.server.copySlots(slots, {
+      snapshotStarted() {},
+      piece: (bytes) => {
+        this.#queue.push({ bytes, isOfSnapshot: true });
+        this.#advance();
+      },
+      copied: () => {
+        this.#step({ is: 'copied' });
+        leader.after(0, () => this.#advance());
+      },
+      lost: (reason) => this.end(reason),
+    });
+    this.#ask();
+  }
+
+  #ask(): void {
+    const leader = this.#leader;
+    if (this.phase !== 'asking') return;
+    const words = ['SHARDLINK', 'IMPORT', slotRangesText(this.ranges), leader.gossip.mapText];
+    this.#link.ask(words, (reply) => {
+      if (reply.is === 'error' && reply.text === notItsTurn)
+        leader.after(askPeriodMs, () => this.#ask());
+      else if (reply.is !== 'simple') this.end(problemOf(reply));
+      else this.#step({ is: 'accepted', hasKeys: this.#hasKeys });
+    });
+  }
+
+  get pausedMs(): number {
+    return Math.round(this.#leader.nowMs - this.#frozenMs);
+  }
+
+  get phase(): HandoverSource['phase'] {
+    return this.#handover.phase;
+  }
+
+  get #hasKeys(): boolean {
+    const [database] = this.#leader.server.engine.keyspace.databases;
+    return this.slots.some((slot) => database.sizeOfSlot(slot) > 0);
+  }
+
+  #step(event: SourceEvent): void {
+    const effect = this.#handover.step(this.#leader.state, event);
+    if (effect?.do === 'copy') this.#start();
+    else if (effect?.do === 'freeze') this.#freeze(effect.state);
+    else if (effect?.do === 'take') this.#take();
+    else if (effect?.do === 'end') {
+      this.#copy.close();
+      this.#link.close();
+      this.#leader.moves.ended(this, effect.problem);
+    }
+  }
+
+  #start(): void {
+    const { gates } = this.#leader.server.engine;
+    // The changes of a slow script reach only the streams that existed when it began.
+    if (gates.busy !== undefined) this.end('a script is running');
+    else if (this.phase === 'copying')
+      this.#copy.start(slicedThreads(this.#leader.server.platform));
+    else this.#copy.collectChanges();
+    this.#advance();
+  }
+
+  tick(): void {
+    const { map, shard } = this.#leader;
+    const isFrozen = this.phase === 'frozen' || this.phase === 'taking';
+    this.#link.followLeader();
+    if (this.#copy.changedBytes > changedBytesMax) this.end('its keys change too quickly');
+    else if (this.#delaysSnapshot) this.end('the target does not answer');
+    else if (isFrozen && this.pausedMs > shard.raft.transport.timeoutMs) this.end('timed out');
+    else if (
+      !isFrozen &&
+      (map.plan.isPaused || !givesAll(map.plan.goals, this.ranges, this.target))
+    )
+      this.end(planChanged);
+    else this.#advance();
+  }
+
+  /** See (2). */
+  get #delaysSnapshot(): boolean {
+    const { transport, snapshots } = this.#leader.raft;
+    if (this.phase !== 'copying' || this.#unanswered < unansweredMax) return false;
+    const isStalled = this.#leader.nowMs - this.#sentMs > transport.timeoutMs;
+    return isStalled && (snapshots.isWanted || snapshots.backlogBytes >= snapshots.thresholdBytes);
+  }
+
+  #advance(): void {
+    if (this.phase === 'catching-up' && this.#queue.length + this.#unanswered === 0) {
+      this.#catchUp();
+    }
+    while (this.phase !== 'ended' && this.#queue.length > 0 && this.#unanswered < unansweredMax) {
+      if (this.#queue[0].isOfSnapshot && this.#isThrottled()) return;
+      this.#sendPiece();
+    }
+  }
+
+  get #bytesPerMs(): number {
+    return this.#leader.server.config.integer('cluster-move-rate') / 1000;
+  }
+
+  /** The time until `cluster-move-rate` allows the next piece of the snapshot. */
+  get #waitMs(): number {
+    if (this.#bytesPerMs === 0) return 0;
+    return Math.max(0, this.#sentMs + this.#aheadBytes / this.#bytesPerMs - this.#leader.nowMs);
+  }
+
+  #isThrottled(): boolean {
+    const waitMs = Math.min(this.#waitMs, throttleMsMax);
+    if (waitMs < 1) return false;
+    if (this.#isScheduled) return true;
+    this.#isScheduled = true;
+    this.#leader.after(waitMs, () => {
+      this.#isScheduled = false;
+      this.#advance();
+    });
+    return true;
+  }
+
+  #sendPiece(): void {
+    const [{ bytes, isOfSnapshot }] = this.#queue.splice(0, 1);
+    this.#aheadBytes = this.#waitMs * this.#bytesPerMs + bytes.length;
+    this.#sentMs = this.#leader.nowMs;
+    this.sentBytes += bytes.length;
+    this.#unanswered++;
+    this.#link.ask(['SHARDLINK', 'DATA', this.#pieces++, bytes], (reply) => {
+      this.#unanswered--;
+      if (reply.is === 'simple') this.#advance();
+      else this.end(problemOf(reply));
+    });
+    if (isOfSnapshot) this.#copy.release(1);
+  }
+
+  /** Called when the target has committed all that it was sent. */
+  #catchUp(): void {
+    const { raft, server } = this.#leader;
+    const { gates, keyspace, pause } = server.engine;
+    // A slow script or MIGRATE would change keys after the freeze.
+    if (gates.busy !== undefined || gates.isOn('moving') || raft.leaderRole.transfer.isRunning)
+      return;
+    // The target would accept the writes that CLIENT PAUSE holds back here.
+    if (pause.holdsFor('client', keyspace.nowMs)) return;
+    // The last piece counts toward the rate too, or small batches would not be throttled.
+    if (this.#rounds === 0 && this.#isThrottled()) return;
+    if (!this.#definitions.isCurrent((why) => (why ? this.end(why) : this.#advance()))) return;
+    const changes = this.#copy.takeChanges();
+    for (let at = 0; at < changes.length; at += pieceBytes) {
+      this.#queue.push({ bytes: changes.subarray(at, at + pieceBytes), isOfSnapshot: false });
+    }
+    if (changes.length > Math.min(++this.#rounds * remainderBytes, unansweredMax * pieceBytes))
+      return;
+    this.#step({ is: 'caughtUp' });
+  }
+
+  #freeze(state: ShardState): void {
+    const { nowMs, server, shard } = this.#leader;
+    const { tracking, watched } = server.engine;
+    this.#frozenMs = nowMs;
+    this.#copy.close();
+    // The target could not tell these clients when it changes a key that they cache or watch.
+    if (tracking.isOn) tracking.emptied();
+    watched.giveUp((key) => isInRanges(this.ranges, keySlot(key, 0, key.length)));
+    shard.change(state, () => this.#step({ is: 'freezeCommitted' }));
+  }
+
+  #take(): void {
+    const { gossip } = this.#leader;
+    gossip.fetchMap(this.#link, ['SHARDLINK', 'TAKE', this.#pieces, gossip.mapText], (problem) => {
+      this.#step(problem === undefined ? { is: 'answered' } : { is: 'failed', problem });
+    });
+  }
+
+  end(problem: string): void {
+    this.#step({ is: 'failed', problem });
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Gives away the slots that the plan wants elsewhere, one batch at a time, and finds out what has
+ * become of frozen slots.
+ *
+ * (1) Orphaned keys are not deleted while a batch is copied. They are spread over all pages of the
+ *     arena, so the batch's snapshot would copy the whole data set. They wait until the moves have
+ *     ended or fail, unless memory is short.
+ */
+
+import { compactRangesText } from '../../cluster/slot-migration/slot-ranges.ts';
+import { backOffMs } from '../../link/back-off.ts';
+import { claimOfEachSlot, misplacedSlots, type ShardMap } from '../map/shard-map.ts';
+import type { Frozen } from '../map/shard-state.ts';
+import type { Shard } from '../shard.ts';
+import type { ShardLeader } from '../shard-leader.ts';
+import { Export, planChanged } from './export.ts';
+import { HandoverSource } from './handover.ts';
+
+/** A batch limits the slots that wait for a failed target, and the work that is lost. */
+const batchSlotsMax = 1024;
+const batchBytesMax = 64 * 1024 * 1024;
+/** A batch keeps the group from taking its own snapshot, so a slow move has smaller ones. */
+const batchSecondsMax = 2;
+const backoff = { firstMs: 50, maxMs: 5000 };
+/** Fewer failures in a row are normal, for example while the target deletes leftover keys. */
+const reportedFailures = 3;
+/** Memory is short if less than this share of `maxmemory` is free; see (1). */
+const freeShareMin = 0.25;
+
+export class Moves {
+  export: Export | undefined;
+  /** Why slots do not move, or empty. */
+  problem = '';
+  readonly totals: Shard['moveTotals'];
+  readonly #leader: ShardLeader;
+  #failures = 0;
+  #dueMs = 0;
+  /** The map in which there was nothing to move. */
+  #idleMap: ShardMap | undefined;
+  #watched: { readonly frozen: Frozen; readonly sinceMs: number } | undefined;
+  #isResolving = false;
+  /** True if the last batch has moved, and another may follow. */
+  #isAdvancing = false;
+
+  constructor(leader: ShardLeader) {
+    this.#leader = leader;
+    this.totals = leader.shard.moveTotals;
+  }
+
+  /** See (1). */
+  get defersCleaning(): boolean {
+    const { excessBytes, limitBytes } = this.#leader.server.engine.memoryLimit;
+    const isShort = limitBytes > 0 && excessBytes > -freeShareMin * limitBytes;
+    return this.export?.phase === 'copying' || (this.#isAdvancing && !isShort);
+  }
+
+  tick(): void {
+    const { nowMs, state } = this.#leader;
+    this.export?.tick();
+    if (state.frozen !== undefined) this.#watch(state.frozen);
+    if (this.export !== undefined || this.#isResolving) return;
+    if (state.frozen !== undefined) this.#resolve(state.frozen);
+    else if (nowMs >= this.#dueMs && !this.#leader.imports.isCleaning) this.#begin();
+  }
+
+  #begin(): void {
+    const { map, shard, state } = this.#leader;
+    if (map === this.#idleMap || shard.committed !== state) return;
+    const all = map.plan.isPaused ? [] : misplacedSlots(map, state.id);
+    if (all.length === 0) {
+      this.#idleMap = map;
+      this.#isAdvancing = false;
+      this.#failures = 0;
+      this.problem = '';
+      return;
+    }
+    const goals = claimOfEachSlot(map.plan.goals);
+    const targets = [...new Set(all.map((slot) => goals[slot][2]))];
+    // One target that is down must not hold up the others.
+    const target = targets[this.totals.failures % targets.length];
+    const slots = this.#batchOf(all.filter((slot) => goals[slot][2] === target));
+    this.export = new Export(this.#leader, target, slots);
+  }
+
+  /** Takes the highest slots, so that the remaining ones stay in one range. */
+  #batchOf(slots: readonly number[]): number[] {
+    const { config, engine } = this.#leader.server;
+    const [database] = engine.keyspace.databases;
+    const keyBytes = engine.keyspace.arena.usedBytes / Math.max(1, database.size);
+    const rate = config.integer('cluster-move-rate') || Number.POSITIVE_INFINITY;
+    let bytesLeft = Math.min(batchBytesMax, batchSecondsMax * rate);
+    let count = 0;
+    while (count < Math.min(slots.length, batchSlotsMax) && bytesLeft > 0) {
+      bytesLeft -= keyBytes * database.sizeOfSlot(slots[slots.length - ++count]);
+    }
+    return slots.slice(-count);
+  }
+
+  /** Called by the export. If it has frozen its slots and failed, the outcome is still unknown. */
+  ended({ pausedMs, sentBytes, slots, target }: Export, problem: string | undefined): void {
+    const leader = this.#leader;
+    const what = `slots ${compactRangesText(slots)} to shard ${target}`;
+    this.export = undefined;
+    this.#isAdvancing = problem === undefined;
+    this.totals.bytes += sentBytes;
+    if (leader.hasEnded) return;
+    const next = (): void => leader.after(0, () => leader.shard.tick());
+    next();
+    // The next batch waits until the release of these slots is committed.
+    if (leader.raft.hasChanges) leader.raft.leader?.afterCommit(next);
+    if (problem === undefined) {
+      leader.log('notice', `Moved ${what} (${sentBytes} bytes, paused for ${pausedMs} ms)`);
+      this.totals.slots += slots.length;
+      this.#failures = 0;
+      this.problem = '';
+      return;
+    }
+    const { random } = leader.server.platform;
+    this.totals.failures++;
+    this.#dueMs = leader.nowMs + backOffMs(backoff, ++this.#failures, random);
+    if (this.#failures < reportedFailures || problem === planChanged) return;
+    this.#report(`Can't move slots: ${problem.replace(/\.$/, '')}`);
+  }
+
+  #report(problem: string): void {
+    if (problem !== this.problem) this.#leader.log('warning', problem);
+    this.problem = problem;
+  }
+
+  /** Stops a move that has not frozen its slots yet, or leaves its outcome to `#resolve`. */
+  abort(reason: string): void {
+    this.export?.end(reason);
+  }
+
+  /** Lets the clients of frozen slots wait as long as they would for a leader. */
+  #watch(frozen: Frozen): void {
+    const { nowMs, shard } = this.#leader;
+    const { routing, server } = shard;
+    if (this.#watched?.frozen !== frozen) this.#watched = { frozen, sinceMs: nowMs };
+    const isOverdue = nowMs - this.#watched.sinceMs > server.config.integer('raft-wait-timeout');
+    if (!isOverdue || routing.isOverdue) return;
+    routing.isOverdue = true;
+    this.#leader.redirectClients();
+    this.#report(`Slots are frozen until shard ${frozen.target} says whether it took them`);
+  }
+
+  #resolve(frozen: Frozen): void {
+    const leader = this.#leader;
+    const { gossip, shard } = leader;
+    const handover = new HandoverSource(frozen, 'resolving');
+    this.#isResolving = true;
+    gossip.fetchMap(gossip.linkTo(frozen.target), ['SHARDLINK', 'RESOLVE'], (problem) => {
+      this.#isResolving = false;
+      const effect = problem === undefined && handover.step(leader.state, { is: 'answered' });
+      if (effect === false || effect?.do !== 'thaw') return;
+      shard.change(effect.state);
+      leader.log('notice', `Shard ${frozen.target} did not take the slots. Serving them again`);
+    });
+  }
+}
