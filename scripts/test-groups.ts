@@ -55,6 +55,7 @@ export const groups: Readonly<Record<string, TestGroup>> = {
   package: { paths: ['test/package'] },
   runtimes: { paths: ['test/runtimes'] },
   webpack: { paths: ['test/webpack'], libraries: 'test/webpack', hasNoDeadlines: true },
+  emulation: { paths: ['test/emulation'] },
   windows: { paths: ['test/windows'] },
   // Real processes for a fixed time on the wall clock, so it belongs to `.ci/long`.
   soak: { paths: ['test/soak'] },

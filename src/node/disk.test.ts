@@ -4,10 +4,9 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { type TestContext, test } from 'node:test';
 import { diskConformance } from '../platform/disk.conformance.ts';
-import { codeOf, on, success } from '../platform/trial.conformance.ts';
+import { codeOf, on, succeeded, success } from '../platform/trial.conformance.ts';
 import { nodeDisk } from './disk.ts';
-import { nodeTrial } from './trial.conformance.ts';
-import { onWindows } from './working-directory.ts';
+import { hasByteNames, nodeTrial } from './trial.conformance.ts';
 
 diskConformance('node disk', () => nodeTrial({}));
 
@@ -50,7 +49,7 @@ test('a failed fsync of a directory is reported', (t) => {
 
 test(
   'paths are bytes, whether they are UTF-8 or not',
-  { skip: onWindows && 'names are Unicode there' },
+  { skip: !hasByteNames && 'names are Unicode there' },
   on(
     () => nodeTrial({}),
     async ({ directory, platform }) => {
@@ -64,3 +63,24 @@ test(
     },
   ),
 );
+
+test('a file can be replaced while it is read, and truncated after a rename', async (t) => {
+  const trial = nodeTrial({});
+  t.after(() => trial.close());
+  const { disk } = trial.platform;
+  const [from, to] = [`${trial.directory}/from`, `${trial.directory}/to`];
+  for (const isNow of [true, false]) {
+    fs.writeFileSync(from, 'newer');
+    fs.writeFileSync(to, 'old');
+    const reader = succeeded(disk.openNow(to, 'read'));
+    const writer = succeeded(disk.openNow(from, 'append'));
+    if (isNow) succeeded(disk.renameNow(from, to));
+    else await success<undefined>(trial, (done) => disk.rename(from, to, done));
+    succeeded(writer.truncateNow(3));
+    const read = Buffer.alloc(3);
+    succeeded(reader.readAtNow(0, read, 0, 3));
+    succeeded(reader.closeNow() ?? writer.closeNow());
+    assert.deepEqual([String(read), disk.loadTextNow(to)], ['old', 'new']);
+    assert.deepEqual(disk.readDirectoryNow(trial.directory), ['to']);
+  }
+});

@@ -9,18 +9,17 @@ import { type Done, Failure, failure } from '../platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { NodeFile } from './file.ts';
 import { type HeldFiles, noHeldFiles, type Retries } from './held-files.ts';
+import { Readers } from './readers.ts';
 import { onWindows, processDirectory, type WorkingDirectory } from './working-directory.ts';
 
 const { O_APPEND, O_CREAT, O_RDONLY, O_TRUNC, O_WRONLY } = fs.constants;
 const flagsOf: Readonly<Record<OpenHow, number>> = {
   read: O_RDONLY,
-  // Without O_APPEND, a write after a truncation would leave a hole.
-  write: O_WRONLY | O_CREAT | O_TRUNC | O_APPEND,
-  append: O_WRONLY | O_CREAT | O_APPEND,
+  write: O_WRONLY | O_CREAT | O_TRUNC,
+  append: O_WRONLY | O_CREAT,
 };
-
-/** Deno rejects O_TRUNC combined with O_APPEND, so the file is truncated first. */
-const emptiesFirst = 'deno' in process.versions;
+/** The flags of a written file's second descriptor; see `file.ts`. */
+const appending = O_WRONLY | O_CREAT | O_APPEND;
 
 /** The mode of new files, before the umask. */
 const fileMode = 0o666;
@@ -31,21 +30,30 @@ export function nodeDisk(
 ): Disk {
   const at = directory.at;
   const { opening, replacing } = held;
+  const readers = new Readers();
+  const rename = (from: Buffer, to: Buffer, done: Done<undefined>): void => {
+    const tried: Done<undefined> = (failed) =>
+      readers.vacate(to, failed) ? rename(from, to, done) : done(failed);
+    fs.rename(from, to, answerVoid(tried));
+  };
+  const renameNow = (from: Buffer, to: Buffer): Failure | undefined => {
+    const failed = attemptVoid(() => fs.renameSync(from, to));
+    return readers.vacate(to, failed) ? renameNow(from, to) : failed;
+  };
   return {
     open(path, how, done) {
-      opening.retry<File>((tried) => openFile(at(path), how, tried), done);
+      opening.retry<File>((tried) => openFile({ path: at(path), how, readers }, tried), done);
     },
-    openNow: (path, how) => opening.retryNow(() => openFileNow(at(path), how)),
+    openNow: (path, how) => opening.retryNow(() => openFileNow({ path: at(path), how, readers })),
     readAll(path, done) {
       opening.retry<Uint8Array>((tried) => fs.readFile(at(path), answer(tried)), done);
     },
     readAllNow: (path) =>
       opening.retryNow(() => attempt<Uint8Array>(() => fs.readFileSync(at(path)))),
     rename(from, to, done) {
-      replacing.retry((tried) => fs.rename(at(from), at(to), answerVoid(tried)), done);
+      replacing.retry((tried) => rename(at(from), at(to), tried), done);
     },
-    renameNow: (from, to) =>
-      replacing.retryNow(() => attemptVoid(() => fs.renameSync(at(from), at(to)))),
+    renameNow: (from, to) => replacing.retryNow(() => renameNow(at(from), at(to))),
     unlink(path, done) {
       replacing.retry((tried) => fs.unlink(at(path), answerVoid(tried)), done);
     },
@@ -76,25 +84,33 @@ function makeDirectoryNow(path: Buffer, mode: number | undefined): Failure | und
   return failed?.code === 'EUNKNOWN' && fs.existsSync(path) ? failure('EEXIST') : failed;
 }
 
-function openFile(path: Buffer, how: OpenHow, done: Done<File>): void {
-  const opened = (error: Error | null, number: number): void =>
-    done(error ? failureOf(error) : new NodeFile(number));
-  if (how !== 'write' || !emptiesFirst) fs.open(path, flagsOf[how], fileMode, opened);
-  else {
-    // Truncate with `open`, because Deno's `writeFile` throws if the path is a Buffer.
-    fs.open(path, O_WRONLY | O_CREAT | O_TRUNC, fileMode, (error, emptied) => {
-      if (error) done(failureOf(error));
-      else fs.close(emptied, () => fs.open(path, flagsOf.append, fileMode, opened));
-    });
-  }
+interface Opening {
+  readonly path: Buffer;
+  readonly how: OpenHow;
+  readonly readers: Readers;
 }
 
-function openFileNow(path: Buffer, how: OpenHow): File | Failure {
-  return attempt<File>(() => {
-    const isEmptied = how === 'write' && emptiesFirst;
-    if (isEmptied) fs.writeFileSync(path, '', { mode: fileMode });
-    return new NodeFile(fs.openSync(path, flagsOf[isEmptied ? 'append' : how], fileMode));
+function openFile({ how, path, readers }: Opening, done: Done<File>): void {
+  fs.open(path, flagsOf[how], fileMode, (error, plain) => {
+    if (error) done(failureOf(error));
+    else if (how === 'read') done(readers.add(plain));
+    else {
+      fs.open(path, appending, fileMode, (refused, number) => {
+        if (refused) fs.close(plain, () => done(failureOf(refused)));
+        else done(new NodeFile([number, plain]));
+      });
+    }
   });
+}
+
+function openFileNow({ how, path, readers }: Opening): File | Failure {
+  const plain = attempt(() => fs.openSync(path, flagsOf[how], fileMode));
+  if (plain instanceof Failure) return plain;
+  if (how === 'read') return readers.add(plain);
+  const number = attempt(() => fs.openSync(path, appending, fileMode));
+  if (!(number instanceof Failure)) return new NodeFile([number, plain]);
+  attemptVoid(() => fs.closeSync(plain));
+  return number;
 }
 
 function answer<Result>(done: Done<Result>) {

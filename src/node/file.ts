@@ -1,6 +1,9 @@
 /**
  * An open file. Asynchronous calls are queued, because the `File` interface guarantees that they
  * run in order, whereas libuv's thread pool would run them concurrently.
+ *
+ * (1) A file that is written has two descriptors. Writes need O_APPEND, or they would leave a hole
+ *     after a truncation, and Windows refuses to truncate through such a descriptor.
  */
 import * as fs from 'node:fs';
 import type { File } from '../platform/disk.ts';
@@ -10,12 +13,30 @@ import { attempt, attemptVoid, failureOf } from './failures.ts';
 type Work = (finished: () => void) => void;
 
 export class NodeFile implements File {
-  readonly #number: number;
+  #number: number;
+  /** The descriptor without O_APPEND; see (1). */
+  readonly #plain: number | undefined;
+  readonly #closed: (() => void) | undefined;
   readonly #waiting: Work[] = [];
   #isBusy = false;
 
-  constructor(number: number) {
+  constructor([number, plain]: readonly [number, plain?: number], closed?: () => void) {
     this.#number = number;
+    this.#plain = plain;
+    this.#closed = closed;
+  }
+
+  /** True if this is the file with these stats, and no call is in progress. */
+  isIdleOn({ dev, ino }: fs.BigIntStats): boolean {
+    const own = fs.fstatSync(this.#number, { bigint: true });
+    return !this.#isBusy && own.dev === dev && own.ino === ino;
+  }
+
+  /** Replaces the descriptor of an idle file that is only read. */
+  continueWith(number: number): void {
+    const old = this.#number;
+    this.#number = number;
+    fs.closeSync(old);
   }
 
   #enqueue(work: Work): void {
@@ -90,18 +111,33 @@ export class NodeFile implements File {
   }
 
   truncate(sizeBytes: number, done: Done<undefined>): void {
-    this.#enqueueVoid(done, (then) => fs.ftruncate(this.#number, sizeBytes, then));
+    this.#enqueueVoid(done, (then) => fs.ftruncate(this.#plain ?? this.#number, sizeBytes, then));
   }
 
   truncateNow(sizeBytes: number): Failure | undefined {
-    return attemptVoid(() => fs.ftruncateSync(this.#number, sizeBytes));
+    return attemptVoid(() => fs.ftruncateSync(this.#plain ?? this.#number, sizeBytes));
   }
 
   close(done: Done<undefined>): void {
-    this.#enqueueVoid(done, (then) => fs.close(this.#number, then));
+    this.#closed?.();
+    this.#enqueueVoid(done, (then) => {
+      // Both start at once, so that a synchronous call that waits for the file is not stuck.
+      const numbers = this.#numbers;
+      const errors: (Error | null)[] = [];
+      for (const number of numbers) {
+        fs.close(number, (error) => {
+          if (errors.push(error) === numbers.length) then(errors.find(Boolean) ?? null);
+        });
+      }
+    });
   }
 
   closeNow(): Failure | undefined {
-    return attemptVoid(() => fs.closeSync(this.#number));
+    this.#closed?.();
+    return this.#numbers.map((number) => attemptVoid(() => fs.closeSync(number))).find(Boolean);
+  }
+
+  get #numbers(): number[] {
+    return this.#plain === undefined ? [this.#number] : [this.#number, this.#plain];
   }
 }

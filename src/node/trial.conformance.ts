@@ -10,6 +10,9 @@ import type { Trial } from '../platform/trial.conformance.ts';
 import { nodePlatform } from './platform.ts';
 import { onWindows } from './working-directory.ts';
 
+/** False where the file system accepts only Unicode names. */
+export const hasByteNames = !onWindows && process.platform !== 'darwin';
+
 const timeoutMs = 10_000;
 /** `waitUntil` polls for this many event loop iterations, and then sleeps 1 ms between checks. */
 const eagerTurns = 200;

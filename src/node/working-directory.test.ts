@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { codeOf } from '../platform/trial.conformance.ts';
+import { hasByteNames } from './trial.conformance.ts';
 import { guestDirectory, onWindows, processDirectory, socketPath } from './working-directory.ts';
 
 function scratch(t: TestContext): string {
@@ -18,8 +19,7 @@ test('the process can enter directories with non-ASCII or invalid UTF-8 names', 
   // Registered first, because Windows cannot remove a process's working directory.
   t.after(() => process.chdir(before));
   const scratchPath = scratch(t);
-  // On Windows all names are Unicode.
-  for (const name of ['\xc3\xa9t\xc3\xa9', ...(onWindows ? [] : ['caf\xe9'])]) {
+  for (const name of ['\xc3\xa9t\xc3\xa9', ...(hasByteNames ? ['caf\xe9'] : [])]) {
     const path = join(scratchPath, name);
     mkdirSync(Buffer.from(path, 'latin1'));
     assert.equal(processDirectory.change(path), undefined);
@@ -62,7 +62,8 @@ test('a directory of a container image is the same after the first write', (t) =
   const mount = 'mount -t overlay overlay -o lowerdir=lower,upperdir=upper,workdir=work merged';
   const mounted = (...words: string[]) =>
     spawnSync('unshare', ['-m', 'sh', '-c', `${mount} && exec "$@"`, 'sh', ...words], { cwd });
-  if (mounted('true').status !== 0) return t.skip('needs overlayfs');
+  const canMount = process.platform === 'linux' && mounted('true').status === 0;
+  if (!canMount) return t.skip('needs overlayfs');
   const code = `import fs from 'node:fs';
     import { guestDirectory } from '${new URL('./working-directory.js', import.meta.url)}';
     const directory = guestDirectory();

@@ -16,6 +16,7 @@ export class Input {
   readonly #block = Buffer.alloc(blockBytes);
   #blockAt = 0;
   #blockEnd = 0;
+  #isOpen = true;
 
   /** Opens the file, or throws the system's error. `path` holds one character per byte. */
   constructor(path: string, mode: 'r' | 'r+') {
@@ -26,7 +27,8 @@ export class Input {
   }
 
   close(): void {
-    closeSync(this.#number);
+    if (this.#isOpen) closeSync(this.#number);
+    this.#isOpen = false;
   }
 
   truncate(size: number): void {

@@ -69,7 +69,7 @@ test('each command of the README works', { skip: process.platform === 'win32' },
     const [written, note = ''] = line.split(/ +# /);
     // The first command has installed the clone's dependencies.
     const needed = i === 0 ? written : written.replace(/^npm ci && /, '');
-    const command = needed.replaceAll('7000', String(port)).replace('npx ', 'npx --yes ');
+    const command = needed.replaceAll('7001', String(port)).replace('npx ', 'npx --yes ');
     if (command.startsWith('redis-cli')) {
       assert.equal((await run('sh', ['-c', command], { env })).stdout, 'OK\n', line);
       continue;

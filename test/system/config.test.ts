@@ -28,7 +28,8 @@ test('CONFIG SET changes the port, and keeps the old one if that fails', async (
 test('CONFIG SET adds and removes bind addresses of one port', async (t) => {
   const { port } = await startServer(t, []);
   const client = await Client.connect(t, port);
-  for (const addresses of ['* -::*', '127.0.0.1', '127.0.0.1 127.0.0.2', '0.0.0.0', '127.0.0.1']) {
+  // macOS has no 127.0.0.2, so that address is optional.
+  for (const addresses of ['* -::*', '127.0.0.1', '127.0.0.1 -127.0.0.2', '0.0.0.0', '127.0.0.1']) {
     assert.equal(await client.run('CONFIG', 'SET', 'bind', addresses), 'OK', addresses);
     assert.equal(await (await Client.connect(t, port)).run('PING'), 'PONG');
   }

@@ -43,7 +43,9 @@ test('a copied command is the same command at the prompt', () => {
   fc.assert(fc.property(words, (args) => assert.deepEqual(splitWords(promptCommand(args)), args)));
 });
 
-test('a shell splits a copied command into the same words, and expands nothing', () => {
+const withShell = { skip: process.platform === 'win32' && 'needs a POSIX shell' };
+
+test('a shell splits a copied command into the same words, and expands nothing', withShell, () => {
   const hostile = ["$(touch x)'; `id` \\", '!!', '-n', '*', '~', 'a b', '#', '|'];
   const line = shellCommand(['SET', ...hostile], '::1:6379');
   const show = `show() { for word in "$@"; do printf '%s\\n' "$word"; done; }`;
@@ -52,7 +54,7 @@ test('a shell splits a copied command into the same words, and expands nothing',
   assert.deepEqual(stdout.split('\n').slice(0, -1), ['-h', '::1', '-p', '6379', 'SET', ...hostile]);
 });
 
-test('bytes that a shell would lose reach the prompt of redis-cli', () => {
+test('bytes that a shell would lose reach the prompt of redis-cli', withShell, () => {
   const args = ['SET', '\0\n\'"', byteText('é\u202e'), ''];
   const line = shellCommand(args, 'host:1');
   assert.match(line, /^[\x20-\x7e]+$/);

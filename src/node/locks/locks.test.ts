@@ -17,6 +17,7 @@ locksConformance('node locks', () => nodeTrial({}));
 
 const locks = nodeLocks();
 const onNode = { skip: ('bun' in process.versions || 'deno' in process.versions) && 'needs Node' };
+const onUnix = { skip: onNode.skip || (process.platform === 'win32' && 'needs signals') };
 const onLinux = { skip: onNode.skip || (process.platform !== 'linux' && 'needs Linux') };
 
 function lockPath(t: TestContext): string {
@@ -52,7 +53,7 @@ async function kill(child: ChildProcess): Promise<void> {
   await once(child, 'exit');
 }
 
-test('exactly one of several processes takes the lock of a killed holder', onLinux, async (t) => {
+test('exactly one of several processes takes the lock of a killed holder', onUnix, async (t) => {
   const path = lockPath(t);
   let children = await Promise.all(Array.from({ length: 6 }, () => contender(t, path)));
   while (children.length > 0) {

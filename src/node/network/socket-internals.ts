@@ -79,7 +79,9 @@ export interface WriteRequest {
 
 interface TcpHandle extends Handle {
   open(fd: number): number;
-  bind(address: string, port: number): number;
+  onconnection?: (error: number, accepted: Handle | undefined) => void;
+  listen(backlog: number): number;
+  bind(address: string, port: number, flags?: number): number;
   bind6(address: string, port: number, flags: number): number;
   connect(request: ConnectRequest, address: string, port: number): number;
   connect6(request: ConnectRequest, address: string, port: number): number;
@@ -107,22 +109,12 @@ const tcpMethods = ['getpeername', 'getsockname', 'setNoDelay', 'setKeepAlive', 
 
 /** Returns this thread's internal socket API, or undefined if any part is missing. */
 export function findSocketInternals(): SocketInternals | undefined {
-  const parts = withBindings((binding) => partsOf(binding('stream_wrap'), binding('tcp_wrap')));
+  const parts = findParts();
   return parts === undefined ? undefined : new SocketInternals(parts);
 }
 
-/**
- * Reserves a port without listening on it: clients are refused, and a listener can still bind the
- * port. Returns a function that releases the port. Does nothing on Windows or without the internal
- * API.
- */
-export function holdPort(host: string, port: number): () => void {
-  const parts = withBindings((binding) => partsOf(binding('stream_wrap'), binding('tcp_wrap')));
-  if (parts === undefined || process.platform === 'win32') return () => {};
-  const handle = new parts.Tcp(parts.socketKind);
-  if (host.includes(':')) handle.bind6(host, port, 0);
-  else handle.bind(host, port);
-  return () => handle.close(() => {});
+export function findParts(): Parts | undefined {
+  return withBindings((binding) => partsOf(binding('stream_wrap'), binding('tcp_wrap')));
 }
 
 type Binding = (name: string) => Record<string, unknown>;

@@ -192,6 +192,7 @@ export class FullSyncScheduler implements SyncOwner {
   }
 
   disconnected(replica: Replica): void {
+    replica.payload?.close?.();
     this.#sync?.remove(replica);
     this.#log('notice', `Connection with replica ${replica.name} lost.`);
     if (replica.isOnline && !replica.isLoaded && !replica.preferences.wantsDataOnly) {

@@ -45,13 +45,15 @@ class FilePayload implements Payload {
   readonly #sizeBytes: number;
   readonly #piece = new Uint8Array(filePieceBytes);
   #at = -1;
+  #isClosed = false;
 
   constructor(file: File, sizeBytes: number) {
     this.#file = file;
     this.#sizeBytes = sizeBytes;
   }
 
-  next(): PayloadPiece | 'end' {
+  next(): PayloadPiece | 'end' | undefined {
+    if (this.#isClosed) return undefined;
     if (this.#at < 0) {
       this.#at = 0;
       const bytes = latin1Bytes(`$${this.#sizeBytes}\r\n`);
@@ -61,11 +63,16 @@ class FilePayload implements Payload {
     const end = Math.min(piece.length, this.#sizeBytes - this.#at);
     const read = end === 0 ? 0 : this.#file.readAtNow(this.#at, piece, 0, end);
     if (read instanceof Failure || read === 0) {
-      this.#file.closeNow();
+      this.close();
       return 'end';
     }
     this.#at += read;
     return { bytes: piece, start: 0, end: read };
+  }
+
+  close(): void {
+    if (!this.#isClosed) this.#file.closeNow();
+    this.#isClosed = true;
   }
 }
 

@@ -29,6 +29,8 @@ export interface Payload {
   readonly isMarked: boolean;
   /** False while the RDB file is still being written. */
   readonly isReady: boolean;
+  /** Called if the replica disconnects before the end. */
+  close?(): void;
 }
 
 export interface PayloadPiece {

@@ -14,7 +14,7 @@ import {
   type OpenSocket,
   socketOptionsFor,
 } from '../../node/network/client-options.ts';
-import { holdPort } from '../../node/network/socket-internals.ts';
+import { holdPort } from '../../node/network/port-hold.ts';
 import { checkOptions } from '../../options/check.ts';
 import type { Runtime } from '../../server/runtime.ts';
 import type { ResettableNode } from '../groups/group-reset.ts';
@@ -249,9 +249,9 @@ export abstract class LiveNode<Node extends Runtime = Runtime>
   async #start(disk: Disk): Promise<void> {
     const { place, scratch } = this;
     this.#world.wires.up(place);
+    this.#giveUpPort();
     this.#nodeRun = await this.begin({ world: this.#world, port: this.port, place, scratch }, disk);
     this.#begun();
-    this.#giveUpPort();
     await this.#console?.open(this.server);
     await this.#rest?.open(this.server);
   }

@@ -46,7 +46,19 @@ export async function startLive(options: StartServerOptions, time?: Time): Promi
     if (time !== undefined) world.time.beginAs(time);
     return new LiveServer(world, plan, await attempt(plan, { world, port: free }));
   };
-  return held(shown(port === 0 ? onFreePorts(1, start) : start([port]), options));
+  const hasBus = plan.args.some((arg) => /^--cluster-enabled "?yes/i.test(arg));
+  const startOnFree = (ports: readonly number[]) =>
+    start(hasBus ? ports.map(clusterPortOf) : ports);
+  return held(shown(port === 0 ? onFreePorts(1, startOnFree) : start([port]), options));
+}
+
+/**
+ * CLUSTER MEET expects the bus 10000 above the port, which rules out most of the free ports of
+ * macOS and Windows. The result and its bus port are below every system's ephemeral range. If
+ * either is in use, the start is repeated.
+ */
+function clusterPortOf(free: number): number {
+  return 13_000 + (free % 3000);
 }
 
 /** Opens the console and the REST API if the options ask for them. */

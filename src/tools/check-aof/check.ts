@@ -235,7 +235,11 @@ export class Checker {
     );
     if (rest === 0) return 'ok';
     const cause = causeAt(input, goodUntil);
-    if (cause !== undefined) return this.#restore(file, cause);
+    if (cause !== undefined) {
+      // Windows replaces no open file.
+      input.close();
+      return this.#restore(file, cause);
+    }
     if (!fixes) this.#stop(`AOF ${name} is not valid. Use the --fix option to try fixing it.`);
     if (!isLast) this.#stop(`Failed to truncate AOF ${name} because it is not the last file`);
     print(

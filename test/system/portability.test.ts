@@ -1,0 +1,88 @@
+/** Cases in which macOS or Windows is stricter than Linux. `test/emulation` adds their rules. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { shippedProgram } from '../../scripts/bundle.ts';
+import { startRaft, startServer } from '../../src/testkit/index.ts';
+import { until } from '../until.ts';
+import { Client, scratchDirectory } from './program.ts';
+
+const setCommand = '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n';
+
+test('a killed server refuses clients, and gets its port back', async (t) => {
+  await using server = await startServer();
+  for (const revive of ['restart', 'reset'] as const) {
+    await server.kill();
+    const [error] = await once(connect(server.port, server.host), 'error');
+    assert.equal(error.code, 'ECONNREFUSED');
+    await server[revive]();
+    assert.equal(await (await Client.connect(t, server.port)).run('PING'), 'PONG');
+  }
+});
+
+test('a cluster node on a free port has the usual bus port', async (t) => {
+  await using server = await startServer({ directives: { 'cluster-enabled': 'yes' } });
+  const nodes = await (await Client.connect(t, server.port)).run('CLUSTER', 'NODES');
+  assert.match(nodes, new RegExp(`:${server.port}@${server.port + 10_000}\\b`));
+});
+
+test('a Raft group takes a write', async (t) => {
+  await using group = await startRaft();
+  assert.equal(await (await Client.connect(t, group.port)).run('SET', 'a', '1'), 'OK');
+});
+
+test('a torn AOF loads', async (t) => {
+  const dir = scratchDirectory(t);
+  writeFileSync(join(dir, 'appendonly.aof'), setCommand + setCommand.slice(0, 10));
+  await using server = await startServer({ directives: { dir, appendonly: 'yes' } });
+  assert.equal(await (await Client.connect(t, server.port)).run('GET', 'a'), '1');
+});
+
+test('a backup is restored to a point in time', async (t) => {
+  const golden = fileURLToPath(new URL('../../../test/golden/backup', import.meta.url));
+  const seconds = readFileSync(join(golden, 'seconds.txt'), 'latin1').split('\n');
+  const [time, , digest] = seconds[1].split(' ');
+  const directives = {
+    dir: scratchDirectory(t),
+    'enable-debug-command': 'yes',
+    'restore-from': join(golden, 'files'),
+    'restore-to': time,
+    'restore-identity': join(golden, 'key-ring.txt'),
+  };
+  await using server = await startServer({ directives });
+  assert.equal(await (await Client.connect(t, server.port)).run('DEBUG', 'DIGEST'), digest);
+});
+
+test('a save succeeds while a replica receives the previous file', async (t) => {
+  const directives = { 'repl-diskless-sync': 'no', rdbcompression: 'no' };
+  await using server = await startServer({ directives });
+  const client = await Client.connect(t, server.port);
+  // The file is larger than the buffers of a connection that is not read.
+  await client.run('SETRANGE', 'large', '30000000', 'x');
+  const replica = connect(server.port, server.host).on('error', () => {});
+  t.after(() => replica.destroy());
+  replica.write('SYNC\r\n');
+  const isSending = async () => (await client.run('INFO', 'replication')).includes('send_bulk');
+  await until(isSending);
+  await client.run('DEL', 'large');
+  assert.equal(await client.run('SAVE'), 'OK');
+  assert(await isSending());
+  await client.run('CLIENT', 'KILL', 'TYPE', 'replica');
+  if (process.platform !== 'linux') return;
+  const isPayload = (name: string): boolean =>
+    (statSync(`/proc/self/fd/${name}`, { throwIfNoEntry: false })?.size ?? 0) > 30_000_000;
+  await until('the file is closed', () => !readdirSync('/proc/self/fd').some(isPayload));
+});
+
+test('starling-check-aof replaces the file that it checks', async (t) => {
+  const path = join(scratchDirectory(t), 'appendonly.aof');
+  writeFileSync(path, setCommand.replaceAll('\r', ''));
+  const tool = await shippedProgram('starling-check-aof');
+  execFileSync(process.execPath, [tool, '--fix', path], { input: 'y\n' });
+  assert.equal(readFileSync(path, 'latin1'), setCommand);
+});
