@@ -76,9 +76,8 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
     currentDirectory: () => directory.path,
     changeDirectory: (path) => directory.change(path),
     setUmask: (mask) => process.umask(mask),
-    setTitle: (title) => {
-      process.title = unicodeText(title);
-    },
+    setTitle,
+    hasProcess: (pid) => attemptVoid(() => process.kill(pid, 0))?.code !== 'ESRCH',
     onSignal: (name, run) => {
       process.on(name, () => run());
     },
@@ -96,6 +95,17 @@ export function nodeHost(directory: WorkingDirectory = processDirectory): Host {
       process.exit(code);
     },
   };
+}
+
+/**
+ * On Linux, Node.js also makes the first 15 bytes of the title the name of the process. `pidof`,
+ * `pgrep` and `killall` expect the name of the program there.
+ */
+function setTitle(title: string): void {
+  process.title = unicodeText(title);
+  if (process.platform !== 'linux') return;
+  const name = (process.argv[1] ?? process.execPath).replace(/^.*\/|\.[cm]?js$/g, '');
+  attemptVoid(() => writeFileSync('/proc/self/comm', name));
 }
 
 /**

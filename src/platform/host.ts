@@ -74,7 +74,10 @@ export interface Host {
   changeDirectory(path: string): Failure | undefined;
   setUmask(mask: number): number;
 
-  /** Sets the process title that `ps` shows. */
+  /** Returns true if a process with this PID is visible. */
+  hasProcess(pid: number): boolean;
+
+  /** Sets the process title that `ps` shows, and names the process after its program. */
   setTitle(title: string): void;
 
   /**

@@ -139,6 +139,10 @@ export class SimHost implements Host {
 
   setTitle(): void {}
 
+  hasProcess(pid: number): boolean {
+    return pid === this.pid;
+  }
+
   onSignal(name: SignalName, run: () => void): void {
     this.#signals.set(name, [...(this.#signals.get(name) ?? []), run]);
   }

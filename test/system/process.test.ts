@@ -14,6 +14,7 @@ test('the title of the process follows the configuration', { skip: !isLinux }, a
   assert.match(title(), new RegExp(`starling-server\\.js 127\\.0\\.0\\.1:${port}$`));
   assert.equal(await client.run('CONFIG', 'SET', 'proc-title-template', 'T {port}'), 'OK');
   assert.equal(title(), `T ${port}`);
+  assert.equal(readFileSync(`/proc/${program.pid}/comm`, 'latin1'), 'starling-server\n');
   assert.match(
     await client.run('CONFIG', 'SET', 'proc-title-template', '{nonsense}'),
     /template format is invalid/,
