@@ -2,13 +2,15 @@
  * When this node loses slots to another node, the keys in those slots are saved to a file, as
  * commands. They are saved because the other node may have older data, or none.
  *
- *   few keys    written synchronously; slots that are lost one after another share a file
- *   many keys   written from a snapshot in the background, so the keys can be deleted meanwhile
+ *   few keys    slots that are lost one after another share a file
+ *   many keys   streamed to a file of their own
+ *
+ * (1) The file is on disk when `save` returns, because the deletions then go to the AOF and the
+ *     replicas.
  */
 import { latin1, latin1Bytes } from '../../base/bytes.ts';
 import { BaseCommands } from '../../persistence/aof/base-commands.ts';
 import { RdbFile, type RdbFilePlan, renameToFinal } from '../../persistence/rdb-file.ts';
-import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { Failure, failure } from '../../platform/failure.ts';
 import type { ReplicationHost } from '../host.ts';
 import type { UnsavedFiles } from './unsaved-files.ts';
@@ -107,32 +109,17 @@ export class SlotFiles {
   }
 
   #write(databases: RdbFilePlan['databases'], keys: number, saved: Saved): void {
-    const { engine, platform, snapshots } = this.#server;
+    const { engine, platform } = this.#server;
     const { disk, host } = platform;
     const name = this.#nameOf(keys);
     const directory = host.currentDirectory();
-    const file = { directory, temporary: `temp-${name}`, target: name, syncsOften: true };
+    const temporary = `temp-lost-slots-${host.fileMark}.aof`;
+    const file = { directory, temporary, target: name, syncsOften: true };
     const plan: RdbFilePlan = { ...file, databases, format };
-    const written = (failed: string | undefined): void => {
-      saved(name, failed ?? renameToFinal(disk, plan), false);
-    };
-    if (snapshots.running === undefined) {
-      const unstarted = snapshots.run('slots', {
-        kind: saveJob,
-        data: ({ keyDelay, memory, progress }) => {
-          return { keyDelay, memory, progress, plan: threadPlan(plan) };
-        },
-        done: (outcome) => {
-          if (outcome.is === 'failed') written(outcome.why);
-          else if (outcome.is === 'cancelled') written('the operation was cancelled');
-          else written(outcome.reports.find((report) => typeof report === 'string'));
-        },
-      });
-      if (unstarted === undefined) return;
-    }
     const rdb = new RdbFile(engine.keyspace.arena, disk, plan);
     while (!rdb.step(keysAtOnceMax));
-    written(rdb.error);
+    const failed = rdb.error ?? renameToFinal(disk, plan);
+    saved(name, failed ?? disk.syncDirectoryNow(directory)?.message, false);
   }
 
   #pathOf(name: string): string {
