@@ -2,6 +2,7 @@
  * Names and limits the copies of data sets that the server would otherwise have destroyed.
  *
  *   <dbfilename>.previous-<UTC time>
+ *   <appenddirname>.previous-<number>/        an empty directory is used again
  *
  * (1) A new copy displaces the oldest one that is at most twice its size. Failing that, a copy that
  *     has such a successor gives way, or else the smallest. A series of nearly empty copies thus
@@ -16,6 +17,11 @@ import { pathIn } from './rdb-file.ts';
 export interface KeptCopy {
   readonly path: string;
   readonly sizeBytes: number;
+}
+
+export interface KeptAof extends KeptCopy {
+  readonly files: readonly string[];
+  readonly keptMs: number;
 }
 
 const infix = '.previous-';
@@ -38,16 +44,46 @@ export function surplusCopies<Copy extends KeptCopy>(
   return [...displaced, ...smaller.reverse()].slice(0, Math.max(0, copies.length - copiesMax));
 }
 
-/** Returns the copies of the RDB file `name`, oldest first. */
-export function rdbCopies(disk: Disk, directory: string, name: string): KeptCopy[] {
-  const names = disk.readDirectoryNow(directory);
-  const prefix = name + infix;
-  return (names instanceof Failure ? [] : names).flatMap((one) => {
-    if (!one.startsWith(prefix) || !stampPattern.test(one.slice(prefix.length))) return [];
-    const path = pathIn(directory, one);
+/** Returns the copies of the RDB file at the absolute path `original`, oldest first. */
+export function rdbCopies(disk: Disk, original: string): KeptCopy[] {
+  const prefix = original + infix;
+  return pathsIn(disk, original.slice(0, original.lastIndexOf('/')) || '/').flatMap((path) => {
+    if (!path.startsWith(prefix) || !stampPattern.test(path.slice(prefix.length))) return [];
     const stat = disk.statNow(path);
     return stat instanceof Failure ? [] : { path, sizeBytes: stat.sizeBytes };
   });
+}
+
+/** Returns the copies of the AOF directory `name`, oldest first, and a path for the next one. */
+export function aofCopies(
+  disk: Disk,
+  directory: string,
+  name: string,
+): { readonly copies: KeptAof[]; readonly unused: string } {
+  const prefix = pathIn(directory, name + infix);
+  const copies = pathsIn(disk, directory)
+    .filter((path) => path.startsWith(prefix) && /^\d+$/.test(path.slice(prefix.length)))
+    .map((path) => describeAof(disk, path))
+    .filter(({ files }) => files.length > 0)
+    .sort((one, other) => one.keptMs - other.keptMs);
+  let number = 1;
+  while (copies.some(({ path }) => path === prefix + number)) number++;
+  return { copies, unused: prefix + number };
+}
+
+export function describeAof(disk: Disk, path: string): KeptAof {
+  const copy = { path, files: pathsIn(disk, path), sizeBytes: 0, keptMs: 0 };
+  for (const stat of copy.files.map((file) => disk.statNow(file))) {
+    if (stat instanceof Failure) continue;
+    copy.sizeBytes += stat.sizeBytes;
+    copy.keptMs = Math.max(copy.keptMs, stat.modifiedMs);
+  }
+  return copy;
+}
+
+function pathsIn(disk: Disk, directory: string): string[] {
+  const names = disk.readDirectoryNow(directory);
+  return names instanceof Failure ? [] : names.map((name) => pathIn(directory, name));
 }
 
 /** Returns an unused path for a copy of the RDB file at `path`. */

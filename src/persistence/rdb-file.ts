@@ -132,9 +132,13 @@ export function temporaryPath({ directory, temporary }: RdbFilePlan): string {
 }
 
 /** Renames the finished file to its final name. Returns a log message on failure. */
-export function renameToFinal(disk: JobDisk, plan: RdbFilePlan): string | undefined {
+export function renameToFinal(
+  disk: JobDisk,
+  plan: RdbFilePlan,
+  rename: JobDisk['renameNow'] = (from, to) => disk.renameNow(from, to),
+): string | undefined {
   const { directory, target, temporary } = plan;
-  const failed = disk.renameNow(temporaryPath(plan), pathIn(directory, target));
+  const failed = rename(temporaryPath(plan), pathIn(directory, target));
   if (failed === undefined) return undefined;
   disk.unlinkNow(temporaryPath(plan));
   return (

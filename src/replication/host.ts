@@ -9,6 +9,7 @@ import type { AppendOnlyLog } from '../persistence/aof/log.ts';
 import type { Loading } from '../persistence/loading.ts';
 import type { RdbReceiver, RdbWriterOptions } from '../persistence/rdb/rdb-writer.ts';
 import type { SnapshotJobs } from '../persistence/snapshot-jobs.ts';
+import type { Failure } from '../platform/failure.ts';
 import type { Connection } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { FunctionRunner } from '../scripting/function-runner.ts';
@@ -28,6 +29,8 @@ export interface ReplicationHost {
   readonly clients: HostClients;
   readonly aof: HostAof;
   readonly saving: HostSaving;
+  /** `installRdb` renames a snapshot of the current data to the server's RDB file. */
+  readonly dataFiles: { installRdb(temporary: string, path: string): Failure | undefined };
   readonly previousData: HostPreviousData;
   /** Undefined on a standalone server. */
   readonly cluster: HostCluster | undefined;

@@ -32,6 +32,7 @@ import { migrationOf } from './cluster/migration.ts';
 import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
 import { ServerAof } from './persistence/append-only.ts';
+import { DataFiles } from './persistence/data-files.ts';
 import { loadDataSet } from './persistence/data-loading.ts';
 import { PreviousData } from './persistence/previous-data.ts';
 import { rdbFormat } from './persistence/rdb-format.ts';
@@ -64,6 +65,7 @@ export class Server extends Runtime {
   /** Delivers every data change to its consumers, such as the AOF and the replicas. */
   readonly feed = new ChangeFeed();
   readonly saving: Saving;
+  readonly dataFiles: DataFiles = new DataFiles(this);
   readonly previousData: PreviousData = new PreviousData(this);
   readonly replication: Replication;
   readonly shutdown: Shutdown;

@@ -3,6 +3,7 @@ import { infoFields } from '../cluster/topology.ts';
 import type { CommandDefinition } from '../engine/command.ts';
 import type { LoadedLines, LoadFailure } from '../engine/config/config-file.ts';
 import type { Arena } from '../memory/arena.ts';
+import { removeLeftovers } from '../persistence/leftovers.ts';
 import { restoreOrLoad } from '../services/backup/restore-on-start.ts';
 import { serverSubject } from '../services/console/server-subject.ts';
 import { serverJournal } from '../services/journal/journals.ts';
@@ -160,6 +161,11 @@ class ServerLaunch extends Launch<Server> {
     this.#warnOfLosses();
     startTicking(server);
     const hasData = this.#options.beginsEmpty !== true || this.config.text('restore-from') !== '';
+    if (hasData) {
+      this.log.write('notice', `The data directory is ${this.config.directory()}`);
+      removeLeftovers(server.platform, server.engine.log);
+      server.dataFiles.ownRdb();
+    }
     const { raft } = server;
     if (raft !== undefined) {
       server.event(() => startRaft(server, raft));

@@ -46,10 +46,12 @@ class Pair extends Shard {
     this.boot(this.replica, ['replicaof', `${this.primary.address} ${serverPort}`]);
   }
 
-  /** Rewrites the last incremental file of a stopped server. */
-  editAof(machine: Machine, edit: (text: string) => string): void {
+  /** Rewrites the last incremental file, or the base, of a stopped server. */
+  editAof(machine: Machine, edit: (text: string) => string, isBase = false): void {
     const { directory, manifest } = this.server(machine).aof.log;
-    const path = directory.pathOf(manifest.increments.at(-1)?.name ?? '');
+    const path = directory.pathOf(
+      (isBase ? manifest.base : manifest.increments.at(-1))?.name ?? '',
+    );
     const { disk } = machine.boot();
     const text = disk.loadTextNow(path);
     assert.ok(!(text instanceof Failure));
@@ -110,6 +112,12 @@ test('a replica has the data of its primary after a power failure at any time', 
   for (let seed = 1; seed <= repetitions(12); seed++) {
     const pair = syncedPair(seed, ['no', 'everysec', 'always'][seed % 3]);
     if (seed % 4 === 0) pair.connect(pair.replica).say(['BGREWRITEAOF']);
+    if (seed === 2) {
+      // Synced writes during an unfinished rewrite always leave the AOF without a resume point.
+      const slowly = ['CONFIG', 'SET', 'rdb-key-save-delay', '1000000'];
+      pair.connect(pair.replica).say(slowly, ['BGREWRITEAOF']);
+      pair.write(10);
+    }
     pair.world.after(pair.world.forkRandom().below(100_000), () => pair.replica.crash());
     pair.write(15);
     pair.bootReplica();
@@ -179,12 +187,40 @@ test('a primary whose AOF was truncated or edited does not continue its history'
     (text) => text.slice(0, text.lastIndexOf('*1\r\n$5\r\nMULTI')),
     (text) => text.slice(0, text.lastIndexOf('EXEC')),
     (text) => text.replace('*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n', ''),
+    (text) => text.replace('INCR', 'DECR'),
   ];
   for (const edit of edits) {
     const pair = syncedPair(1);
     pair.shutDown(pair.primary);
     pair.editAof(pair.primary, edit);
     pair.boot(pair.primary);
+    assert.equal(pair.resync(), 'full');
+  }
+});
+
+test('a primary continues its history only with the base that it wrote', () => {
+  for (const preamble of ['yes', 'no']) {
+    const pair = syncedPair(1);
+    const { primary } = pair;
+    const rewrite = (): string => {
+      const client = pair.connect(primary);
+      client.say(['CONFIG', 'SET', 'aof-use-rdb-preamble', preamble], ['SELECT', '3']);
+      client.say(['INCR', 'n'], ['BGREWRITEAOF']);
+      pair.advance(2000);
+      const { directory, manifest } = pair.server(primary).aof.log;
+      return directory.disk.loadTextNow(directory.pathOf(manifest.base?.name ?? '')) as string;
+    };
+    const backup = rewrite();
+    rewrite();
+    for (let i = 0; i < 2; i++) {
+      pair.shutDown(primary);
+      pair.boot(primary);
+      pair.write(1);
+      assert.equal(pair.resync(), 'partial');
+    }
+    pair.shutDown(primary);
+    pair.editAof(primary, () => backup, true);
+    pair.boot(primary);
     assert.equal(pair.resync(), 'full');
   }
 });

@@ -48,6 +48,23 @@ for (const appendonly of ['yes', 'no']) {
   });
 }
 
+test('a server without persistence restores the newest backup at every start', () => {
+  for (const every of [0, 1]) {
+    const bucket = new SimBucket(1);
+    const server = new SimServer(1);
+    for (let run = 1; run <= 3; run++) {
+      assert(
+        start(bucket, `${serviceOf('one')} --backup-changes-every ${every}`, server).isReady(),
+      );
+      server.advance(5000);
+      assert.equal(server.ask('INCR', 'runs'), run);
+      if (every === 0) server.ask('BGBACKUP');
+      server.advance(10_000);
+      server.machine.stop();
+    }
+  }
+});
+
 test("another server's backup in the same destination is not restored", () => {
   const bucket = new SimBucket(1);
   const one = start(bucket, serviceOf('one'));

@@ -65,7 +65,11 @@ test('a rewrite leaves a base, an increment and the manifest, and nothing else',
     await client.run('PING');
   }
   assert.deepEqual(readdirSync(join(directory, 'appendonlydir')).sort(), names);
-  assert.deepEqual(readdirSync(directory), ['.appendonlydir-appendonly.aof.lock', 'appendonlydir']);
+  assert.deepEqual(readdirSync(directory), [
+    '.appendonlydir-appendonly.aof.lock',
+    '.dump.rdb.state',
+    'appendonlydir',
+  ]);
   program.signal('SIGKILL');
   await program.end();
   const again = await startServer(t, always, { directory });

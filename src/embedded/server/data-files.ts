@@ -1,7 +1,7 @@
 /**
- * Does for the files of a data directory what the operator of a standalone server would do: loads
- * an RDB file that was copied in, repairs the AOF after a power failure, and removes leftovers. It
- * compares the files with a record of the last run; see docs/formats/embedded.md.
+ * Does for the files of a data directory what the operator of a standalone server would do: reacts
+ * to an RDB file that the server will not load, repairs the AOF after a power failure, and removes
+ * leftovers. It compares the files with a record of the last run; see docs/formats/embedded.md.
  *
  * (1) The record is only evidence. A directory opens without it, and other servers ignore it.
  * (2) Nothing that may hold data is deleted.
@@ -12,8 +12,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { unicodeText } from '../../base/byte-text.ts';
 import { redisVersion } from '../../engine/version.ts';
 import { attempt, attemptVoid } from '../../node/failures.ts';
-import { lastIncrement, manifestName } from '../../persistence/aof/manifest.ts';
-import { emptyBaseBytesMax, logFileOf } from '../../persistence/aof/unlisted-files.ts';
+import { lastIncrement } from '../../persistence/aof/manifest.ts';
+import { logFileOf } from '../../persistence/aof/unlisted-files.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../../server/server.ts';
 import type { ServerStart } from '../messages.ts';
@@ -33,9 +33,6 @@ interface LastRun {
 
 const recordName = 'last-run.json';
 const headBytes = 256;
-const checksumBytes = 8;
-/** An incremental file without commands holds only a few annotations. */
-const annotationsBytesMax = 1024 * 1024;
 
 export class DataFiles {
   readonly #server: Server;
@@ -67,25 +64,23 @@ export class DataFiles {
 
   /** Throws if the database must not start. The caller holds the AOF's lock. */
   beforeLoad(): void {
+    const { aof, dataFiles } = this.#server;
     this.#server.loading.holes = (name, at) => this.#keepTail(unicodeText(name), at);
     // With other encryption keys, for example, the backup needs a new snapshot.
     this.#server.backups.mayResume = this.#last?.backup === this.#backup;
-    this.#knownRdb = fingerprintOf(this.#rdb);
+    this.#knownRdb = dataFiles.rdb?.fingerprint ?? '';
+    dataFiles.loggedRdb = this.#last === undefined ? this.#knownRdb : this.#last.rdb;
     if (fs.existsSync(join(this.#directory, this.#logName))) return;
     const names = this.#aofNames().filter((name) => logFileOf(name, this.#logName) !== undefined);
     if (names.length === 0 && !this.#mayCreate) {
       throw new Error(`${this.#aofDirectory} has no data yet. Start the application first`);
     }
-    if (this.#knownRdb === '') return;
-    const manifest = join(this.#aofDirectory, manifestName(this.#logName));
-    const isForeign = this.#last !== undefined && this.#last.rdb !== this.#knownRdb;
-    if (names.length === 0 && !fs.existsSync(manifest)) this.#adoptRdb();
-    else if (!isForeign && this.#last !== undefined) return;
-    else if (names.length === 2 && names.every((name) => this.#isEmpty(name))) {
-      fs.rmSync(manifest, { force: true });
-      for (const name of names) fs.rmSync(join(this.#aofDirectory, name));
-      this.#adoptRdb();
-    } else if (isForeign) this.#reportRdb();
+    if (this.#knownRdb === '' || !aof.log.readManifest()) return;
+    const { isOtherUnique, loads } = dataFiles.preview();
+    if (loads === 'rdb' || !isOtherUnique) return;
+    this.#reportRdb();
+    // The file has a copy now.
+    dataFiles.loggedRdb = this.#knownRdb;
   }
 
   /** Call when the AOF has just been synced. */
@@ -106,12 +101,12 @@ export class DataFiles {
   }
 
   #write(seconds: number, syncedBytes: number): void {
-    const { aof, config, saving } = this.#server;
+    const { aof, config, dataFiles, saving } = this.#server;
     // A full sync from a primary also stores an RDB file, and is followed by a rewrite.
     const hasSaved = saving.saves + aof.rewrite.count + config.savePoints().length > 0;
     const run: LastRun = {
       seconds,
-      rdb: hasSaved ? fingerprintOf(this.#rdb) : this.#knownRdb,
+      rdb: hasSaved ? (dataFiles.rdb?.fingerprint ?? '') : this.#knownRdb,
       increment: unicodeText(lastIncrement(aof.log.manifest)?.name ?? ''),
       syncedBytes,
       backup: this.#backup,
@@ -142,24 +137,6 @@ export class DataFiles {
 
   #aofNames(): readonly string[] {
     return fs.existsSync(this.#aofDirectory) ? fs.readdirSync(this.#aofDirectory) : [];
-  }
-
-  /** True for the files of an AOF to which nothing was ever written. */
-  #isEmpty(name: string): boolean {
-    const path = join(this.#aofDirectory, name);
-    const file = logFileOf(name, this.#logName);
-    const bytesMax = file?.role === 'b' ? emptyBaseBytesMax : annotationsBytesMax;
-    if (file?.sequence !== 1 || fs.statSync(path).size > bytesMax) return false;
-    const text = fs.readFileSync(path, 'latin1');
-    // The last aux field of an RDB base, directly followed by the end marker.
-    return /^(?:#.*\r\n)*$/.test(text) || /aof-base\xc0.\xff.{8}$/s.test(text);
-  }
-
-  /** An RDB file is also a valid single-file AOF, which the server converts when it starts. */
-  #adoptRdb(): void {
-    const temporary = join(this.#directory, `temp-${this.#logName}`);
-    copySynced(this.#rdb, temporary);
-    fs.renameSync(temporary, join(this.#directory, this.#logName));
   }
 
   /**
@@ -195,14 +172,6 @@ export class DataFiles {
     );
     return true;
   }
-}
-
-/** Returns the size and the checksum, which survive a copy, or an empty string without a file. */
-function fingerprintOf(path: string): string {
-  const size = fs.statSync(path, { throwIfNoEntry: false })?.size;
-  if (size === undefined) return '';
-  const checksum = readPart(path, Math.max(0, size - checksumBytes), checksumBytes);
-  return `${size} ${checksum.toString('hex')}`;
 }
 
 function readPart(path: string, at: number, length: number): Buffer {

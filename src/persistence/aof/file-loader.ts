@@ -30,7 +30,6 @@ import { isCommandPrefix, likelyCause } from './command-prefix.ts';
 import { fakeSession } from './fake-session.ts';
 import type { LogFile } from './manifest.ts';
 import { Replay } from './replay.ts';
-import type { ResumePoint } from './resume-point.ts';
 
 /** What the loader needs from the server. */
 export interface LoaderHost {
@@ -102,9 +101,9 @@ export class FileLoader {
     return new Replay(engine, session, position);
   }
 
-  /** The resume point that the loaded part of the file ends with, if any. */
-  get resumePoint(): ResumePoint | undefined {
-    return this.#replay.resumePoints.point;
+  /** What the loaded part of the file says about its replication position. */
+  get positions(): Pick<Replay, 'resumePoints' | 'streamPosition'> {
+    return this.#replay;
   }
 
   run(): void {
@@ -440,12 +439,9 @@ export class FileLoader {
   #finish(outcome: FileOutcome): void {
     this.#file?.close(() => {});
     this.#file = undefined;
-    const { cuts, streamPosition } = this.#replay;
+    const { cuts } = this.#replay;
     const path = this.#path;
     this.#host.loading.cuts.push(...cuts.map((cut) => ({ ...cut, path })));
-    if (streamPosition !== undefined) {
-      this.#host.loading.memo('starling-ancestor', `${streamPosition.id} ${streamPosition.offset}`);
-    }
     this.#done(outcome);
   }
 }

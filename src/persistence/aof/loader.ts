@@ -8,9 +8,11 @@
  * (3) Only a resume point in the first incremental file counts, and only if no data follows. A
  *     power failure may have removed the end of an earlier file without leaving a trace.
  */
+import { Crc64 } from '../../base/crc64.ts';
+import { checksumBase, checksumRange } from './file-checksum.ts';
 import { FileLoader, type FileOutcome, type LoaderHost, lengthUnknown } from './file-loader.ts';
 import { type LogFile, loadedFiles, type Manifest } from './manifest.ts';
-import type { ResumePoint } from './resume-point.ts';
+import { contentsChecksum, type ResumePoint, type StatedContents } from './resume-point.ts';
 
 /** `none`: there is no AOF. `empty`: all of its files are empty. */
 export type LoadOutcome = 'ok' | 'truncated' | 'empty' | 'none' | 'failed';
@@ -22,6 +24,8 @@ export interface Loaded {
   readonly baseBytes: number;
   /** The replication position of the loaded data, if it is known exactly; see (3). */
   readonly resumePoint: ResumePoint | undefined;
+  /** The checksum of the incremental file, unless there are several. */
+  readonly incrementCrc: Crc64 | undefined;
 }
 
 export class LogLoader {
@@ -33,6 +37,8 @@ export class LogLoader {
   readonly #sizes: number[] = [];
   #outcome: LoadOutcome = 'ok';
   #resumePoint: ResumePoint | undefined;
+  #baseChecksum: number | undefined = 0;
+  #incrementCrc: Crc64 | undefined = new Crc64();
 
   /** `done` is called once, after `run` has returned. */
   constructor(
@@ -88,11 +94,63 @@ export class LogLoader {
     const startUs = this.#host.engine.monotonicUs();
     const isLast = this.#sizes.slice(index + 1).every((size) => size === 0);
     const loader = new FileLoader(this.#host, this.#directory, { ...file, isLast }, (outcome) => {
-      if (isLast && file === this.#manifest.increments[0]) this.#resumePoint = loader.resumePoint;
-      if (this.#loaded(file, outcome, startUs)) this.#load(index + 1);
-      else this.#finish();
+      if (!this.#loaded(file, outcome, startUs)) {
+        this.#finish();
+        return;
+      }
+      const { resumePoints, streamPosition } = loader.positions;
+      this.#verify(file, resumePoints.contents, (isIntact) => {
+        const counts = isIntact && isLast && file === this.#manifest.increments[0];
+        if (counts) this.#resumePoint = resumePoints.point;
+        if (isIntact && streamPosition !== undefined) {
+          const { id, offset } = streamPosition;
+          this.#host.loading.memo('starling-ancestor', `${id} ${offset}`);
+        }
+        this.#load(index + 1);
+      });
     });
     loader.run();
+  }
+
+  /** Computes a file's checksum. Passes false to `done` if it is not the stated one. */
+  #verify(
+    file: LogFile,
+    stated: StatedContents | undefined,
+    done: (isIntact: boolean) => void,
+  ): void {
+    const host = this.#host;
+    const path = `${this.#directory}/${file.name}`;
+    if (file.role === 'b') {
+      checksumBase(host, path, (checksum) => {
+        this.#baseChecksum = checksum;
+        done(true);
+      });
+      return;
+    }
+    this.#incrementCrc = undefined;
+    if (file !== this.#manifest.increments[0]) {
+      done(true);
+      return;
+    }
+    const base = this.#baseChecksum;
+    const at = stated?.at ?? 0;
+    checksumRange(host, { path, start: 0, end: at, crc: new Crc64() }, (crc) => {
+      if (crc === undefined || base === undefined) {
+        done(stated === undefined);
+        return;
+      }
+      const isIntact = stated === undefined || stated.checksum === contentsChecksum(base, crc);
+      if (!isIntact) {
+        host.log(
+          'warning',
+          'The AOF was modified by another program, so its replication offset is not used.',
+        );
+      }
+      checksumRange(host, { path, start: at, end: Number.POSITIVE_INFINITY, crc }, (whole) => {
+        this.#incrementCrc = whole;
+        done(isIntact);
+      });
+    });
   }
 
   /** Records a file's outcome. Returns true if loading may continue. */
@@ -116,6 +174,7 @@ export class LogLoader {
       outcome: this.#outcome,
       totalBytes: this.#totalBytes,
       resumePoint: this.#resumePoint,
+      incrementCrc: this.#incrementCrc,
       baseBytes: this.#manifest.base === undefined ? 0 : (this.#sizes[0] ?? 0),
     });
   }

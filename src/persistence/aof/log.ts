@@ -13,12 +13,14 @@
  * (3) Once the lock or a file has been taken from the server, nothing more is written to the
  *     directory. This lasts until `release`.
  */
+import { Crc64 } from '../../base/crc64.ts';
 import type { ChangeFeed } from '../../engine/feed.ts';
 import { FeedStream } from '../../engine/feed.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Locks } from '../../platform/locks.ts';
 import { AofDirectory } from './directory.ts';
 import { probeDisk } from './disk-probe.ts';
+import { checksumBase } from './file-checksum.ts';
 import { type LoaderHost, lengthUnknown } from './file-loader.ts';
 import { FileWatch } from './file-watch.ts';
 import { type Loaded, LogLoader } from './loader.ts';
@@ -78,6 +80,8 @@ export class AppendOnlyLog {
   readonly writer: LogWriter;
   readonly #host: AofHost;
   readonly #resumePoints: ResumePointWriter;
+  /** Changes whenever a checksum of the base that is being computed becomes obsolete. */
+  #generation = 0;
   #isFed = false;
   #isProbing = false;
   #probedUs = 0;
@@ -94,6 +98,7 @@ export class AppendOnlyLog {
     this.writer = new LogWriter(host, this.stream);
     this.writer.isOurs = () => this.#isStillLocked();
     this.#resumePoints = new ResumePointWriter(this.stream);
+    this.writer.written = (count) => this.#resumePoints.sum(count);
     config.watch(['aof-timestamp-enabled', 'backup-to', 'backup-changes-every'], () => {
       const isBackedUp =
         config.text('backup-to') !== '' && config.integer('backup-changes-every') > 0;
@@ -133,6 +138,7 @@ export class AppendOnlyLog {
       (loaded) => {
         this.writer.logBytes = loaded.totalBytes;
         this.baseBytes = loaded.baseBytes;
+        this.#resumePoints.useFile(loaded.incrementCrc);
         const isGood = loaded.outcome !== 'failed' && (!isUpgrade || this.#upgrade(manifest));
         done(isGood ? loaded : undefined);
       },
@@ -166,6 +172,7 @@ export class AppendOnlyLog {
     if (!this.#openIncrement(name, 'append')) return false;
     if (!this.persist(manifest)) return false;
     this.watchFiles();
+    this.identifyBase();
     log('notice', `${hasIncrement ? 'Opening' : 'Creating'} AOF incr file ${name} on server start`);
     this.state = 'on';
     this.subscribe();
@@ -250,6 +257,17 @@ export class AppendOnlyLog {
     this.#resumePoints.write(point, this.writer.fileBytes);
   }
 
+  /** Must be called when the AOF has a new base. Resume points wait for its checksum. */
+  identifyBase(): void {
+    const { base } = this.manifest;
+    const generation = ++this.#generation;
+    this.#resumePoints.base = base === undefined ? 0 : undefined;
+    if (base === undefined) return;
+    checksumBase(this.#host, this.directory.pathOf(base.name), (checksum) => {
+      if (generation === this.#generation) this.#resumePoints.base = checksum;
+    });
+  }
+
   revokeResumePoint(): void {
     if (this.#isFed) this.#resumePoints.revoke();
   }
@@ -328,7 +346,9 @@ export class AppendOnlyLog {
     this.#host.log('notice', `Creating AOF incr file ${name} on background rewrite`);
     this.writer.use(file, 0);
     if (!isStarting) this.watchFiles();
-    this.#resumePoints.reset();
+    this.#generation++;
+    this.#resumePoints.base = undefined;
+    this.#resumePoints.useFile(new Crc64());
     return true;
   }
 

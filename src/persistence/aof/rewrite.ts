@@ -16,6 +16,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { AofHost, AppendOnlyLog } from './log.ts';
 import {
   lastIncrement,
+  type Manifest,
   temporaryIncrementName,
   withNewBase,
   withNewIncrement,
@@ -45,6 +46,12 @@ export interface BaseWriter {
 export interface RewriteHost extends AofHost {
   readonly bases: BaseWriter;
   readonly pid: number;
+  /**
+   * Returns true if the files on disk were never loaded, so that a rewrite must not delete them.
+   */
+  keepsOldLog(): boolean;
+  /** Called when a rewrite has replaced an AOF that was not being written. */
+  replaced(old: Manifest): void;
 }
 
 /** The reply to BGREWRITEAOF. */
@@ -272,7 +279,8 @@ export class LogRewrite {
     const log = this.#log;
     const { directory, state, writer } = log;
     const isStarting = state === 'starting';
-    let manifest = withNewBase(log.manifest, directory.logName, this.#form === 'rdb');
+    const old = log.manifest;
+    let manifest = withNewBase(old, directory.logName, this.#form === 'rdb');
     const base = manifest.base?.name ?? '';
     if (!log.isOurs() || !this.#renameBase(base)) return false;
     if (isStarting) manifest = withNewIncrement(manifest, directory.logName);
@@ -282,19 +290,20 @@ export class LogRewrite {
       return false;
     }
     manifest = withRewritten(manifest, state === 'off' ? 0 : 1);
+    if (this.#host.keepsOldLog()) manifest = { ...manifest, history: old.history };
     if (!log.persist(manifest)) {
       this.#unlink(base);
       if (increment !== undefined) this.#unlink(increment);
       return false;
     }
-    if (state !== 'off') {
-      writer.logBytes = this.#sizeOf(base) + writer.fileBytes;
-      log.baseBytes = writer.logBytes;
-      log.watchFiles();
-    }
+    writer.logBytes = this.#sizeOf(base) + writer.fileBytes;
+    log.baseBytes = writer.logBytes;
+    if (state !== 'off') log.watchFiles();
+    log.identifyBase();
     log.deleteHistory();
     this.#host.log('notice', 'Background AOF rewrite finished successfully');
     if (isStarting) log.state = 'on';
+    if (state !== 'on') this.#host.replaced(old);
     if (state !== 'off') writer.hasBase();
     return true;
   }

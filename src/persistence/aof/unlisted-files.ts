@@ -10,7 +10,7 @@ export interface UnlistedFile {
 }
 
 /** The base of an empty data set is smaller than this. */
-export const emptyBaseBytesMax = 256;
+const emptyBaseBytesMax = 256;
 
 /** Returns the role and sequence number that a file's name gives it, if any. */
 export function logFileOf(name: string, logName: string): LogFile | undefined {

@@ -84,6 +84,8 @@ export class LogWriter {
   unsynced: Failure | undefined;
   /** Asked before each write. It calls `abandon` before it returns false. */
   isOurs: () => boolean = () => true;
+  /** Called when the first `count` buffered bytes are in the file. */
+  written: (count: number) => void = () => {};
   readonly #host: WriterHost;
   readonly #stream: FeedStream;
   /** Number of previous files that are still being synced. */
@@ -322,6 +324,7 @@ export class LogWriter {
   #wrote(bytes: number): void {
     this.fileBytes += bytes;
     this.logBytes += bytes;
+    this.written(bytes);
     this.#stream.taken(bytes);
   }
 

@@ -163,7 +163,8 @@ export class FileReception implements Reception {
       return;
     }
     const directory = host.currentDirectory();
-    const unplaced = disk.renameNow(this.#path, pathIn(directory, config.text('dbfilename')));
+    const target = pathIn(directory, config.text('dbfilename'));
+    const unplaced = this.#server.dataFiles.installRdb(this.#path, target);
     const failed = unplaced ?? disk.syncDirectoryNow(directory);
     if (failed !== undefined) {
       this.#log(

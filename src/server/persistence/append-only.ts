@@ -69,6 +69,7 @@ export class ServerAof {
     const { config, engine } = this.#server;
     const isWanted = config.bool('appendonly');
     const { state } = this.log;
+    if (!isWanted && state !== 'off' && this.log.isOurs()) this.#server.dataFiles.forgetSwitch();
     if (!isWanted) this.#end();
     this.#unlockIfUnused();
     if (!isWanted || state !== 'off') return undefined;
@@ -145,6 +146,8 @@ function rewriteHostOf(server: Server, problemChanged: () => void): RewriteHost 
       const { flushDelayUs } = engine.switches;
       if (flushDelayUs > 0) host.stall(flushDelayUs);
     },
+    keepsOldLog: () => server.dataFiles.keepsAof && config.integer('previous-data-copies') > 0,
+    replaced: (old) => server.dataFiles.aofReplaced(old),
     writeEmptyBase: (path) => writeEmptyBase(server, path),
   };
 }

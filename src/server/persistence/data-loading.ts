@@ -16,6 +16,7 @@ import { type ArrivingFile, RdbLoad } from '../../persistence/rdb-load.ts';
 import { auxTaker } from '../../persistence/rdb-notes.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
+import { smallBytesMax } from './saving.ts';
 
 /** The loader adds up the `key-load-delay` of each key and sleeps once the sum reaches this. */
 const waitUsMin = 1000;
@@ -168,7 +169,7 @@ function logLoadErrors({ log, platform }: Server, load: RdbLoad): void {
 }
 
 /**
- * Loads the data at start-up: from the AOF if it is enabled, otherwise from the RDB file. Calls
+ * Loads the data at start-up: from the file that `DataFiles` chooses. Calls
  * `ready` on success and exits the process on failure.
  */
 export function loadDataSet(server: Server, ready: () => void, arriving?: ArrivingFile): void {
@@ -181,8 +182,39 @@ export function loadDataSet(server: Server, ready: () => void, arriving?: Arrivi
     log.deleteHistory();
     ready();
   };
-  if (server.config.bool('appendonly')) loadLog(server, loaded);
-  else loadSnapshot(server, loaded, arriving);
+  if (server.dataFiles.choose() === 'aof') loadLog(server, loaded);
+  else if (!server.config.bool('appendonly') || server.raft !== undefined) {
+    loadSnapshot(server, loaded, arriving);
+  } else loadSnapshot(server, () => createLog(server, loaded));
+}
+
+/** Writes the loaded data to a new AOF. Until that is complete, no write could be made durable. */
+function createLog(server: Server, created: () => void): void {
+  const { aof, engine, platform, snapshots } = server;
+  const fail = (): void => {
+    server.log.write('warning', "Can't create the AOF from the RDB file. Exiting.");
+    platform.host.exit(1);
+  };
+  if (engine.keyspace.arena.usedBytes > smallBytesMax) aof.restart();
+  if (aof.rewrite.isRunning) {
+    // `loading.begin` would discard what was loaded.
+    engine.isLoading = true;
+    snapshots.whenIdle(() => (aof.log.state === 'on' ? created() : fail()));
+    return;
+  }
+  const { manifest } = aof.log;
+  aof.rewrite.runNow();
+  if (aof.log.manifest !== manifest && aof.log.open()) created();
+  else fail();
+}
+
+/** `path` is undefined if there was no file. */
+function logSource({ engine, log }: Server, path: string | undefined): void {
+  const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
+  log.write(
+    'notice',
+    path === undefined ? 'No data file was loaded' : `Loaded ${keys} keys from ${path}`,
+  );
 }
 
 function loadLog(server: Server, loaded: () => void): void {
@@ -193,12 +225,16 @@ function loadLog(server: Server, loaded: () => void): void {
       const line = `DB loaded from append only file: ${secondsPassed()} seconds`;
       server.log.write('notice', line);
     }
-    if (found === undefined || !log.open()) {
+    const isEnabled = server.config.bool('appendonly');
+    if (found === undefined || (isEnabled && !log.open())) {
       server.platform.host.exit(1);
       return;
     }
-    server.replication.restart.aofLoaded(found.resumePoint);
-    server.backups.recall();
+    logSource(server, found.outcome === 'none' ? undefined : server.dataFiles.aofPath);
+    if (isEnabled) {
+      server.replication.restart.aofLoaded(found.resumePoint);
+      server.backups.recall();
+    }
     loaded();
   });
 }
@@ -218,6 +254,10 @@ function loadSnapshot(server: Server, loaded: () => void, arriving?: ArrivingFil
         server.replication.restart.rdbLoaded();
         log.write('notice', `DB loaded from disk: ${secondsPassed()} seconds`);
       }
+      logSource(
+        server,
+        outcome === 'ok' ? (arriving?.path ?? server.dataFiles.rdbPath) : undefined,
+      );
       loaded();
     },
     arriving,

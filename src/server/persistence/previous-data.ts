@@ -1,12 +1,26 @@
 /**
- * Keeps a data set that is about to be replaced by an unrelated or older one. The copies are named
- * and limited by `persistence/kept-copies.ts`.
+ * Keeps a data set that is about to be replaced: the one in memory before a full sync, or a file
+ * that the server has not loaded. The copies are named and limited by `persistence/kept-copies.ts`.
  *
  * (1) The copy is on disk before the data is dropped. It is written on the main thread, because a
  *     background snapshot would hold the old and the new data set in memory together.
  * (2) Older copies are deleted only after the new one is complete.
  */
-import { rdbCopies, rdbCopyPath, surplusCopies } from '../../persistence/kept-copies.ts';
+import {
+  formatManifest,
+  isEmpty,
+  loadedFiles,
+  type Manifest,
+  manifestName,
+  withoutHistory,
+} from '../../persistence/aof/manifest.ts';
+import {
+  aofCopies,
+  describeAof,
+  rdbCopies,
+  rdbCopyPath,
+  surplusCopies,
+} from '../../persistence/kept-copies.ts';
 import { pathIn, RdbFile } from '../../persistence/rdb-file.ts';
 import { rootsOf } from '../../persistence/snapshot-jobs.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -36,8 +50,8 @@ export class PreviousData {
     this.latest = undefined;
     const keys = engine.keyspace.databases.reduce((sum, { size }) => sum + size, 0);
     const persists = config.bool('appendonly') || config.savePoints().length > 0;
-    const isEmpty = keys === 0 && scripting.functions.codes.length === 0;
-    if (!persists || isEmpty || this.#copiesMax === 0) return undefined;
+    const hasData = keys > 0 || scripting.functions.codes.length > 0;
+    if (!persists || !hasData || this.#copiesMax === 0) return undefined;
     const what = `The data set (${keys} keys) is replaced by ${successor}`;
     const temporary = `temp-previous-${host.fileMark}.rdb`;
     const path = pathIn(host.currentDirectory(), temporary);
@@ -47,17 +61,67 @@ export class PreviousData {
       log.write('warning', `${what}. No copy can be kept: ${probe.message}`);
       return undefined;
     }
-    const error = this.#write(temporary, keepAlive);
-    const copy = error === undefined ? this.#adopt(path, what) : new Failure('EIO', error);
-    if (!(copy instanceof Failure)) {
+    const { rdbPath } = this.#server.dataFiles;
+    const copy = rdbCopyPath(disk, rdbPath, engine.keyspace.nowMs);
+    const error =
+      this.#write(temporary, keepAlive) ??
+      (disk.renameNow(path, copy) ?? disk.syncDirectoryNow(host.currentDirectory()))?.message;
+    if (error === undefined) {
+      this.#kept(copy, rdbPath, what);
       this.latest = copy;
       return undefined;
     }
     disk.unlinkNow(path);
+    disk.unlinkNow(copy);
     return (
-      `no copy of the current data set (${keys} keys) can be kept: ${copy.message}. Free some ` +
+      `no copy of the current data set (${keys} keys) can be kept: ${error}. Free some ` +
       'disk space, or set previous-data-copies to 0 to discard the data'
     );
+  }
+
+  /** Renames `temporary` to `path`, and keeps the RDB file that is there. */
+  replaceFile(temporary: string, path: string): Failure | undefined {
+    const { engine, platform } = this.#server;
+    const { disk } = platform;
+    if (this.#copiesMax === 0) return disk.renameNow(temporary, path);
+    const copy = rdbCopyPath(disk, path, engine.keyspace.nowMs);
+    const unmoved = disk.renameNow(path, copy);
+    // Another server in the directory may have just moved the file.
+    if (unmoved !== undefined)
+      return unmoved.code === 'ENOENT' ? disk.renameNow(temporary, path) : unmoved;
+    const failed = disk.renameNow(temporary, path);
+    if (failed !== undefined) disk.renameNow(copy, path);
+    else this.#kept(copy, path, `${path}, which this server has not loaded, is replaced`);
+    return failed;
+  }
+
+  /** Moves the files of a replaced AOF, which no manifest lists any more, to a new directory. */
+  keepAof(manifest: Manifest): void {
+    const { aof, log, platform } = this.#server;
+    const { directory } = aof.log;
+    const { disk, host } = platform;
+    if (this.#copiesMax === 0 || isEmpty(manifest)) return;
+    const { copies, unused } = aofCopies(disk, host.currentDirectory(), directory.path);
+    const names = loadedFiles(manifest).map(({ name }) => name);
+    disk.mkdirNow(unused);
+    const text = formatManifest(withoutHistory(manifest));
+    let failed =
+      disk.syncDirectoryNow(host.currentDirectory()) ??
+      disk.replaceTextNow(pathIn(unused, manifestName(directory.logName)), text);
+    for (const name of names)
+      failed ??= disk.renameNow(directory.pathOf(name), pathIn(unused, name));
+    failed ??= disk.syncDirectoryNow(unused);
+    const outcome =
+      failed === undefined
+        ? `It is kept in ${unused}. To bring it back, stop the server, replace ${directory.path} ` +
+          'with that directory, and start the server with appendonly yes.'
+        : `Its files (${names.join(', ')}) are kept, but cannot be moved to ${unused}: ` +
+          failed.message;
+    log.write('warning', `The AOF, which this server has not loaded, is replaced. ${outcome}`);
+    if (failed !== undefined) return;
+    for (const old of surplusCopies([...copies, describeAof(disk, unused)], this.#copiesMax)) {
+      for (const file of old.files) this.#remove(file);
+    }
   }
 
   get #copiesMax(): number {
@@ -84,32 +148,23 @@ export class PreviousData {
     return file.error;
   }
 
-  /** Turns the RDB file at `path` into the newest copy, and returns the path of that copy. */
-  #adopt(path: string, what: string): string | Failure {
-    const { config, engine, log, platform } = this.#server;
-    const { disk, host } = platform;
-    const directory = host.currentDirectory();
-    const name = config.text('dbfilename');
-    const older = rdbCopies(disk, directory, name);
-    const copy = rdbCopyPath(disk, pathIn(directory, name), engine.keyspace.nowMs);
-    const stat = disk.statNow(path);
-    if (stat instanceof Failure) return stat;
-    const failed = disk.renameNow(path, copy) ?? disk.syncDirectoryNow(directory);
-    if (failed !== undefined) {
-      disk.renameNow(copy, path);
-      return failed;
-    }
+  /** Logs a new copy of the RDB file `original`, and removes the copies that it displaces. */
+  #kept(copy: string, original: string, what: string): void {
+    const { config, log, platform } = this.#server;
     const aof = config.bool('appendonly') ? ` move ${config.text('appenddirname')} away,` : '';
     log.write(
       'warning',
       `${what}. It is kept in ${copy}. To bring it back, stop the server, copy that file to ` +
-        `${name},${aof} and start the server as a primary.`,
+        `${config.text('dbfilename')},${aof} and start the server as a primary.`,
     );
-    const copies = [...older, { path: copy, sizeBytes: stat.sizeBytes }];
-    for (const old of surplusCopies(copies, this.#copiesMax)) {
-      log.write('notice', `Removing ${old.path} because of previous-data-copies`);
-      disk.unlinkNow(old.path);
-    }
-    return copy;
+    const copies = rdbCopies(platform.disk, original);
+    // The clock may have been set back.
+    copies.sort((one, other) => Number(one.path === copy) - Number(other.path === copy));
+    for (const old of surplusCopies(copies, this.#copiesMax)) this.#remove(old.path);
+  }
+
+  #remove(path: string): void {
+    this.#server.log.write('notice', `Removing ${path} because of previous-data-copies`);
+    this.#server.platform.disk.unlinkNow(path);
   }
 }

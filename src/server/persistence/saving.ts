@@ -27,6 +27,7 @@ import { saveJob, threadPlan } from '../../persistence/save-job.ts';
 import { rootsOf, type SnapshotOutcome } from '../../persistence/snapshot-jobs.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Server } from '../server.ts';
+import type { AofRelation } from './data-files.ts';
 import { rdbFormat } from './rdb-format.ts';
 
 /** The delay before retrying a failed save (CONFIG_BGSAVE_RETRY_DELAY). */
@@ -58,6 +59,7 @@ interface BackgroundSave {
   readonly startedMs: number;
   readonly dirtyBefore: number;
   readonly plan: RdbFilePlan;
+  readonly relation: AofRelation;
   readonly ended: (end: SaveEnd) => void;
   isCancelled: boolean;
   /** True if a foreground save has written newer data since this job started. */
@@ -148,7 +150,9 @@ export class Saving {
       host.stall(Math.round((file.keys - keys) * delayUs));
     }
     const error =
-      file.error ?? this.#install(plan) ?? unsynced(disk.syncDirectoryNow(plan.directory));
+      file.error ??
+      this.#install(plan, this.#server.dataFiles.relation) ??
+      unsynced(disk.syncDirectoryNow(plan.directory));
     this.#failure = error;
     if (error !== undefined) {
       this.#log('warning', error);
@@ -265,6 +269,7 @@ export class Saving {
       startedMs: engine.keyspace.nowMs,
       dirtyBefore: engine.stats.dirty,
       plan,
+      relation: this.#server.dataFiles.relation,
       ended,
       isCancelled: false,
       isOutdated: false,
@@ -306,7 +311,7 @@ export class Saving {
     }
     const [reported] = outcome.reports;
     const { disk } = this.#server.platform;
-    const line = typeof reported === 'string' ? reported : this.#install(plan);
+    const line = typeof reported === 'string' ? reported : this.#install(plan, running.relation);
     if (line !== undefined) {
       this.#ended(running, { is: 'failed', line });
       return;
@@ -365,9 +370,13 @@ export class Saving {
   }
 
   /** A directory that was taken from this server may hold the RDB file of another. */
-  #install(plan: RdbFilePlan): string | undefined {
-    const { aof, platform } = this.#server;
-    if (aof.log.isOurs()) return renameToFinal(platform.disk, plan);
+  #install(plan: RdbFilePlan, relation: AofRelation): string | undefined {
+    const { aof, dataFiles, platform } = this.#server;
+    if (aof.log.isOurs()) {
+      return renameToFinal(platform.disk, plan, (from, to) =>
+        dataFiles.installRdb(from, to, { relation }),
+      );
+    }
     this.#remove(plan);
     return `${plan.target} is not replaced, because ${aof.log.loss}`;
   }

@@ -134,6 +134,8 @@ export interface FoundSettings {
 /** A server that starts from a backup. */
 export interface RestoreHost extends ServiceHost {
   readonly saving: { saveLast(done: (isSaved: boolean) => void): void };
+  /** `ownRdb` allows the next save to overwrite the RDB file. */
+  readonly dataFiles: { ownRdb(): void };
   readonly loading: Pick<Loading, 'begin'>;
   readonly scripting: { readonly functions: { clear(): void } };
   /** Undefined outside Raft mode. `restoring` returns an error message on failure. */

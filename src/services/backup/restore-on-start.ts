@@ -7,15 +7,18 @@
  * (2) The server starts without data only if `restore-if-empty` is set, the backup to restore is
  *     its own, and a successful listing of the destination shows that there is none yet.
  * (3) The backup of a cluster of Raft groups is restored whole, by the first shard of a new one.
+ * (4) With `restore-if-empty`, a server without persistence keeps no file of the restored data. It
+ *     would never update that file, and would load it at the next start instead of the backup.
  */
 import type { Config } from '../../engine/config/config.ts';
 import { loadedFiles, type Manifest } from '../../persistence/aof/manifest.ts';
 import { pathIn } from '../../persistence/rdb-file.ts';
 import type { ArrivingFile } from '../../persistence/rdb-load.ts';
 import { Failure } from '../../platform/failure.ts';
-import { recoveryPointMs } from './catalog.ts';
+import { type RestorePlan, recoveryPointMs } from './catalog.ts';
 import { mergeShards } from './cluster/shard-merge.ts';
 import { type ClusterRestore, planCluster } from './cluster/shard-plan.ts';
+import { collapseWarning } from './collapse.ts';
 import { decodeSettings, settingsAt } from './group-files.ts';
 import type { FoundSettings, RestoreHost } from './host.ts';
 import { Restore, type RestoreSource, restoredLog } from './restore.ts';
@@ -50,11 +53,36 @@ export function restoreOrLoad(server: RestoreHost, ready: () => void): void {
   } else if (!hasDataFiles(server)) findAndRestore(server, ready);
   else if (isIfEmpty) {
     log.write('notice', 'The data directory is not empty, so the backup is not restored');
+    if (reliesOnBackup(server)) {
+      const name = config.text('dbfilename');
+      log.write(
+        'warning',
+        `WARNING: This server has no persistence, so ${name} may be older than the backup. ` +
+          'To restore the backup, stop the server and empty its data directory.',
+      );
+    }
     server.loadDataSet(ready);
   } else {
     const advice = 'Start without --restore-from, or with --restore-if-empty yes, to load it';
     refuse(server, `the data directory is not empty. ${advice}`);
   }
+}
+
+/** See (4). */
+function reliesOnBackup({ config, raft }: RestoreHost): boolean {
+  const persists =
+    raft !== undefined || config.bool('appendonly') || config.savePoints().length > 0;
+  return !persists && config.bool('restore-if-empty');
+}
+
+function warnOfCollapse(
+  { config, log }: RestoreHost,
+  source: BackupSource,
+  plan: RestorePlan,
+): void {
+  if (config.text('restore-to') !== '') return;
+  const warning = collapseWarning(source.files, plan, 'an empty directory and --restore-to');
+  if (warning !== undefined) log.write('warning', `WARNING: ${source.directory}: ${warning}`);
 }
 
 function refuse({ log, platform }: RestoreHost, why: string): void {
@@ -159,6 +187,7 @@ function restoreFrom(
     return;
   }
   log.write('notice', `The recovery point is ${pointText(recoveryPointMs(plan))}`);
+  warnOfCollapse(server, source, plan);
   restoreSettings(server, { source, to, continued: source }, () =>
     restoreData(server, { ...source, plan }, ready),
   );
@@ -190,6 +219,7 @@ function restoreCluster(server: RestoreHost, cluster: FoundCluster, ready: () =>
     const point = pointText(recoveryPointMs(one.plan));
     const what = `${one.source.directory} (${one.slots.length} slots)`;
     log.write('notice', `The recovery point of ${what} is ${point}`);
+    warnOfCollapse(server, one.source, one.plan);
   }
   const isContinued = ({ clusters, directory }: BackupSource): boolean =>
     directory === config.text('backup-name') &&
@@ -275,12 +305,19 @@ function loadArriving(
   ready: () => void,
 ): void {
   const { config, platform } = server;
-  const target = pathIn(platform.host.currentDirectory(), config.text('dbfilename'));
+  const isKept = !reliesOnBackup(server);
+  const name = isKept ? config.text('dbfilename') : `${temporaryName}.rdb`;
+  const target = pathIn(platform.host.currentDirectory(), name);
+  const finish = (): void => {
+    if (isKept) server.dataFiles.ownRdb();
+    else platform.disk.unlinkNow(target);
+    ready();
+  };
   let arriving: ArrivingFile = { path: '', bytesMax, isWhole: false };
   let isLoaded = false;
   const loaded = (): void => {
     isLoaded = true;
-    if (arriving.isWhole) ready();
+    if (arriving.isWhole) finish();
   };
   const begun = (path: string): void => {
     arriving = { path, bytesMax, isWhole: false };
@@ -291,7 +328,7 @@ function loadArriving(
     (failed) => {
       arriving.isWhole = true;
       if (failed !== undefined) refuse(server, failed.message);
-      else if (isLoaded) server.event(ready);
+      else if (isLoaded) server.event(finish);
     },
     (path) => server.event(() => begun(path)),
   );
@@ -338,21 +375,25 @@ function loadForFile(server: RestoreHost, manifest: Manifest, ready: () => void)
     log.write('warning', line);
     platform.host.exit(1);
   };
+  const finish = (): void => {
+    for (const { name } of loadedFiles(manifest)) platform.disk.unlinkNow(name);
+    ready();
+  };
   aof.log.loadOther('.', manifest, ({ outcome }) => {
     if (outcome !== 'ok') {
       end("Can't load the restored data. Exiting.");
+      return;
+    }
+    if (reliesOnBackup(server)) {
+      finish();
       return;
     }
     // Block writes until the RDB file exists. The flag is set directly, because `loading.begin`
     // would discard the data.
     engine.isLoading = true;
     saving.saveLast((isSaved) => {
-      if (!isSaved) {
-        end("Can't save the restored data. Exiting.");
-        return;
-      }
-      for (const { name } of loadedFiles(manifest)) platform.disk.unlinkNow(name);
-      ready();
+      if (isSaved) finish();
+      else end("Can't save the restored data. Exiting.");
     });
   });
 }

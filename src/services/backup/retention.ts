@@ -9,8 +9,11 @@
  * snapshot of each later stream (one server's sequence of change files). A change file that follows
  * one of these snapshots is kept whatever the time in its name, which can be earlier than the
  * snapshot's on a replica that lags.
+ *
+ * The last good point before a collapse of the key count is spared; see `collapse.ts`.
  */
 import { dateOf, dayMs } from '../../base/calendar.ts';
+import { lastGoodFiles } from './collapse.ts';
 import type { BackupFile, SnapshotFile } from './names.ts';
 
 export interface Retention {
@@ -44,8 +47,10 @@ export function filesToPrune(
     begun.add(snapshot.stream);
     if (followed.has(snapshot.stream)) kept.add(snapshot);
   }
+  const spared = lastGoodFiles(files, nowMs - retention.daily * dayMs);
+  for (const snapshot of snapshots) if (spared.has(snapshot)) kept.add(snapshot);
   return [
-    ...changes.filter((file) => !isNeeded(file)),
+    ...changes.filter((file) => !isNeeded(file) && !spared.has(file)),
     ...snapshots.filter((snapshot) => !kept.has(snapshot)),
     ...outdatedSlots(files, snapshots.find((snapshot) => kept.has(snapshot))?.atMs ?? 0),
   ];

@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import { unicodeText } from '../../base/byte-text.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeId } from '../../services/backup/change-search.ts';
+import { collapseWarning } from '../../services/backup/collapse.ts';
 import { Restore } from '../../services/backup/restore.ts';
 import { pointText } from '../../services/backup/source.ts';
 import { type Context, withScratch } from './context.ts';
@@ -19,6 +20,11 @@ export async function restore(context: Context): Promise<number> {
     context.report.warn(
       "The Raft group's users and shared directives are not restored. To restore them too, start a new group with restore-from.",
     );
+  }
+  const isNewest = context.options.to === '' && context.options.before === '';
+  for (const { plan, source } of isNewest ? parts : []) {
+    const warning = collapseWarning(source.files, plan, '--to');
+    if (warning !== undefined) context.report.warn(`${source.directory}: ${warning}`);
   }
   return context.options.into === '' ? toDirectory(context, parts[0]) : intoServer(context, parts);
 }

@@ -1,0 +1,102 @@
+/**
+ * Decides whether a server starts from its RDB file or its AOF. `appendonly` decides, unless the
+ * other file is certain to be the right one. The evidence is a record that the server writes when
+ * it has both; see docs/formats/aof.md.
+ *
+ * (1) Modification times are no evidence, because copying a file changes them.
+ * (2) A record applies only to the files that it identifies. If it is lost or stale, `appendonly`
+ *     decides, and the other file counts as unique.
+ */
+
+/** How far an AOF has come: the sequence numbers of its base and its last file, and its size. */
+export type AofExtent = readonly [base: number, increment: number, bytes: number];
+
+export interface FilesRecord {
+  /** The fingerprint of the RDB file, or empty if there was none. */
+  readonly rdb: string;
+  readonly aof: AofExtent;
+  /** Which of the two has all the writes of the other. */
+  readonly newer: 'rdb' | 'aof' | 'same';
+  /** True if CONFIG SET enabled the AOF, on a server that had started without it. */
+  readonly isSwitchedOn: boolean;
+}
+
+export interface FoundRdb {
+  readonly fingerprint: string;
+  readonly isEmpty: boolean;
+}
+
+export interface FoundAof {
+  readonly extent: AofExtent;
+  /** True if nothing was ever written to it. */
+  readonly isUnused: boolean;
+}
+
+export interface FoundFiles {
+  readonly rdb: FoundRdb | undefined;
+  readonly aof: FoundAof | undefined;
+  readonly record: FilesRecord | undefined;
+}
+
+export interface FileChoice {
+  readonly loads: 'rdb' | 'aof';
+  /** Why `appendonly` is overruled, if it is. */
+  readonly because?: string;
+  /** True if the file that is not loaded may be the only copy of some data. */
+  readonly isOtherUnique: boolean;
+}
+
+export function chooseFile(found: FoundFiles, appendOnly: boolean): FileChoice {
+  const applies = found.record?.rdb === (found.rdb?.fingerprint ?? '');
+  const files = applies ? found : { ...found, record: undefined };
+  return appendOnly ? withAofEnabled(files) : withAofDisabled(files);
+}
+
+function withAofEnabled({ aof, rdb, record }: FoundFiles): FileChoice {
+  if (rdb === undefined) return { loads: 'aof', isOtherUnique: false };
+  if (aof === undefined || aof.isUnused) {
+    if (rdb.isEmpty) return { loads: 'aof', isOtherUnique: false };
+    return { loads: 'rdb', because: 'there is no AOF with data', isOtherUnique: false };
+  }
+  const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
+  if (record?.newer === 'rdb' && growth === 0) {
+    return { loads: 'rdb', because: 'it was saved after the AOF had stopped', isOtherUnique: true };
+  }
+  const isContained = record?.newer !== 'rdb' && growth >= 0;
+  return { loads: 'aof', isOtherUnique: !isContained && !rdb.isEmpty };
+}
+
+function withAofDisabled({ aof, record }: FoundFiles): FileChoice {
+  if (aof === undefined || aof.isUnused) return { loads: 'rdb', isOtherUnique: false };
+  const growth = record === undefined ? -1 : compare(aof.extent, record.aof);
+  if (record?.newer !== 'aof' && growth === 0) return { loads: 'rdb', isOtherUnique: false };
+  if (record?.isSwitchedOn === true && growth >= 0) {
+    const because = 'CONFIG SET had enabled it, and it is newer than the RDB file';
+    return { loads: 'aof', because, isOtherUnique: true };
+  }
+  // Changing `appendonly` to `no` is the usual way to go back to a snapshot.
+  return { loads: 'rdb', isOtherUnique: true };
+}
+
+function compare(one: AofExtent, other: AofExtent): number {
+  return one[0] - other[0] || one[1] - other[1] || one[2] - other[2];
+}
+
+export function formatRecord({ aof, isSwitchedOn, newer, rdb }: FilesRecord): string {
+  return `rdb ${rdb}\naof ${aof.join(' ')}\nnewer ${newer}\nswitched-on ${Number(isSwitchedOn)}\n`;
+}
+
+const recordPattern =
+  /^rdb (.*)\naof (\d+) (\d+) (\d+)\nnewer (rdb|aof|same)\nswitched-on ([01])\n/;
+
+/** Returns undefined if the text is invalid or incomplete. */
+export function parseRecord(text: string): FilesRecord | undefined {
+  const found = recordPattern.exec(text);
+  if (found === null) return undefined;
+  return {
+    rdb: found[1],
+    aof: [Number(found[2]), Number(found[3]), Number(found[4])],
+    newer: found[5] as FilesRecord['newer'],
+    isSwitchedOn: found[6] === '1',
+  };
+}

@@ -1,0 +1,200 @@
+/**
+ * Tracks which of the server's files the data in memory descends from. It chooses the file to load
+ * (`persistence/file-choice.ts`), and writes the record for the next start.
+ *
+ * (1) The server destroys only files that it has loaded or written, or that those files contain.
+ *     Any other file is moved aside (`previous-data.ts`).
+ * (2) A file is moved only when it is about to be replaced. Until then, correcting `appendonly` is
+ *     enough to load it, and another server may be using it.
+ */
+import { latin1Bytes } from '../../base/bytes.ts';
+import type { Manifest } from '../../persistence/aof/manifest.ts';
+import {
+  chooseFile,
+  type FileChoice,
+  type FilesRecord,
+  type FoundAof,
+  type FoundRdb,
+  formatRecord,
+  parseRecord,
+} from '../../persistence/file-choice.ts';
+import { readPart, surveyAof, surveyRdb } from '../../persistence/file-survey.ts';
+import { pathIn } from '../../persistence/rdb-file.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Server } from '../server.ts';
+
+/** How a snapshot relates to the AOF. Undefined if there is none, or if they are unrelated. */
+export type AofRelation = Pick<FilesRecord, 'aof' | 'newer'> | undefined;
+
+const recordBytesMax = 256;
+/** CONFIG SET can change the path of the RDB file. This many paths are remembered. */
+const pathsMax = 64;
+
+export class DataFiles {
+  /** True if a rewrite must not delete the AOF that is on disk. */
+  keepsAof = false;
+  /** The fingerprint of an RDB file that the program around the server knows to be in the AOF. */
+  loggedRdb: string | undefined;
+  readonly #server: Server;
+  /** The fingerprints of the RDB files that may be overwritten, by path. */
+  readonly #own = new Map<string, string>();
+  #descendsFromAof = true;
+  #startedWithoutAof = false;
+
+  constructor(server: Server) {
+    this.#server = server;
+  }
+
+  get rdbPath(): string {
+    return this.#pathOf(this.#server.config.text('dbfilename'));
+  }
+
+  get aofPath(): string {
+    return this.#pathOf(this.#server.aof.log.directory.path);
+  }
+
+  get rdb(): FoundRdb | undefined {
+    return surveyRdb(this.#server.platform.disk, this.rdbPath);
+  }
+
+  // Start-up.
+
+  /** Returns what `choose` would decide. The manifest must have been read. */
+  preview(): FileChoice {
+    const { rdb } = this;
+    const found = { rdb, aof: this.#aof, record: this.#readRecord() };
+    const choice = chooseFile(found, this.#server.config.bool('appendonly'));
+    const isLogged = choice.loads === 'aof' && rdb?.fingerprint === this.loggedRdb;
+    return isLogged ? { ...choice, isOtherUnique: false } : choice;
+  }
+
+  /** Decides which file to load, and warns about the other. */
+  choose(): FileChoice['loads'] {
+    const { aof, config, log } = this.#server;
+    this.#startedWithoutAof = !config.bool('appendonly');
+    let choice = this.preview();
+    if (choice.loads === 'aof' && this.#startedWithoutAof && !aof.log.lock.takeNow()) {
+      choice = { loads: 'rdb', isOtherUnique: true };
+    }
+    const { because, isOtherUnique, loads } = choice;
+    if (loads === 'aof' && isOtherUnique) this.#own.clear();
+    this.keepsAof = loads === 'rdb' && isOtherUnique;
+    this.#descendsFromAof = !this.keepsAof || because !== undefined;
+    if (!this.#startedWithoutAof) this.forgetSwitch();
+    if (because !== undefined || isOtherUnique) log.write('warning', this.#explain(choice));
+    return loads;
+  }
+
+  #explain({ because, loads }: FileChoice): string {
+    const { aofPath, rdbPath } = this;
+    const setting = `appendonly is ${this.#startedWithoutAof ? 'no' : 'yes'}`;
+    const aof = `the AOF in ${aofPath}`;
+    if (because !== undefined) {
+      return `Loading ${loads === 'aof' ? aof : rdbPath} although ${setting}, because ${because}.`;
+    }
+    const [other, remedy] =
+      loads === 'aof'
+        ? [rdbPath, `stop the server with SHUTDOWN NOSAVE and move ${aofPath} away`]
+        : [aof, 'start the server with appendonly yes'];
+    return (
+      `WARNING: Not loading ${other}, because ${setting}. It may have newer or other data. To ` +
+      `load it, ${remedy}. If it is obsolete, delete it.`
+    );
+  }
+
+  // The RDB file.
+
+  /** Allows the RDB file that is there now to be overwritten. */
+  ownRdb(path: string = this.rdbPath): void {
+    const found = surveyRdb(this.#server.platform.disk, path);
+    if (this.#own.size >= pathsMax) this.#own.clear();
+    if (found !== undefined) this.#own.set(path, found.fingerprint);
+  }
+
+  /** The relation of a snapshot that is taken now. */
+  get relation(): AofRelation {
+    const aof = this.#descendsFromAof ? this.#aof?.extent : undefined;
+    return aof && { aof, newer: this.#server.aof.log.state === 'on' ? 'same' : 'rdb' };
+  }
+
+  /** Renames a complete snapshot to `path`; see (1). */
+  installRdb(
+    temporary: string,
+    path: string,
+    { relation }: { readonly relation: AofRelation } = this,
+  ): Failure | undefined {
+    const { platform, previousData } = this.#server;
+    const old = surveyRdb(platform.disk, path);
+    const isForeign = old !== undefined && !old.isEmpty && old.fingerprint !== this.#own.get(path);
+    const failed = isForeign
+      ? previousData.replaceFile(temporary, path)
+      : platform.disk.renameNow(temporary, path);
+    if (failed !== undefined) return failed;
+    this.ownRdb(path);
+    if (relation !== undefined && path === this.rdbPath) this.#record(relation);
+    return undefined;
+  }
+
+  // The AOF.
+
+  /** Called when a rewrite has replaced `old`, an AOF that was not being written. */
+  aofReplaced(old: Manifest): void {
+    if (this.keepsAof) this.#server.previousData.keepAof(old);
+    this.keepsAof = false;
+    this.#descendsFromAof = true;
+    const { rdb } = this;
+    const aof = this.#aof?.extent;
+    const matters =
+      rdb === undefined ? this.#isSwitchedOn : rdb.fingerprint === this.#own.get(this.rdbPath);
+    if (aof !== undefined && matters) this.#record({ aof, newer: 'aof' });
+  }
+
+  /** Called when `appendonly` is known to say what the operator wants. */
+  forgetSwitch(): void {
+    const record = this.#readRecord();
+    if (record?.isSwitchedOn === true) this.#writeRecord({ ...record, isSwitchedOn: false });
+  }
+
+  get #isSwitchedOn(): boolean {
+    return this.#startedWithoutAof && this.#server.aof.log.state === 'on';
+  }
+
+  get #aof(): FoundAof | undefined {
+    const { directory, manifest } = this.#server.aof.log;
+    return surveyAof(directory, manifest);
+  }
+
+  // The record.
+
+  #record(relation: NonNullable<AofRelation>): void {
+    const rdb = this.rdb?.fingerprint ?? '';
+    this.#writeRecord({ ...relation, rdb, isSwitchedOn: this.#isSwitchedOn });
+  }
+
+  #readRecord(): FilesRecord | undefined {
+    return parseRecord(readPart(this.#server.platform.disk, this.#recordPath, [0, recordBytesMax]));
+  }
+
+  /** A record is synced only if it can overrule `appendonly`. Losing another costs one copy. */
+  #writeRecord(record: FilesRecord): void {
+    const { platform, raft } = this.#server;
+    if (raft !== undefined) return;
+    const text = formatRecord(record);
+    if (record.newer === 'rdb' || record.isSwitchedOn) {
+      platform.disk.replaceTextNow(this.#recordPath, text);
+      return;
+    }
+    const file = platform.disk.openNow(this.#recordPath, 'write');
+    if (file instanceof Failure) return;
+    file.writeNow(latin1Bytes(text), 0, text.length);
+    file.closeNow();
+  }
+
+  get #recordPath(): string {
+    return this.#pathOf(`.${this.#server.config.text('dbfilename')}.state`);
+  }
+
+  #pathOf(name: string): string {
+    return pathIn(this.#server.platform.host.currentDirectory(), name);
+  }
+}

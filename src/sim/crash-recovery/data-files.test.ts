@@ -1,0 +1,218 @@
+/** Which file a server starts from, and that it destroys no data set that it has not loaded. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { putFile, SimServer, startOnMachine } from '../testing.ts';
+
+class Node extends SimServer {
+  /** Kills the server if it runs, starts it with a save point, and returns its key count. */
+  restart(appendonly: 'yes' | 'no', prepare?: (platform: Platform) => undefined): unknown {
+    if (this.machine.isRunning) this.machine.stop();
+    this.machine.lines.length = 0;
+    this.start(['--save', '3600 1', '--appendonly', appendonly], prepare);
+    assert(this.isReady(), this.log);
+    return this.ask('DBSIZE');
+  }
+
+  get log(): string {
+    return this.machine.lines.join('\n');
+  }
+
+  fill(keys: number): void {
+    assert.equal(this.ask('MSET', ...Array.from({ length: 2 * keys }, (_, i) => `k${i}`)), 'OK');
+    this.advance(100);
+  }
+
+  setAof(value: 'yes' | 'no'): void {
+    assert.equal(this.ask('CONFIG', 'SET', 'appendonly', value), 'OK');
+    this.advance(2000);
+  }
+
+  names(pattern = /previous/): string[] {
+    const names = this.machine.disk.readDirectory('/');
+    assert(!(names instanceof Failure));
+    return names.filter((name) => pattern.test(name));
+  }
+
+  /** Returns the key count of each kept RDB file. */
+  keptKeys(): unknown[] {
+    return this.names(/rdb\.previous/).map((name) =>
+      new Node(1).restart('no', copyIn(this.content(`/${name}`))),
+    );
+  }
+
+  /** Starts to replicate from a new server that has one key. */
+  followStranger(): void {
+    const machine = this.world.addMachine('stranger');
+    startOnMachine(this, machine, ['--repl-diskless-sync-delay', '0'], (platform) => {
+      copyIn(dumpOf(1))(platform);
+      return platform;
+    });
+    assert.equal(this.ask('REPLICAOF', machine.address, 6379), 'OK');
+  }
+}
+
+function nodeWith(keys: number, appendonly: 'yes' | 'no'): Node {
+  const node = new Node(1);
+  node.restart(appendonly);
+  node.fill(keys);
+  return node;
+}
+
+function dumpOf(keys: number): Uint8Array {
+  const node = nodeWith(keys, 'no');
+  node.ask('SAVE');
+  return node.content('/dump.rdb');
+}
+
+function copyIn(dump: Uint8Array): (platform: Platform) => undefined {
+  return (platform) => putFile(platform, '/dump.rdb', dump);
+}
+
+test('enabling the AOF in the configuration converts the RDB file', () => {
+  for (const valueBytes of [1, 5_000_000]) {
+    const node = nodeWith(1000, 'no');
+    node.ask('SETRANGE', 'k0', valueBytes, 'x');
+    node.ask('SHUTDOWN');
+    assert.equal(node.restart('yes'), 1000);
+    assert.match(node.log, /The data directory is \/\n.*Loaded 1000 keys from \/dump\.rdb/s);
+    node.fill(1001);
+    assert.equal(node.restart('yes'), 1001);
+    assert.match(node.log, /Loaded 1001 keys from \/appendonlydir/);
+    node.ask('SHUTDOWN');
+    assert.deepEqual(node.names(), []);
+  }
+});
+
+test('an RDB file wins over an unused AOF, but not over one whose keys were deleted', () => {
+  const node = new Node(1);
+  node.restart('yes');
+  assert.equal(node.restart('yes', copyIn(dumpOf(10))), 10);
+  node.ask('FLUSHDB');
+  node.ask('BGREWRITEAOF');
+  node.advance(2000);
+  assert.equal(node.restart('yes'), 0);
+});
+
+test('ordinary restarts cause no warning and no copy', () => {
+  const node = nodeWith(10, 'yes');
+  for (const [i, command] of ['SHUTDOWN', 'BGSAVE', 'BGREWRITEAOF', 'SAVE', 'PING'].entries()) {
+    node.fill(11 + i);
+    node.ask(command);
+    node.advance(2000);
+    assert.equal(node.restart('yes'), 11 + i);
+    assert.doesNotMatch(node.log, /Not loading|although/);
+  }
+  assert.deepEqual(node.names(), []);
+});
+
+test('an RDB file that was saved after the AOF had stopped is loaded', () => {
+  for (const restarts of [false, true]) {
+    const node = nodeWith(10, 'yes');
+    if (restarts) {
+      node.ask('SHUTDOWN');
+      node.restart('no');
+    } else node.setAof('no');
+    node.fill(1000);
+    node.ask('SHUTDOWN');
+    assert.equal(node.restart('yes'), 1000);
+    assert.equal(node.restart('yes'), 1000);
+    assert.deepEqual(node.names(), ['appendonlydir.previous-1']);
+  }
+});
+
+test('a snapshot that began before the last write to the AOF does not win', () => {
+  const node = nodeWith(10, 'yes');
+  node.send(['BGSAVE'], ['SET', 'late', 1], ['CONFIG', 'SET', 'appendonly', 'no']);
+  node.advance(2000);
+  assert.equal(node.restart('yes'), 11);
+});
+
+test('an AOF that only CONFIG SET enabled is loaded, unless a snapshot is copied in', () => {
+  const node = nodeWith(10, 'no');
+  node.ask('SAVE');
+  node.setAof('yes');
+  node.fill(1000);
+  assert.equal(node.restart('no'), 1000);
+  assert.equal(node.restart('no'), 1000);
+  assert.equal(node.restart('no', copyIn(dumpOf(5))), 5);
+});
+
+test('a newer AOF that is not loaded survives saves and rewrites', () => {
+  const node = nodeWith(10, 'yes');
+  node.ask('SAVE');
+  node.fill(1000);
+  assert.equal(node.restart('no'), 10);
+  assert.match(node.log, /WARNING: Not loading the AOF in \/appendonlydir/);
+  node.advance(2000);
+  node.ask('SHUTDOWN');
+  assert.equal(node.restart('yes'), 1000);
+  assert.equal(node.restart('no'), 10);
+  node.setAof('yes');
+  assert.equal(node.restart('yes'), 10);
+  node.machine.stop();
+  node.start(['--appendonly', 'yes', '--appenddirname', 'appendonlydir.previous-1']);
+  assert(node.isReady());
+  assert.equal(node.ask('DBSIZE'), 1000);
+});
+
+test('an RDB file that was copied in survives the shutdown', () => {
+  const stopped = nodeWith(10, 'yes');
+  stopped.ask('SHUTDOWN');
+  assert.equal(stopped.restart('yes', copyIn(dumpOf(1000))), 10);
+  assert.match(stopped.log, /WARNING: Not loading \/dump\.rdb/);
+  const running = nodeWith(10, 'no');
+  copyIn(dumpOf(1000))(running.platform as Platform);
+  for (const node of [stopped, running]) {
+    node.ask('SHUTDOWN');
+    assert.deepEqual(node.keptKeys(), [1000]);
+  }
+});
+
+test('the number of copies is bounded, and small ones do not displace the full one', () => {
+  const node = nodeWith(10, 'no');
+  for (const keys of [1000, 1, 2, 3, 4]) {
+    copyIn(dumpOf(keys))(node.platform as Platform);
+    node.ask('SAVE');
+    node.advance(10);
+  }
+  assert.deepEqual(node.keptKeys(), [1000, 3, 4]);
+});
+
+test('a replica that stops between its sync and its AOF rewrite loads the synced data', () => {
+  const node = nodeWith(10, 'yes');
+  node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
+  node.followStranger();
+  assert(node.world.runUntil(() => node.server?.aof.log.state === 'starting', 60_000_000));
+  node.machine.crash();
+  assert.equal(node.restart('yes'), 1);
+});
+
+test('the keys of a lost slot are on disk before their deletion can begin', () => {
+  const node = new Node(1);
+  node.start(['--cluster-enabled', 'yes']);
+  assert(node.isReady());
+  node.ask('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+  node.advance(3000);
+  node.ask('MSET', ...Array.from({ length: 4000 }, (_, i) => `{a}${i}`));
+  const slot = Number(node.ask('CLUSTER', 'KEYSLOT', 'a'));
+  node.server?.replication.ledger.saveLostSlots([slot], String(slot));
+  node.machine.crash();
+  const ledger = node.content(`/${node.names(/^lost-writes/)[0]}`);
+  const replay = (platform: Platform): undefined => putFile(platform, '/appendonly.aof', ledger);
+  assert.equal(new Node(1).restart('yes', replay), 2000);
+});
+
+test('temporary files are removed at start-up, unless they are still being written', () => {
+  const node = new Node(1);
+  const dead = ['temp-7-1.rdb', 'temp-7.rdb', 'temp-1700000000.7.rdb', 'temp-rewriteaof-bg-7.aof'];
+  const others = ['temp-8-1.rdb', 'temp-mine.rdb'];
+  node.restart('no', (platform) => {
+    for (const name of [...dead, ...others]) putFile(platform, `/${name}`, new Uint8Array(1));
+  });
+  node.advance(1000);
+  putFile(node.platform as Platform, `/${others[0]}`, new Uint8Array(2));
+  node.advance(10_000);
+  assert.deepEqual(node.names(/^temp/), others);
+});
