@@ -283,3 +283,15 @@ test('an invalid ledger changes nothing, and a replay runs only permitted comman
   assert.match(`${say('REPLICATION', 'REPLAY', request('SET', 'yours', '1'))}`, /^-NOPERM/);
   assert.equal(say('REPLICATION', 'REPLAY', request('SET', 'mine:a', '1')), 1);
 });
+
+test('a transaction that spans databases is replayed in each of them', () => {
+  const shard = new Shard(1, ['one', 'two', 'three'], []);
+  const [former, , promoted] = shard.machines;
+  part(
+    shard,
+    (primary) => run(shard, primary, 'MULTI', 'SET k 0', 'SELECT 1', 'SET k 1', 'EXEC'),
+    () => {},
+  );
+  assert.equal(replay(shard, promoted, filesOf(shard, former)[0]), 2);
+  assert.deepEqual(run(shard, promoted, 'GET k', 'SELECT 1', 'GET k'), ['0', 'OK', '1']);
+});

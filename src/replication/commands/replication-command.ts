@@ -4,6 +4,8 @@
  * are writes that a server discarded because its new primary did not have them.
  */
 
+import { latin1Bytes } from '../../base/bytes.ts';
+import { isAllocationFailure } from '../../base/system-memory.ts';
 import { replyHelp } from '../../commands/help.ts';
 import type { Args } from '../../engine/args.ts';
 import { type CommandDefinition, family } from '../../engine/command.ts';
@@ -11,8 +13,9 @@ import type { Context } from '../../engine/context.ts';
 import { fail, replyErrors } from '../../engine/reply-error.ts';
 import { type JournalEntry, type ResyncJournal, reasonNames } from '../journal.ts';
 import type { DivergenceState } from '../lost-writes/divergence-state.ts';
-import { type LedgerContent, ledgerRequests, readLedger } from '../lost-writes/ledger-file.ts';
+import { LedgerContent, ledgerRequests } from '../lost-writes/ledger-file.ts';
 import { checkRights, planOf, preview, replay } from '../lost-writes/replay.ts';
+import type { ReplayPlan } from '../lost-writes/replay-plan.ts';
 import { replicationCommandRows } from './replication-command-rows.ts';
 
 /** A file of lost writes. Offsets refer to the replication stream. */
@@ -101,12 +104,14 @@ function ledger(ctx: Context, records: ReplicationRecords): void {
   if (args.count === 3) {
     const text = records.ledger.read(args.text(2));
     if (text === undefined) fail(noFile);
-    const requests = ledgerRequests(text);
-    reply.array(requests.length);
-    for (const { bounds, bytes, count } of requests) {
+    const mark = reply.deferArray();
+    let requests = 0;
+    for (const { bounds, bytes, count } of ledgerRequests(latin1Bytes(text))) {
+      requests++;
       reply.array(count);
       for (let i = 0; i < count; i++) reply.bulk(bytes, bounds[2 * i], bounds[2 * i + 1]);
     }
+    reply.closeArray(mark, requests);
     return;
   }
   const files = records.ledger.files();
@@ -117,7 +122,7 @@ function ledger(ctx: Context, records: ReplicationRecords): void {
 /** REPLICATION PREVIEW file */
 function previewFile(ctx: Context, records: ReplicationRecords): void {
   records.recordAncestors();
-  preview(ctx, planOf(ctx, contentOf(ctx, records, 2), records.divergence));
+  preview(ctx, planFile(ctx, records, 2));
 }
 
 /** REPLICATION REPLAY [ALL] file */
@@ -127,11 +132,11 @@ function replayFile(ctx: Context, records: ReplicationRecords): void {
   if (args.count > 3 && !isAll) fail(replyErrors.syntax);
   records.recordAncestors();
   const fileIndex = args.count - 1;
-  const plan = planOf(ctx, contentOf(ctx, records, fileIndex), records.divergence);
+  const plan = planFile(ctx, records, fileIndex);
   const chosen = plan.chosen(isAll);
-  if (isContent(args, fileIndex)) checkRights(ctx, chosen);
+  if (isContent(args, fileIndex)) checkRights(ctx, plan, chosen);
   const count = chosen.length === 0 ? 0 : replay(ctx, plan, chosen, records.divergence);
-  const total = plan.units.reduce((sum, { writes }) => sum + writes, 0);
+  const total = plan.writes;
   const more = count === total ? '' : ' REPLICATION PREVIEW shows why the others were skipped.';
   engine.log('notice', `Lost writes: ${count} of ${total} commands were replayed.${more}`);
   reply.integer(count);
@@ -142,15 +147,24 @@ function isContent(args: Args, index: number): boolean {
   return args.length(index) > 0 && args.bytes[args.start(index)] === star;
 }
 
+function planFile(ctx: Context, records: ReplicationRecords, index: number): ReplayPlan {
+  try {
+    return planOf(ctx, new LedgerContent(contentOf(ctx, records, index)), records.divergence);
+  } catch (error) {
+    if (isAllocationFailure(error)) fail(replyErrors.noMemory);
+    throw error;
+  }
+}
+
 /**
- * Parses the file of lost writes in argument `index`. The argument is either the name of a file on
+ * Returns the file of lost writes in argument `index`. The argument is either the name of a file on
  * this server or a file's contents.
  */
-function contentOf({ args }: Context, records: ReplicationRecords, index: number): LedgerContent {
-  if (isContent(args, index)) return readLedger(args.longText(index));
+function contentOf({ args }: Context, records: ReplicationRecords, index: number): Uint8Array {
+  if (isContent(args, index)) return latin1Bytes(args.longText(index));
   const text = records.ledger.read(args.text(index));
   if (text === undefined) fail(noFile);
-  return readLedger(text);
+  return latin1Bytes(text);
 }
 
 type Fields = readonly (readonly [name: string, value: string | number])[];

@@ -23,7 +23,7 @@ interface ReplayedValue {
   readonly digest: string;
 }
 
-const replayedValuesMax = 10_000;
+export const replayedValuesMax = 10_000;
 const changedMark = 'starling:changed ';
 const divergedMark = 'starling:parted ';
 const ancestorMark = 'starling:ancestor ';

@@ -12,124 +12,145 @@
  *
  * (1) If the PING is missing or lists the wrong number of units, the units have no positions.
  */
-import { latin1, latin1Bytes } from '../../base/bytes.ts';
+import { latin1 } from '../../base/bytes.ts';
 import type { KeptRequest } from '../../engine/args.ts';
 import { encodeRequest } from '../../resp/request-writer.ts';
+import { IntRows, newBuffer } from '../../structures/int-rows.ts';
 import { parsePosition } from './changed-keys.ts';
-import {
-  isReplayMark,
-  type LostWrites,
-  nameOf,
-  readRequests,
-  replayMark,
-  type StreamPosition,
-} from './lost-writes.ts';
+import { type LostWrites, offsetRadix, replayMark, type StreamPosition } from './lost-writes.ts';
+import { RequestReader } from './request-reader.ts';
 
 const namesMark = 'starling:lost ';
-const radix = 36;
 
-export interface LostUnit {
-  readonly database: number;
-  readonly requests: readonly KeptRequest[];
-  /** The unit's end position in its original stream, or undefined if unknown. */
-  readonly position: StreamPosition | undefined;
-  /**
-   * A unit that replays earlier lost writes can be lost too. For such a unit, this lists the
-   * earlier writes, in the format of `ReplayedWrites.lines`. For other units it is empty.
-   */
-  readonly repeats: readonly string[];
-}
+// A unit's range in the file, and the database that is selected at its start.
+const startColumn = 0;
+const endColumn = 1;
+const databaseColumn = 2;
+/** 1 if the unit has a replay mark. */
+const repeatsColumn = 3;
+/** Where the unit's replication ID starts in the header. */
+const idColumn = 4;
+const columns = 5;
 
-export interface LedgerContent {
+/** An index of a ledger file. Units are numbered from 0, and are parsed again for each use. */
+export class LedgerContent {
   /** Where the histories diverged, or undefined if the file does not record it. */
   readonly divergedAt: StreamPosition | undefined;
-  readonly units: readonly LostUnit[];
+  readonly #units = new IntRows(columns);
+  readonly #reader: RequestReader;
+  readonly #offsets: Float64Array | undefined;
+  #header = '';
+  #lastId = { at: -1, id: '' };
+
+  constructor(bytes: Uint8Array) {
+    this.#reader = new RequestReader(bytes);
+    this.#findUnits(new RequestReader(bytes));
+    const [diverged] = this.#header.split(' ', 1);
+    this.divergedAt = parsePosition(diverged);
+    this.#offsets = this.#readPositions(diverged.length);
+  }
+
+  get units(): number {
+    return this.#units.length;
+  }
+
+  /** Returns the unit's end position in its original stream, or undefined if unknown. */
+  positionOf(unit: number): StreamPosition | undefined {
+    if (this.#offsets === undefined) return undefined;
+    const at = this.#units.get(unit, idColumn);
+    if (at !== this.#lastId.at) {
+      this.#lastId = { at, id: this.#header.slice(at, this.#header.indexOf(':', at)) };
+    }
+    return { id: this.#lastId.id, offset: this.#offsets[unit] };
+  }
+
+  /** Visits the unit's requests, except SELECT. A request is valid only during its visit. */
+  eachRequest(unit: number, visit: (request: RequestReader, database: number) => void): void {
+    const request = this.#reader;
+    let database = this.#units.get(unit, databaseColumn);
+    request.end = this.#units.get(unit, startColumn);
+    while (request.next(this.#units.get(unit, endColumn))) {
+      if (request.is('select')) database = databaseOf(request);
+      else if (request.count > 0) visit(request, database);
+    }
+  }
+
+  /**
+   * A unit that replays earlier lost writes can be lost too. For such a unit, this visits the lists
+   * of the earlier writes, in the format of `ReplayedWrites.lines`.
+   */
+  eachRepeat(unit: number, visit: (line: string) => void): void {
+    if (this.#units.get(unit, repeatsColumn) === 0) return;
+    this.eachRequest(unit, (request) => {
+      if (request.isMark(replayMark)) visit(request.argument.slice(replayMark.length));
+    });
+  }
+
+  #findUnits(request: RequestReader): void {
+    const units = this.#units;
+    let database = 0;
+    let open: { readonly start: number; readonly database: number } | undefined;
+    let repeats = false;
+    while (request.next()) {
+      if (request.count === 0) continue;
+      repeats ||= request.isMark(replayMark);
+      if (request.isMark(namesMark)) {
+        this.#header = request.argument.slice(namesMark.length);
+      } else if (request.is('select')) {
+        database = databaseOf(request);
+      } else if (request.is('multi')) {
+        open = { start: request.end, database };
+      } else if (request.is('exec') === (open !== undefined)) {
+        const unit = units.add();
+        units.set(unit, startColumn, open?.start ?? request.start);
+        units.set(unit, endColumn, request.end);
+        units.set(unit, databaseColumn, open?.database ?? database);
+        units.set(unit, repeatsColumn, repeats ? 1 : 0);
+        open = undefined;
+        repeats = false;
+      }
+    }
+  }
+
+  /** Returns the units' offsets, which the header lists from `from` on; see (1). */
+  #readPositions(from: number): Float64Array | undefined {
+    const header = this.#header;
+    const offsets = new Float64Array(newBuffer(8 * this.units));
+    let at = from;
+    let idAt = 0;
+    let offset = 0;
+    for (let unit = 0; unit < offsets.length; unit++) {
+      if (header[at] === ' ') {
+        idAt = at + 1;
+        offset = 0;
+        at = header.indexOf(':', at);
+        if (at < 0) return undefined;
+      }
+      const start = ++at;
+      while (at < header.length && header[at] !== ',' && header[at] !== ' ') at++;
+      offset += Number.parseInt(header.slice(start, at), offsetRadix);
+      if (!Number.isSafeInteger(offset)) return undefined;
+      offsets[unit] = offset;
+      this.#units.set(unit, idColumn, idAt);
+    }
+    return at === header.length ? offsets : undefined;
+  }
+}
+
+/** Returns the argument of a SELECT, or -1 if it is not a 32-bit integer. */
+function databaseOf({ argument }: RequestReader): number {
+  const database = Number(argument);
+  return (database | 0) === database ? database : -1;
 }
 
 /** Returns the contents of the ledger file. */
 export function ledgerText({ divergedAt, divergedId, positions, text }: LostWrites): string {
-  const runs: string[] = [];
-  let id = '';
-  let at = 0;
-  for (const { id: next, offset } of positions) {
-    if (next !== id) {
-      runs.push(`${next}:${offset.toString(radix)}`);
-      id = next;
-    } else {
-      runs[runs.length - 1] += `,${(offset - at).toString(radix)}`;
-    }
-    at = offset;
-  }
-  const names = encodeRequest([
-    'PING',
-    [`${namesMark}${divergedId}:${divergedAt}`, ...runs].join(' '),
-  ]);
+  const names = encodeRequest(['PING', `${namesMark}${divergedId}:${divergedAt}${positions}`]);
   return latin1(names, 0, names.length) + text;
 }
 
-/** Returns a file's requests, without the PING that holds the positions. */
-export function ledgerRequests(text: string): KeptRequest[] {
-  return readRequests(latin1Bytes(text)).filter((request) => !isNames(request));
-}
-
-export function readLedger(text: string): LedgerContent {
-  const units: Omit<LostUnit, 'position'>[] = [];
-  let names = '';
-  let database = 0;
-  let open: { requests: KeptRequest[]; repeats: string[] } | undefined;
-  for (const request of readRequests(latin1Bytes(text))) {
-    const name = nameOf(request);
-    if (name === '') continue;
-    if (isNames(request)) {
-      names = wordOf(request, 1);
-    } else if (name === 'select') {
-      database = Number(wordOf(request, 1));
-    } else if (name === 'multi') {
-      open = { requests: [], repeats: [] };
-    } else if (name === 'exec') {
-      if (open !== undefined) units.push({ database, ...open });
-      open = undefined;
-    } else {
-      const repeats = isReplayMark(request) ? [wordOf(request, 1).slice(replayMark.length)] : [];
-      const requests = repeats.length === 0 ? [request] : [];
-      open?.requests.push(...requests);
-      open?.repeats.push(...repeats);
-      if (open === undefined) units.push({ database, requests, repeats });
-    }
-  }
-  const { divergedAt, positions } = readNames(names);
-  const isNamed = positions.length === units.length;
-  return {
-    divergedAt,
-    units: units.map((unit, i) => ({ ...unit, position: isNamed ? positions[i] : undefined })),
-  };
-}
-
-function isNames(request: KeptRequest): boolean {
-  return (
-    request.count === 2 && nameOf(request) === 'ping' && wordOf(request, 1).startsWith(namesMark)
-  );
-}
-
-function readNames(text: string): {
-  divergedAt: StreamPosition | undefined;
-  positions: StreamPosition[];
-} {
-  const [diverged, ...runs] = text.slice(namesMark.length).split(' ');
-  const divergedAt = parsePosition(diverged);
-  const positions: StreamPosition[] = [];
-  for (const run of runs) {
-    const [id, distances = ''] = run.split(':');
-    let offset = 0;
-    for (const distance of distances.split(',')) {
-      offset += Number.parseInt(distance, radix);
-      if (!Number.isSafeInteger(offset)) return { divergedAt, positions: [] };
-      positions.push({ id, offset });
-    }
-  }
-  return { divergedAt, positions };
-}
-
-function wordOf({ bounds, bytes }: KeptRequest, index: number): string {
-  return latin1(bytes, bounds[2 * index], bounds[2 * index + 1]);
+/** Yields a file's requests, without the header. Each is valid until the next one. */
+export function* ledgerRequests(bytes: Uint8Array): Generator<KeptRequest> {
+  const request = new RequestReader(bytes);
+  while (request.next()) if (request.count > 0 && !request.isMark(namesMark)) yield request;
 }

@@ -17,14 +17,8 @@ import { latin1 } from '../../base/bytes.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
 import { noId } from '../history.ts';
 import { type Lineage, sharedOffset } from '../lineage.ts';
-import {
-  Collector,
-  type LostWrites,
-  nameOf,
-  type PositionedRequest,
-  readRequests,
-  type StreamPosition,
-} from './lost-writes.ts';
+import { Collector, type LostWrites, type StreamPosition } from './lost-writes.ts';
+import { RequestReader } from './request-reader.ts';
 
 /**
  * An annotation usually has only the offset: `#REPL:1000`. Occasionally the full form is written,
@@ -40,7 +34,13 @@ const beginningsMax = 64;
 
 /** A command or a transaction, with its end position in the stream. */
 interface Unit {
-  readonly requests: readonly PositionedRequest[];
+  /** Where it is in the AOF, including a SELECT before it. */
+  readonly start: number;
+  readonly end: number;
+  /** Its length in the stream, which has no annotations. */
+  readonly length: number;
+  /** The database that is selected at `start`. */
+  readonly database: number;
   position: StreamPosition;
 }
 
@@ -59,85 +59,101 @@ export function lostInLog(
   tail: LogTail,
   theirs: Lineage,
 ): LostWrites | undefined {
-  const { database, units } = readTail(tail);
-  const shared = units.map(({ position: { id, offset } }) =>
-    sharedOffset({ id, offset, secondId: noId, secondOffset: -1 }, theirs),
-  );
-  const firstKnown = shared.findIndex((offset) => offset !== undefined);
-  if (firstKnown < 0) return undefined;
-  const lastShared = shared.findLastIndex(
-    (offset, index) => offset === units[index].position.offset,
-  );
-  const firstLost = Math.max(firstKnown, lastShared + 1);
-  const collector = new Collector(registry, database);
-  units.forEach(({ position, requests }, index) => {
-    for (const request of requests) collector.pass(request, index >= firstLost, position);
-  });
-  const divergedAt = shared[Math.max(firstKnown, lastShared)] ?? 0;
-  const { position, requests } = units[firstKnown];
+  const { bytes, database } = readablePart(tail);
+  /** The last unit that both servers have, or else the first one of a stream that both know. */
+  let fork: Unit | undefined;
+  let divergedAt = 0;
+  let endOffset = 0;
+  let collector: Collector | undefined;
+  let stream: { readonly id: string; readonly sharedEnd: number | undefined } | undefined;
+  const request = new RequestReader(bytes);
+  for (const unit of unitsOf(bytes, database)) {
+    const { id, offset } = unit.position;
+    endOffset = offset;
+    if (stream?.id !== id) {
+      const whole = { id, offset: Number.POSITIVE_INFINITY, secondId: noId, secondOffset: -1 };
+      stream = { id, sharedEnd: sharedOffset(whole, theirs) };
+    }
+    const { sharedEnd } = stream;
+    if (sharedEnd !== undefined && (fork === undefined || offset <= sharedEnd)) {
+      fork = unit;
+      divergedAt = Math.min(offset, sharedEnd);
+      collector = undefined;
+      if (offset <= sharedEnd) continue;
+    }
+    if (fork === undefined) continue;
+    collector ??= new Collector(registry, unit.database);
+    request.end = unit.start;
+    while (request.next(unit.end)) collector.pass(request, true, unit.position);
+  }
+  if (fork === undefined) return undefined;
+  const { id, offset } = fork.position;
   return {
-    text: collector.pieces.join(''),
-    commands: collector.commands,
-    positions: collector.positions,
+    ...(collector ?? new Collector(registry, database)).result,
     divergedAt,
-    divergedId: units[Math.max(firstKnown, lastShared)].position.id,
-    firstOffset: lastShared < 0 ? position.offset - lengthOf(requests) : divergedAt,
-    endOffset: units[units.length - 1].position.offset,
+    divergedId: id,
+    firstOffset: offset > divergedAt ? offset - fork.length : divergedAt,
+    endOffset,
   };
 }
 
-function lengthOf(requests: readonly PositionedRequest[]): number {
-  return requests.reduce((sum, { end, start }) => sum + end - start, 0);
-}
-
-/**
- * Parses the tail. Unless it is the whole file, parsing starts at its first full-form annotation.
- */
-function readTail({ bytes, isWhole }: LogTail): { database: number; units: Unit[] } {
-  if (isWhole) return { database: 0, units: unitsOf(readRequests(bytes)) };
+/** Unless the tail is the whole file, parsing starts at its first full-form annotation. */
+function readablePart({ bytes, isWhole }: LogTail): { bytes: Uint8Array; database: number } {
+  if (isWhole) return { bytes, database: 0 };
   const text = latin1(bytes, 0, bytes.length);
   let tries = 0;
   for (const { index } of text.matchAll(fullAnnotationPattern)) {
-    const requests = readRequests(bytes.subarray(index + 1));
-    if (index + 1 + (requests.at(-1)?.end ?? 0) === bytes.length) {
+    const part = bytes.subarray(index + 1);
+    if (isComplete(part)) {
       const line = text.slice(index + 1, text.indexOf('\n', index + 1) + 1);
-      return {
-        database: Number(offsetAnnotationPattern.exec(line)?.[2]),
-        units: unitsOf(requests),
-      };
+      return { bytes: part, database: Number(offsetAnnotationPattern.exec(line)?.[2]) };
     }
     if (++tries === beginningsMax) break;
   }
-  return { database: 0, units: [] };
+  return { bytes: new Uint8Array(0), database: 0 };
 }
 
-function unitsOf(requests: readonly PositionedRequest[]): Unit[] {
-  const units: Unit[] = [];
+function isComplete(bytes: Uint8Array): boolean {
+  const request = new RequestReader(bytes);
+  while (request.end < bytes.length) if (!request.next()) return false;
+  return true;
+}
+
+function* unitsOf(bytes: Uint8Array, firstDatabase: number): Generator<Unit> {
+  const request = new RequestReader(bytes);
   let position: StreamPosition = { id: '', offset: 0 };
-  let open: PositionedRequest[] = [];
+  let start = 0;
+  let length = 0;
+  let database = firstDatabase;
+  let selected = firstDatabase;
   let isInTransaction = false;
   /** The latest unit, as long as no annotation has followed it. */
   let unannotated: Unit | undefined;
-  for (const request of requests) {
-    const { bytes, count, end, start } = request;
-    if (count === 0) {
-      const found = offsetAnnotationPattern.exec(latin1(bytes, start, end));
+  while (request.next()) {
+    const { end } = request;
+    if (request.count === 0) {
+      const found = offsetAnnotationPattern.exec(latin1(bytes, request.start, end));
       if (found !== null) {
         position = { id: found[3] ?? position.id, offset: Number(found[1]) };
         if (unannotated !== undefined) unannotated.position = position;
       }
+      if (unannotated !== undefined) yield unannotated;
       unannotated = undefined;
       continue;
     }
-    open.push(request);
-    const name = nameOf(request);
-    if (name === 'multi') isInTransaction = true;
-    if (name === 'exec') isInTransaction = false;
-    if (isInTransaction || name === 'select') continue;
-    position = { id: position.id, offset: position.offset + lengthOf(open) };
-    unannotated = { requests: open, position };
-    units.push(unannotated);
-    open = [];
+    length += end - request.start;
+    if (request.is('select')) {
+      selected = Number(request.argument);
+      continue;
+    }
+    isInTransaction = isInTransaction ? !request.is('exec') : request.is('multi');
+    if (isInTransaction) continue;
+    if (unannotated !== undefined) yield unannotated;
+    position = { id: position.id, offset: position.offset + length };
+    unannotated = { start, end, length, database, position };
+    start = end;
+    length = 0;
+    database = selected;
   }
-  return units;
+  if (unannotated !== undefined) yield unannotated;
 }

@@ -12,14 +12,15 @@
  * (1) Landmarks are sorted by offset. Consecutive landmarks with the same database are at least
  *     `bytesBetween` bytes apart.
  */
-import { asciiLower } from '../../base/ascii.ts';
+
 import { assert } from '../../base/assert.ts';
-import { latin1 } from '../../base/bytes.ts';
+import { ByteQueue } from '../../base/byte-queue.ts';
+import { latin1, writeLatin1 } from '../../base/bytes.ts';
 import type { KeptRequest } from '../../engine/args.ts';
 import type { Command } from '../../engine/command.ts';
 import type { Registry } from '../../engine/registry/registry.ts';
-import { RequestParser } from '../../resp/request-parser.ts';
 import { type Backlog, bytesFrom } from '../backlog.ts';
+import { RequestReader } from './request-reader.ts';
 
 interface Checkpoint {
   readonly offset: number;
@@ -27,9 +28,11 @@ interface Checkpoint {
   readonly database: number;
 }
 
-const hash = 35;
-const newline = 10;
-const noBounds = new Int32Array(0);
+/** The base of the offsets in a ledger's header. */
+export const offsetRadix = 36;
+const multiRequest = '*1\r\n$5\r\nMULTI\r\n';
+/** Has room for a SELECT or a position. */
+const scratch = new Uint8Array(128);
 const bytesBetween = 16 * 1024;
 /** At most this much of the stream is examined. */
 const bytesMax = 64 * 1024 * 1024;
@@ -70,8 +73,8 @@ export class Landmarks {
 export interface LostWrites {
   /** The requests in RESP, with SELECT where needed. */
   readonly text: string;
-  /** The end position of each unit (a command or a transaction). */
-  readonly positions: readonly StreamPosition[];
+  /** The end position of each unit (a command or a transaction), as in `ledger-file.ts`. */
+  readonly positions: string;
   /** The number of write commands. */
   readonly commands: number;
   /** The offset at which the histories diverged. */
@@ -99,15 +102,16 @@ export type Choice = (command: Command, request: KeptRequest, end: number) => bo
 
 /** Collects write commands, inserting SELECT where needed. */
 export class Collector {
-  readonly pieces: string[] = [];
-  readonly positions: StreamPosition[] = [];
-  commands = 0;
+  readonly #requests = new ByteQueue();
+  readonly #positions = new ByteQueue();
+  #last: StreamPosition | undefined;
+  #commands = 0;
   readonly #registry: Registry;
   readonly #chooses: Choice;
   #database: number;
   #selected = -1;
   /** A pending MULTI, emitted only if the transaction contains something to keep. */
-  #multi = '';
+  #hasMulti = false;
   #isInTransaction = false;
 
   constructor(registry: Registry, database: number, chooses: Choice = () => true) {
@@ -116,45 +120,60 @@ export class Collector {
     this.#database = database;
   }
 
+  get result(): Pick<LostWrites, 'commands' | 'positions' | 'text'> {
+    const [text, positions] = [this.#requests, this.#positions].map(({ bytes, end, start }) =>
+      latin1(bytes, start, end),
+    );
+    return { commands: this.#commands, positions, text };
+  }
+
   /** Takes the next request of the stream, which ends at `position`. */
-  pass(request: PositionedRequest, isLost: boolean, position: StreamPosition): void {
-    const { bounds, bytes, end, start } = request;
-    const name = nameOf(request);
-    if (name === 'select') this.#database = Number(latin1(bytes, bounds[2], bounds[3]));
-    if (name === 'select' || !isLost) return;
-    if (name === 'multi') {
-      this.#multi = latin1(bytes, start, end);
+  pass(request: RequestReader, isLost: boolean, position: StreamPosition): void {
+    if (request.is('select')) {
+      this.#database = Number(request.argument);
       return;
     }
-    const isEnd = name === 'exec' && this.#isInTransaction;
-    const command = commandOf(this.#registry, request);
-    const writes = command?.isWrite === true && this.#chooses(command, request, position.offset);
-    if (writes || isReplayMark(request)) this.#begin();
-    else if (!isEnd) {
-      if (name === 'exec') this.#multi = '';
+    if (!isLost || request.count === 0) return;
+    if (request.is('multi')) {
+      this.#hasMulti = true;
       return;
     }
-    this.pieces.push(latin1(bytes, start, end));
-    if (writes) this.commands++;
-    if (isEnd) this.#isInTransaction = false;
-    if (!this.#isInTransaction) this.positions.push(position);
+    if (request.is('exec')) {
+      this.#hasMulti = false;
+      if (!this.#isInTransaction) return;
+      this.#isInTransaction = false;
+    } else {
+      const command = commandOf(this.#registry, request);
+      const writes = command?.isWrite === true && this.#chooses(command, request, position.offset);
+      if (!writes && !request.isMark(replayMark)) return;
+      if (writes) this.#commands++;
+      this.#begin();
+    }
+    this.#requests.append(request.input, request.start, request.end);
+    if (!this.#isInTransaction) this.#endUnit(position);
   }
 
   /** Emits any pending SELECT and MULTI. */
   #begin(): void {
-    if (this.#database !== this.#selected) this.pieces.push(selectRequest(this.#database));
+    if (this.#database !== this.#selected) append(this.#requests, selectRequest(this.#database));
     this.#selected = this.#database;
-    if (this.#multi === '') return;
-    this.pieces.push(this.#multi);
-    this.#multi = '';
+    if (!this.#hasMulti) return;
+    append(this.#requests, multiRequest);
+    this.#hasMulti = false;
     this.#isInTransaction = true;
+  }
+
+  #endUnit(position: StreamPosition): void {
+    const { id, offset } = position;
+    const from = this.#last?.id === id ? this.#last.offset : undefined;
+    append(this.#positions, from === undefined ? ` ${id}:` : ',');
+    append(this.#positions, (offset - (from ?? 0)).toString(offsetRadix));
+    this.#last = position;
   }
 }
 
-export function isReplayMark(request: KeptRequest): boolean {
-  if (request.count !== 2 || nameOf(request) !== 'ping') return false;
-  const { bounds, bytes } = request;
-  return latin1(bytes, bounds[2], bounds[3]).startsWith(replayMark);
+function append(queue: ByteQueue, text: string): void {
+  queue.append(scratch, 0, writeLatin1(text, scratch, 0));
 }
 
 export interface LostPart {
@@ -175,53 +194,21 @@ export function lostWrites(
   landmarks.trim(Math.max(backlog.start, endOffset - bytesMax));
   const mark = landmarks.near(from);
   if (mark === undefined) {
-    const nothing = { text: '', commands: 0, positions: [] };
+    const nothing = { text: '', commands: 0, positions: '' };
     return { ...nothing, ...diverged, firstOffset: endOffset, endOffset };
   }
   const collector = new Collector(registry, mark.database, chooses);
-  for (const request of readRequests(bytesFrom(backlog, mark.offset))) {
+  const request = new RequestReader(bytesFrom(backlog, mark.offset));
+  while (request.next()) {
     const offset = mark.offset + request.end;
     collector.pass(request, offset > from, { id: idAt(offset), offset });
   }
   return {
-    text: collector.pieces.join(''),
-    commands: collector.commands,
-    positions: collector.positions,
+    ...collector.result,
     ...diverged,
     firstOffset: Math.max(from, mark.offset),
     endOffset,
   };
-}
-
-export interface PositionedRequest extends KeptRequest {
-  /** The whole request is bytes[start, end). */
-  readonly start: number;
-  readonly end: number;
-}
-
-/**
- * Parses consecutive requests up to the first invalid or incomplete one. An AOF annotation is
- * returned as a request without arguments.
- */
-export function readRequests(bytes: Uint8Array): PositionedRequest[] {
-  const parser = new RequestParser({ maxBulkBytes: Number.POSITIVE_INFINITY });
-  const requests: PositionedRequest[] = [];
-  for (let start = 0; start < bytes.length; ) {
-    const lineEnd = bytes[start] === hash ? bytes.indexOf(newline, start) : -1;
-    if (lineEnd >= 0) {
-      requests.push({ bytes, bounds: noBounds, count: 0, start, end: lineEnd + 1 });
-      start = lineEnd + 1;
-      continue;
-    }
-    const count = parser.next(bytes, start, bytes.length);
-    if (count < 0) break;
-    const end = parser.position;
-    if (count > 0) {
-      requests.push({ bytes, bounds: parser.bounds.slice(0, 2 * count), count, start, end });
-    }
-    start = end;
-  }
-  return requests;
 }
 
 export function commandOf(
@@ -231,10 +218,6 @@ export function commandOf(
   const command = registry.find(bytes, bounds[0], bounds[1]);
   if (command?.subcommandNames === undefined || count === 1) return command;
   return registry.findSubcommand(command, bytes, bounds[2], bounds[3]);
-}
-
-export function nameOf({ bounds, bytes, count }: KeptRequest): string {
-  return count === 0 ? '' : asciiLower(latin1(bytes, bounds[0], bounds[1]));
 }
 
 function selectRequest(database: number): string {

@@ -12,16 +12,19 @@
  *     replays from the same replication stream do not count. If the tracking of changed keys does
  *     not go back to the divergence, the group is safe only if none of its keys exists.
  * (2) A write is never replayed twice, even if it appears in several ledgers.
+ * (3) A ledger can have millions of units and keys, so both are numbers rather than objects.
  */
-import { latin1 } from '../../base/bytes.ts';
+
 import type { KeptRequest } from '../../engine/args.ts';
 import type { Command } from '../../engine/command.ts';
 import { findKeys, KeyPositions } from '../../engine/registry/key-specs.ts';
+import type { Hasher } from '../../structures/hasher.ts';
+import { IntRows } from '../../structures/int-rows.ts';
+import { NameMap } from '../../structures/name-map.ts';
 import type { Ancestors } from './ancestors.ts';
 import type { ChangedKeys } from './changed-keys.ts';
-import type { LedgerContent, LostUnit } from './ledger-file.ts';
-import type { StreamPosition } from './lost-writes.ts';
-import { type Range, ReplayedWrites } from './replayed-writes.ts';
+import type { LedgerContent } from './ledger-file.ts';
+import { type Range, ReplayedWrites, rangesMax } from './replayed-writes.ts';
 
 /**
  * The verdicts on a key, from best to worst. A group gets the worst verdict of its keys.
@@ -37,41 +40,39 @@ export type Verdict = (typeof verdicts)[number];
 export interface LostKey {
   readonly database: number;
   readonly name: Uint8Array;
-  /** The verdict for this key, regardless of its group. */
-  verdict: Verdict;
-  /** The number of the ledger's commands on this key that the data set does not include yet. */
-  commands: number;
-  group: Group;
 }
 
-interface Group {
-  verdict: Verdict;
-  /** The group that this one was merged into (union-find). */
-  partOf: Group | undefined;
-}
+// The fields of a key. Verdicts are stored as indexes into `verdicts`.
+const ownVerdictField = 0;
+/** The key that this one's group was merged into, or 0 if it stands for its group (union-find). */
+const parentField = 1;
+const groupVerdictField = 2;
+/** One more than the last unit that writes the key and is not present, or 0. */
+const lastUnitField = 3;
+const keyFields = 4;
 
-export interface PlannedUnit extends LostUnit {
-  readonly keys: readonly LostKey[];
-  readonly group: Group;
-  /**
-   * True if the data set already includes the unit. Either the unit has been replayed, or the data
-   * descends from a replication stream that contained it.
-   */
-  readonly isPresent: boolean;
-  /** The number of write commands. */
-  readonly writes: number;
-  /**
-   * True if the unit has a command that names no keys but can change any key, such as FLUSHALL. All
-   * other units then depend on this unit.
-   */
-  readonly isWide: boolean;
-}
+/** One of the unit's keys, or 0. */
+const keyColumn = 0;
+const writesColumn = 1;
+/**
+ * 1 if the data set already includes the unit. Either the unit has been replayed, or the data
+ * descends from a replication stream that contained it.
+ */
+const presentColumn = 2;
+const unitColumns = 3;
+
+const changedRank = verdicts.indexOf('changed');
+const movedRank = verdicts.indexOf('moved');
+
+type VisitWrite = (command: Command, request: KeptRequest, database: number) => void;
 
 export interface ReplayHost {
   readonly replayed: ReplayedWrites;
   readonly ancestors: Ancestors;
   readonly changed: ChangedKeys;
-  commandOf(request: KeptRequest): Command | undefined;
+  readonly hasher: Hasher;
+  /** Returns the request's command if it is a write that can be replayed. */
+  writeOf(request: KeptRequest, database: number): Command | undefined;
   hasKey(database: number, name: Uint8Array): boolean;
   /** Returns true if the key still has the value that a replay of stream `id` produced. */
   isOurs(database: number, name: Uint8Array, id: string): boolean;
@@ -80,94 +81,226 @@ export interface ReplayHost {
 }
 
 export class ReplayPlan {
-  readonly units: readonly PlannedUnit[];
-  readonly keys = new Map<string, LostKey>();
+  /**
+   * True if a unit that is not present has a command that names no keys but can change any key,
+   * such as FLUSHALL. All units then depend on it, and share one verdict.
+   */
+  isWide = false;
+  /** The number of write commands. */
+  writes = 0;
+  readonly #content: LedgerContent;
   readonly #host: ReplayHost;
-  readonly #divergedAt: StreamPosition | undefined;
+  readonly #units = new IntRows(unitColumns);
+  readonly #keys: NameMap;
   readonly #positions = new KeyPositions();
+  readonly #sharedRank: number = 0;
 
-  constructor({ divergedAt, units }: LedgerContent, host: ReplayHost) {
+  constructor(content: LedgerContent, host: ReplayHost) {
+    this.#content = content;
     this.#host = host;
-    this.#divergedAt = divergedAt;
-    this.units = units.map((unit) => this.#planned(unit));
-    const wide = this.units.find((unit) => unit.isWide && !unit.isPresent);
-    if (wide !== undefined) for (const unit of this.units) join(wide.group, unit.group);
+    this.#keys = new NameMap(host.hasher, keyFields);
+    while (this.#units.length < content.units) this.#plan(this.#units.add());
+    for (let unit = 0; this.isWide && unit < content.units; unit++) {
+      if (this.#stateOf(unit) !== 'present') this.#sharedRank = this.#rankOfUnit(unit);
+    }
   }
 
-  verdictOf({ group }: { readonly group: Group }): Verdict {
-    return rootOf(group).verdict;
+  /** Keys are numbered from 1 to `keys`. */
+  get keys(): number {
+    return this.#keys.size;
+  }
+
+  keyAt(key: number): LostKey {
+    const keys = this.#keys;
+    const name = keys.names.subarray(keys.startOf(key), keys.endOf(key));
+    return { database: keys.scopeOf(key), name };
+  }
+
+  /**
+   * Returns the verdict on the key's group, or `present` if the data has all of the key's writes.
+   */
+  stateOfKey(key: number): Verdict | 'present' {
+    return this.#keys.get(key, lastUnitField) === 0 ? 'present' : verdicts[this.#rankOfKey(key)];
+  }
+
+  /** Returns the verdict on the key, regardless of its group. */
+  ownVerdictOf(key: number): Verdict {
+    return verdicts[this.#keys.get(key, ownVerdictField)];
+  }
+
+  /** Returns the replication ID of the last write to a key that is not present. */
+  streamOf(key: number): string | undefined {
+    return this.#content.positionOf(this.#keys.get(key, lastUnitField) - 1)?.id;
+  }
+
+  /** Returns the key that stands for the group of `key`. */
+  groupOf(key: number): number {
+    const keys = this.#keys;
+    let root = key;
+    while (keys.get(root, parentField) !== 0) root = keys.get(root, parentField);
+    // Path compression.
+    for (let each = key; each !== root; ) {
+      const next = keys.get(each, parentField);
+      keys.set(each, parentField, root);
+      each = next;
+    }
+    return root;
+  }
+
+  /** Counts the write commands by verdict. Those that the data includes count as `present`. */
+  sums(): Record<Verdict | 'present', number> {
+    const sums = { safe: 0, unknown: 0, changed: 0, moved: 0, present: 0 };
+    for (let unit = 0; unit < this.#units.length; unit++) {
+      sums[this.#stateOf(unit)] += this.#units.get(unit, writesColumn);
+    }
+    return sums;
   }
 
   /**
    * Returns the units to replay. By default these are the safe units. With `isAll`, a unit is left
    * out only if it is already applied, or if its group has a key that another cluster node owns.
+   * `groups` restricts the result to those groups.
    */
-  chosen(isAll: boolean): PlannedUnit[] {
-    return this.units.filter((unit) => {
-      const verdict = this.verdictOf(unit);
-      return !unit.isPresent && (isAll ? verdict !== 'moved' : verdict === 'safe');
-    });
+  chosen(isAll: boolean, groups?: ReadonlySet<number>): Int32Array {
+    const chosen = new Int32Array(this.#units.length);
+    let count = 0;
+    for (let unit = 0; unit < chosen.length; unit++) {
+      const key = this.#units.get(unit, keyColumn);
+      if (groups !== undefined && (key === 0 || !groups.has(this.groupOf(key)))) continue;
+      const state = this.#stateOf(unit);
+      if (isAll ? state !== 'present' && state !== 'moved' : state === 'safe')
+        chosen[count++] = unit;
+    }
+    return chosen.subarray(0, count);
   }
 
-  #planned(unit: LostUnit): PlannedUnit {
-    const isPresent = this.#isPresent(unit);
-    const keys = new Set<LostKey>();
-    const group: Group = { verdict: 'safe', partOf: undefined };
-    let isWide = false;
-    let writes = 0;
-    for (const request of unit.requests) {
-      const command = this.#host.commandOf(request);
-      if (command?.isWrite !== true) continue;
-      writes++;
-      const found = this.#keysOf(unit, command, request);
-      if (found.length === 0) worsen(group, 'changed');
-      isWide ||= found.length === 0 && command.group !== 'scripting';
-      const isElsewhere = this.#host.isElsewhere(command, request);
-      for (const key of found) {
-        if (isElsewhere) {
-          key.verdict = 'moved';
-          worsen(key.group, 'moved');
-        }
-        if (!isPresent) key.commands++;
-        keys.add(key);
-      }
+  /** Visits the units' write commands. A request is valid only during its visit. */
+  eachWrite(units: Int32Array, visit: VisitWrite): void {
+    const visitRequest = (request: KeptRequest, database: number): void => {
+      const command = this.#host.writeOf(request, database);
+      if (command !== undefined) visit(command, request, database);
+    };
+    for (const unit of units) this.#content.eachRequest(unit, visitRequest);
+  }
+
+  /**
+   * Returns the ranges of stream offsets to record as replayed when the units are run, or undefined
+   * if there are too many.
+   */
+  rangesOf(units: Int32Array): ReplayedWrites | undefined {
+    const content = this.#content;
+    const done = new ReplayedWrites();
+    const ranges = new Map<string, Range[]>();
+    let count = 0;
+    for (const unit of units) {
+      content.eachRepeat(unit, (line) => done.read(line));
+      const position = content.positionOf(unit);
+      if (position === undefined) continue;
+      const own = ranges.get(position.id) ?? [];
+      if (own.length === 0) ranges.set(position.id, own);
+      const before = unit === 0 ? undefined : content.positionOf(unit - 1);
+      const from = before?.id === position.id ? before.offset : position.offset - 1;
+      const open = own.at(-1);
+      if (open?.to === from) own[own.length - 1] = { from: open.from, to: position.offset };
+      else if (++count > rangesMax) return undefined;
+      else own.push({ from, to: position.offset });
     }
-    // A unit that is already applied does not join its keys into a group.
-    if (!isPresent) for (const key of keys) join(key.group, group);
-    return { ...unit, keys: [...keys], group, isPresent, isWide, writes };
+    for (const [id, own] of ranges) done.add(id, own);
+    return done.isFull ? undefined : done;
+  }
+
+  #stateOf(unit: number): Verdict | 'present' {
+    return this.#units.get(unit, presentColumn) === 1
+      ? 'present'
+      : verdicts[this.#rankOfUnit(unit)];
+  }
+
+  #rankOfUnit(unit: number): number {
+    const key = this.#units.get(unit, keyColumn);
+    if (key !== 0) return this.#rankOfKey(key);
+    return Math.max(this.#sharedRank, this.#units.get(unit, writesColumn) > 0 ? changedRank : 0);
+  }
+
+  #rankOfKey(key: number): number {
+    return Math.max(this.#sharedRank, this.#keys.get(this.groupOf(key), groupVerdictField));
+  }
+
+  #plan(unit: number): void {
+    const isPresent = this.#isPresent(unit);
+    const positions = this.#positions;
+    let first = 0;
+    let writes = 0;
+    let hasKeyless = false;
+    this.#content.eachRequest(unit, (request, database) => {
+      const command = this.#host.writeOf(request, database);
+      if (command === undefined) return;
+      writes++;
+      findKeys(command, request, positions);
+      hasKeyless ||= positions.count === 0;
+      this.isWide ||= positions.count === 0 && !isPresent && command.group !== 'scripting';
+      const isElsewhere = this.#host.isElsewhere(command, request);
+      for (let i = 0; i < positions.count; i++) {
+        const start = request.bounds[2 * positions.indexes[i]];
+        const end = request.bounds[2 * positions.indexes[i] + 1];
+        const key =
+          this.#keys.find(database, request.bytes, start, end) ||
+          this.#addKey(unit, database, request.bytes.subarray(start, end));
+        if (isElsewhere) this.#judge(key, movedRank);
+        // A unit that is already applied does not join its keys into a group.
+        if (isPresent) continue;
+        this.#keys.set(key, lastUnitField, unit + 1);
+        if (first === 0) first = key;
+        else this.#join(first, key);
+      }
+    });
+    if (hasKeyless && first !== 0) this.#worsen(first, changedRank);
+    this.writes += writes;
+    this.#units.set(unit, keyColumn, first);
+    this.#units.set(unit, writesColumn, writes);
+    this.#units.set(unit, presentColumn, isPresent ? 1 : 0);
   }
 
   /** Implements invariant (2). */
-  #isPresent({ position, repeats }: LostUnit): boolean {
+  #isPresent(unit: number): boolean {
     const { ancestors, replayed } = this.#host;
-    if (position !== undefined) {
-      if (ancestors.has(position) || replayed.has(position.id, position.offset)) return true;
-    }
-    return repeats.some((line) => replayed.hasAnyOf(line));
+    const position = this.#content.positionOf(unit);
+    let isPresent =
+      position !== undefined &&
+      (ancestors.has(position) || replayed.has(position.id, position.offset));
+    this.#content.eachRepeat(unit, (line) => {
+      isPresent ||= replayed.hasAnyOf(line);
+    });
+    return isPresent;
   }
 
-  #keysOf({ database, position }: LostUnit, command: Command, request: KeptRequest): LostKey[] {
-    const positions = this.#positions;
-    findKeys(command, request, positions);
-    const { bounds, bytes } = request;
-    return Array.from(positions.indexes.subarray(0, positions.count), (index) => {
-      const [start, end] = [bounds[2 * index], bounds[2 * index + 1]];
-      const text = `${database}:${latin1(bytes, start, end)}`;
-      const known = this.keys.get(text);
-      if (known !== undefined) return known;
-      const name = bytes.slice(start, end);
-      const verdict = this.#verdictFor(database, name, position?.id ?? '');
-      const group: Group = { verdict, partOf: undefined };
-      const key: LostKey = { database, name, verdict, commands: 0, group };
-      this.keys.set(text, key);
-      return key;
-    });
+  #addKey(unit: number, database: number, name: Uint8Array): number {
+    const key = this.#keys.add(database, name, 0, name.length);
+    const id = this.#content.positionOf(unit)?.id ?? '';
+    this.#judge(key, verdicts.indexOf(this.#verdictFor(database, name, id)));
+    return key;
+  }
+
+  #judge(key: number, rank: number): void {
+    this.#keys.set(key, ownVerdictField, rank);
+    this.#worsen(key, rank);
+  }
+
+  #worsen(key: number, rank: number): void {
+    if (rank > this.#rankOfKey(key)) this.#keys.set(this.groupOf(key), groupVerdictField, rank);
+  }
+
+  #join(one: number, other: number): void {
+    const root = this.groupOf(one);
+    const part = this.groupOf(other);
+    if (root === part) return;
+    this.#worsen(root, this.#rankOfKey(part));
+    this.#keys.set(part, parentField, root);
   }
 
   /** Implements invariant (1). */
   #verdictFor(database: number, name: Uint8Array, id: string): Verdict {
     const { changed } = this.#host;
-    const divergedAt = this.#divergedAt;
+    const { divergedAt } = this.#content;
     const isKnown = divergedAt !== undefined && changed.reachesBack(divergedAt);
     const isSafe = isKnown
       ? !changed.mayHaveChanged(divergedAt, database, name)
@@ -175,53 +308,4 @@ export class ReplayPlan {
     if (isSafe || this.#host.isOurs(database, name, id)) return 'safe';
     return isKnown ? 'changed' : 'unknown';
   }
-}
-
-/** Returns the ranges of stream offsets to record as replayed when the chosen units are run. */
-export function replayOf({ units }: ReplayPlan, chosen: readonly PlannedUnit[]): ReplayedWrites {
-  const done = new ReplayedWrites();
-  const isChosen = new Set(chosen);
-  const ranges = new Map<string, Range[]>();
-  let last: PlannedUnit | undefined;
-  for (const unit of units) {
-    const { position, repeats } = unit;
-    if (isChosen.has(unit)) for (const line of repeats) done.read(line);
-    if (isChosen.has(unit) && position !== undefined) {
-      const own = ranges.get(position.id) ?? [];
-      ranges.set(position.id, own);
-      const open = own.at(-1);
-      const isNext = last?.position?.id === position.id;
-      const from = isNext ? (last?.position?.offset ?? 0) : position.offset - 1;
-      if (isNext && open !== undefined && open.to === from) {
-        own[own.length - 1] = { from: open.from, to: position.offset };
-      } else own.push({ from, to: position.offset });
-    }
-    last = unit;
-  }
-  for (const [id, own] of ranges) done.add(id, own);
-  return done;
-}
-
-function rootOf(group: Group): Group {
-  let root = group;
-  while (root.partOf !== undefined) root = root.partOf;
-  // Path compression.
-  for (let each = group; each !== root; ) {
-    const next = each.partOf ?? root;
-    each.partOf = root;
-    each = next;
-  }
-  return root;
-}
-
-function worsen(group: Group, verdict: Verdict): void {
-  const root = rootOf(group);
-  if (verdicts.indexOf(verdict) > verdicts.indexOf(root.verdict)) root.verdict = verdict;
-}
-
-function join(one: Group, other: Group): void {
-  const [root, part] = [rootOf(one), rootOf(other)];
-  if (root === part) return;
-  part.partOf = root;
-  worsen(root, part.verdict);
 }

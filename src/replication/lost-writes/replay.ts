@@ -6,7 +6,8 @@
  * (1) A replay is one transaction, which includes a PING that lists the replayed writes. Replicas
  *     and the AOF get the whole transaction or nothing. They never have only some of the writes, or
  *     the writes without the PING.
- * (2) A preview runs the commands on copies of their keys. No other client sees the copies.
+ * (2) A preview runs only the commands that affect the keys it shows, on copies of their keys. No
+ *     other client sees the copies.
  */
 
 import { latin1 } from '../../base/bytes.ts';
@@ -24,10 +25,10 @@ import { Element } from '../../structures/element.ts';
 import { listLength } from '../../values/list.ts';
 import { storedType } from '../../values/type-registry.ts';
 import { typeOf, types } from '../../values/value.ts';
-import type { DivergenceState } from './divergence-state.ts';
+import { type DivergenceState, replayedValuesMax } from './divergence-state.ts';
 import type { LedgerContent } from './ledger-file.ts';
 import { commandOf, replayMark } from './lost-writes.ts';
-import { type LostKey, type PlannedUnit, ReplayPlan, replayOf, verdicts } from './replay-plan.ts';
+import { type LostKey, ReplayPlan, verdicts } from './replay-plan.ts';
 
 const keysShownMax = 1000;
 /** The maximum number of bytes shown of a string value. */
@@ -40,9 +41,6 @@ export function planOf(
   divergence: DivergenceState,
 ): ReplayPlan {
   const { cluster, context, keyspace, registry } = engine;
-  if (content.units.some(({ database }) => keyspace.databases[database] === undefined)) {
-    fail('ERR DB index is out of range');
-  }
   const digester = new Digester(keyspace);
   const find = (database: number, name: Uint8Array): number =>
     keyspace.peek(keyspace.databases[database], name, 0, name.length);
@@ -52,7 +50,11 @@ export function planOf(
       replayed: divergence.replayed,
       ancestors: divergence.ancestors,
       changed: divergence.changed,
-      commandOf: (request) => writeOf(registry, request),
+      hasher: keyspace.hasher,
+      writeOf(request, database) {
+        if (keyspace.databases[database] === undefined) fail('ERR DB index is out of range');
+        return writeOf(registry, request);
+      },
       hasKey: (database, name) => find(database, name) !== 0,
       isOurs: (database, name, id) => {
         const made = divergence.replayedDigest(database, name, id);
@@ -80,30 +82,31 @@ function writeOf(registry: Registry, request: KeptRequest): Command | undefined 
  * Checks the commands against the user's ACL rules. This function is called only if the client sent
  * a file's contents instead of the name of a file on this server.
  */
-export function checkRights({ engine, session }: Context, chosen: readonly PlannedUnit[]): void {
+export function checkRights(
+  { engine, session }: Context,
+  plan: ReplayPlan,
+  chosen: Int32Array,
+): void {
   const { user } = session;
-  if (user === undefined) return;
-  for (const { database, requests } of chosen) {
-    for (const request of requests) {
-      const command = writeOf(engine.registry, request);
-      const denied = command && engine.acl.denied(user, command, request, database);
-      if (denied === undefined) continue;
-      engine.acl.note(engine, session, denied);
-      fail(`NOPERM No permissions for '${command?.name}' in this file`);
-    }
-  }
+  if (user === undefined || user.isFree) return;
+  plan.eachWrite(chosen, (command, request, database) => {
+    const denied = engine.acl.denied(user, command, request, database);
+    if (denied === undefined) return;
+    engine.acl.note(engine, session, denied);
+    fail(`NOPERM No permissions for '${command.name}' in this file`);
+  });
 }
 
 /** Runs the chosen units. Returns the number of commands run. */
 export function replay(
   ctx: Context,
   plan: ReplayPlan,
-  chosen: readonly PlannedUnit[],
+  chosen: Int32Array,
   divergence: DivergenceState,
 ): number {
   const { engine, session } = ctx;
-  const done = replayOf(plan, chosen);
-  if (done.isFull) {
+  const done = plan.rangesOf(chosen);
+  if (done === undefined) {
     fail(
       'ERR Too many parts of the file would be skipped to track them. Use ALL to replay ' +
         'everything.',
@@ -111,39 +114,34 @@ export function replay(
   }
   let count = 0;
   frame(engine, session, () => {
-    count = run(ctx, chosen);
+    count = run(ctx, plan, chosen);
     for (const line of done.lines) {
       divergence.replayed.read(line);
       engine.propagateAs(session.database, ['PING', replayMark + line]);
     }
   });
   const digester = new Digester(engine.keyspace);
-  for (const { keys, position } of chosen) {
-    for (const key of keys) {
-      if (position === undefined || plan.verdictOf(key) !== 'safe') continue;
-      const { database, name } = key;
-      const db = engine.keyspace.databases[database];
-      const ref = engine.keyspace.peek(db, name, 0, name.length);
-      divergence.made(database, name, { id: position.id, digest: digester.value(ref) });
-    }
+  for (let key = plan.keys, left = replayedValuesMax; key > 0 && left > 0; key--) {
+    const id = plan.stateOfKey(key) === 'safe' ? plan.streamOf(key) : undefined;
+    if (id === undefined) continue;
+    const { database, name } = plan.keyAt(key);
+    const ref = engine.keyspace.peek(engine.keyspace.databases[database], name, 0, name.length);
+    divergence.made(database, name, { id, digest: digester.value(ref) });
+    left--;
   }
   return count;
 }
 
 /** Runs the units' write commands and returns their number. Must be called within `frame`. */
-function run({ engine, session }: Context, units: readonly PlannedUnit[]): number {
+function run({ engine, session }: Context, plan: ReplayPlan, units: Int32Array): number {
   const { database, replyMode } = session;
   let count = 0;
   session.replyMode = 'off';
-  for (const unit of units) {
-    for (const request of unit.requests) {
-      const command = writeOf(engine.registry, request);
-      if (command === undefined) continue;
-      session.database = unit.database;
-      callInside(engine, session, command, request);
-      count++;
-    }
-  }
+  plan.eachWrite(units, (command, request, selected) => {
+    session.database = selected;
+    callInside(engine, session, command, request);
+    count++;
+  });
   session.replyMode = replyMode;
   session.database = database;
   return count;
@@ -152,27 +150,25 @@ function run({ engine, session }: Context, units: readonly PlannedUnit[]): numbe
 /** Replies with a map of totals, then one map per key, with conflicting keys first. */
 export function preview(ctx: Context, plan: ReplayPlan): void {
   const { reply } = ctx;
-  const keys = [...plan.keys.values()].sort(
-    (one, other) => rankOf(plan, other) - rankOf(plan, one),
-  );
-  const shown = keys.slice(0, keysShownMax);
-  const now = shown.map((key) => valueNow(ctx, key));
+  const shown = shownKeys(plan);
+  const now = shown.map((key) => valueNow(ctx, plan.keyAt(key)));
   const after = valuesAfter(ctx, plan, shown);
   reply.array(1 + shown.length);
-  const sums = sumsOf(plan);
-  reply.map(sums.size + 1);
+  const sums = Object.entries(plan.sums());
+  reply.map(sums.length + 1);
   for (const [name, count] of sums) {
     reply.bulkText(name);
     reply.integer(count);
   }
   reply.bulkText('keys');
-  reply.integer(keys.length);
+  reply.integer(plan.keys);
   for (const [i, key] of shown.entries()) {
+    const { database, name } = plan.keyAt(key);
     reply.map(5);
     reply.bulkText('key');
-    reply.bulk(key.name, 0, key.name.length);
+    reply.bulk(name, 0, name.length);
     reply.bulkText('database');
-    reply.integer(key.database);
+    reply.integer(database);
     reply.bulkText('state');
     reply.bulkText(stateOf(plan, key));
     reply.bulkText('now');
@@ -182,27 +178,21 @@ export function preview(ctx: Context, plan: ReplayPlan): void {
   }
 }
 
-/**
- * Counts the commands by verdict, which says whether they are safe to replay. Commands that are
- * already in the data set are counted under `present` instead.
- */
-function sumsOf(plan: ReplayPlan): Map<string, number> {
-  const sums = new Map<string, number>([...verdicts, 'present'].map((name) => [name, 0]));
-  for (const unit of plan.units) {
-    const name = unit.isPresent ? 'present' : plan.verdictOf(unit);
-    sums.set(name, (sums.get(name) ?? 0) + unit.writes);
+/** Returns the keys with the worst verdicts. */
+function shownKeys(plan: ReplayPlan): number[] {
+  const states = [...verdicts.toReversed(), 'present'];
+  const keysByState = states.map((): number[] => []);
+  for (let key = 1; key <= plan.keys; key++) {
+    const keys = keysByState[states.indexOf(plan.stateOfKey(key))];
+    if (keys.length < keysShownMax) keys.push(key);
   }
-  return sums;
+  return keysByState.flat().slice(0, keysShownMax);
 }
 
-function rankOf(plan: ReplayPlan, key: LostKey): number {
-  return key.commands === 0 ? -1 : verdicts.indexOf(plan.verdictOf(key));
-}
-
-function stateOf(plan: ReplayPlan, key: LostKey): string {
-  if (key.commands === 0) return 'present';
-  const verdict = plan.verdictOf(key);
-  return key.verdict === verdict ? verdict : `${verdict} (a key written with it)`;
+function stateOf(plan: ReplayPlan, key: number): string {
+  const state = plan.stateOfKey(key);
+  const isOwn = state === 'present' || state === plan.ownVerdictOf(key);
+  return isOwn ? state : `${state} (a key written with it)`;
 }
 
 function valueNow({ keyspace }: Context, { database, name }: LostKey): string {
@@ -236,21 +226,26 @@ function valueNow({ keyspace }: Context, { database, name }: LostKey): string {
 function valuesAfter(
   ctx: Context,
   plan: ReplayPlan,
-  shown: readonly LostKey[],
+  shown: readonly number[],
 ): string[] | undefined {
   const { engine, session } = ctx;
-  const chosen = plan.chosen(true);
-  if (chosen.some(({ isWide }) => isWide)) return undefined;
+  const groups = new Set(shown.map((key) => plan.groupOf(key)));
+  const chosen = plan.chosen(true, groups);
+  if (plan.isWide && plan.sums().moved === 0) return undefined;
   const overlay = new Overlay(engine.keyspace);
   let after: string[] | undefined;
   unnoticed(engine, () => {
-    const keys = chosen.flatMap(({ keys }) => keys);
-    const isTouched = keys.every(({ database, name }) =>
-      overlay.touch(database, name, 0, name.length),
-    );
+    let isTouched = true;
+    for (let key = 1; key <= plan.keys && isTouched; key++) {
+      if (!groups.has(plan.groupOf(key))) continue;
+      const state = plan.stateOfKey(key);
+      if (state === 'present' || state === 'moved') continue;
+      const { database, name } = plan.keyAt(key);
+      isTouched = overlay.touch(database, name, 0, name.length);
+    }
     if (isTouched) {
-      frame(engine, session, () => run(ctx, chosen));
-      after = shown.map((key) => valueNow(ctx, key));
+      frame(engine, session, () => run(ctx, plan, chosen));
+      after = shown.map((key) => valueNow(ctx, plan.keyAt(key)));
     }
     overlay.exchange();
   });

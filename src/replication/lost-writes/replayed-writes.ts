@@ -18,7 +18,7 @@ export interface Range {
   readonly to: number;
 }
 
-const rangesMax = 16_384;
+export const rangesMax = 16_384;
 const radix = 36;
 const linePattern = /^[0-9a-f]{40} $/;
 
