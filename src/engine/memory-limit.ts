@@ -3,8 +3,8 @@
  * within the limit or the time budget runs out. A timer then continues any remaining eviction.
  *
  * Usage is the exact number of bytes allocated from the arena (the off-heap memory that holds keys
- * and values), plus the memory of search indexes and similar state, of clients, and of the
- * replication backlog.
+ * and values), plus the memory of search indexes and similar state, of the tracking table, of
+ * clients, and of the replication backlog.
  *
  * (1) Some memory is freed later than its key: large values that are freed lazily, and the postings
  *     and vectors of deleted documents. That memory is reclaimed before another key is evicted.
@@ -79,7 +79,7 @@ export class MemoryLimit {
 
   get #dataBytes(): number {
     const { arena, auxiliary } = this.#engine.keyspace;
-    return arena.usedBytes + auxiliary.heapBytes;
+    return arena.usedBytes + auxiliary.heapBytes + this.#engine.tracking.usedBytes;
   }
 
   /** True if eviction is currently suspended, regardless of usage. */

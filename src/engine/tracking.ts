@@ -9,14 +9,17 @@
  *     RESP2 if it has a Pub/Sub subscription.
  * (2) Invalidations are deferred until the running command ends, so that they do not split a reply.
  * (3) A key leaves the tracking table when it is invalidated. The table holds at most
- *     `tracking-table-max-keys` keys; excess keys are invalidated as if they had changed.
+ *     `tracking-table-max-keys` keys and `tableBytesMax` bytes; excess keys are invalidated as if
+ *     they had changed.
  * (4) A broadcast names only keys that the tracking client's user is allowed to read. In the
  *     default mode the client has named each key itself, so it is notified even after losing the
  *     permission.
  */
+import { ByteQueue } from '../base/byte-queue.ts';
 import { latin1, latin1Bytes, textBytesMax } from '../base/bytes.ts';
 import type { User } from './acl/user.ts';
 import type { Args } from './args.ts';
+import { type NotifyReader, TrackingTable } from './clients/tracking-table.ts';
 import { type Command, commandFlags } from './command.ts';
 import type { Config } from './config/config.ts';
 import type { Engine } from './engine.ts';
@@ -55,12 +58,12 @@ export interface SessionTracking extends TrackingOptions {
 
 /**
  * The changes to one key name during the current event. An event is one call into the server, such
- * as the arrival of data on a socket.
+ * as the arrival of data on a socket. Keys that changed in the same way share one object.
  */
 interface Change {
-  /** The client that made the last change. */
-  author: Session | undefined;
-  readonly databases: number[];
+  /** The ID of the client that made the last change. */
+  readonly author: number | undefined;
+  readonly databases: readonly number[];
 }
 
 interface Prefix {
@@ -69,27 +72,32 @@ interface Prefix {
 }
 
 const invalidations = latin1Bytes('__redis__:invalidate');
-/** Maximum number of keys evicted from an oversized table per event. */
+/** An event evicts at most this many more keys from an oversized table than it has read. */
 const droppedMax = 100;
+const tableBytesMax = 768 * 1024 * 1024;
+/** Stands for a flush in `#lateLengths`. */
+const allKeys = -1;
 
 export class Tracking {
   readonly #engine: Engine;
   #sessions = new Set<Session>();
-  /** For each key, the IDs of the clients that read it. Some may have disconnected. */
-  #readers = new Map<string, Set<number>>();
-  #items = 0;
+  #table: TrackingTable;
+  #readsInEvent = 0;
+  #lastChange: Change = { author: undefined, databases: [0] };
   readonly #prefixes = new Map<string, Prefix>();
   /** For each redirect target's ID, the sessions whose invalidations it receives. */
   readonly #redirects = new Map<number, Set<Session>>();
   #keysMax = 0;
   readonly #keys = new KeyPositions();
-  /** Invalidations deferred by (2). `keys` is undefined for a flush. */
-  readonly #late: { readonly session: Session; readonly keys: readonly string[] | undefined }[] =
-    [];
+  /** Invalidations deferred by (2): their sessions, the lengths of their keys, and the keys. */
+  readonly #lateSessions: Session[] = [];
+  readonly #lateLengths: number[] = [];
+  readonly #lateKeys = new ByteQueue();
   #isFlushed = false;
 
   constructor(engine: Engine, config: Config) {
     this.#engine = engine;
+    this.#table = new TrackingTable(engine.keyspace.hasher);
     config.watch(['tracking-table-max-keys'], () => {
       this.#keysMax = config.integer('tracking-table-max-keys');
     });
@@ -117,7 +125,11 @@ export class Tracking {
 
   /** The numbers of tracked keys, key-client pairs and prefixes. */
   get figures(): { readonly keys: number; readonly items: number; readonly prefixes: number } {
-    return { keys: this.#readers.size, items: this.#items, prefixes: this.#prefixes.size };
+    return { keys: this.#table.keys, items: this.#table.items, prefixes: this.#prefixes.size };
+  }
+
+  get usedBytes(): number {
+    return this.#table.usedBytes;
   }
 
   begin(session: Session, options: TrackingOptions, prefixes: readonly string[]): void {
@@ -200,14 +212,12 @@ export class Tracking {
     for (let i = 0; i < keys.count; i++) this.#addReader(session, args, keys.indexes[i]);
   }
 
-  #addReader({ id }: Session, args: Args, index: number): void {
+  #addReader(session: Session, args: Args, index: number): void {
     if (args.length(index) > textBytesMax) return;
-    const key = args.text(index);
-    const readers = this.#readers.get(key);
-    if (readers === undefined) this.#readers.set(key, new Set([id]));
-    else if (readers.has(id)) return;
-    else readers.add(id);
-    this.#items++;
+    const start = args.start(index);
+    const end = args.end(index);
+    if (this.#table.add(session.id, args.bytes, start, end)) this.#readsInEvent++;
+    else this.#invalidateKey(session, args.bytes, start, end);
   }
 
   // Invalidation.
@@ -215,42 +225,43 @@ export class Tracking {
   /** Signals that a key was modified or deleted. */
   changed(database: number, bytes: Uint8Array, start: number, end: number): void {
     if (end - start > textBytesMax) return;
-    const key = latin1(bytes, start, end);
-    const { running } = this.#engine;
-    for (const [name, prefix] of this.#prefixes) {
-      if (!key.startsWith(name)) continue;
-      const change = prefix.keys.get(key);
-      if (change === undefined) {
-        prefix.keys.set(key, { author: running, databases: [database] });
-      } else {
-        change.author = running;
-        if (!change.databases.includes(database)) change.databases.push(database);
-      }
-    }
-    this.#drop(key, running);
+    if (this.#prefixes.size > 0) this.#noteForBroadcast(database, latin1(bytes, start, end));
+    this.#table.drop(bytes, start, end, this.#notifyOfChange);
   }
 
-  /** Notifies all readers of a key and removes it from the table. */
-  #drop(key: string, author: Session | undefined): void {
-    const readers = this.#readers.get(key);
-    if (readers === undefined) return;
-    this.#readers.delete(key);
-    this.#items -= readers.size;
-    for (const id of readers) {
-      const session = this.#engine.sessions.get(id);
-      const tracking = session?.tracking;
-      if (session === undefined || tracking === undefined) continue;
-      if (tracking.mode === 'broadcast' || (tracking.isSilent && session === author)) continue;
-      this.#sendInvalidation(session, [key]);
+  #noteForBroadcast(database: number, key: string): void {
+    const author = this.#engine.running?.id;
+    if (this.#lastChange.author !== author || this.#lastChange.databases[0] !== database) {
+      this.#lastChange = { author, databases: [database] };
+    }
+    for (const [name, { keys }] of this.#prefixes) {
+      if (!key.startsWith(name)) continue;
+      const others = keys.get(key)?.databases.filter((other) => other !== database);
+      keys.set(
+        key,
+        others?.length ? { author, databases: [...others, database] } : this.#lastChange,
+      );
     }
   }
+
+  readonly #notifyOfChange: NotifyReader = (id, key, start, end) => {
+    const { running } = this.#engine;
+    if (running?.id !== id || running.tracking?.isSilent !== true)
+      this.#notify(id, key, start, end);
+  };
+
+  readonly #notify: NotifyReader = (id, key, start, end) => {
+    const session = this.#engine.sessions.get(id);
+    if (session?.tracking === undefined || session.tracking.mode === 'broadcast') return;
+    this.#invalidateKey(session, key, start, end);
+  };
 
   /** Signals that a database was flushed. Every client must drop its whole cache. */
   emptied(): void {
     this.#forgetKeys();
     if (this.#isFlushed) return;
     this.#isFlushed = this.#engine.running !== undefined;
-    for (const session of this.#sessions) this.#sendInvalidation(session, undefined);
+    for (const session of this.#sessions) this.#invalidateCache(session);
   }
 
   /**
@@ -264,20 +275,30 @@ export class Tracking {
     }
     for (const session of affected) {
       if (session.tracking !== undefined) session.tracking.isBroken = false;
-      this.#sendInvalidation(session, undefined);
+      this.#invalidateCache(session);
     }
   }
 
   #forgetKeys(): void {
-    this.#readers = new Map();
-    this.#items = 0;
+    this.#table = new TrackingTable(this.#engine.keyspace.hasher);
   }
 
   /** Sends the invalidations deferred by (2). */
   commandEnds(): void {
     this.#isFlushed = false;
-    if (this.#late.length === 0) return;
-    for (const { keys, session } of this.#late.splice(0)) this.#send(session, keys);
+    if (this.#lateSessions.length === 0) return;
+    const keys = this.#lateKeys;
+    for (const [i, session] of this.#lateSessions.entries()) {
+      const length = this.#lateLengths[i];
+      if (length === allKeys) {
+        this.#send(session, undefined);
+      } else {
+        this.#send(session, [latin1(keys.bytes, keys.start, keys.start + length)]);
+        keys.drop(length);
+      }
+    }
+    this.#lateSessions.length = 0;
+    this.#lateLengths.length = 0;
   }
 
   /** Enforces the table's size limit and broadcasts the changes made during the event. */
@@ -291,7 +312,7 @@ export class Tracking {
         readableByUser.set(session.user, readable);
         const isSilent = session.tracking?.isSilent === true;
         const told = isSilent
-          ? readable.filter((key) => keys.get(key)?.author !== session)
+          ? readable.filter((key) => keys.get(key)?.author !== session.id)
           : readable;
         if (told.length > 0) this.#send(session, told);
       }
@@ -300,16 +321,32 @@ export class Tracking {
   }
 
   #boundKeys(): void {
-    if (this.#keysMax === 0) return;
-    for (let i = 0; i < droppedMax && this.#readers.size > this.#keysMax; i++) {
-      const [key] = this.#readers.keys();
-      this.#drop(key, undefined);
+    const table = this.#table;
+    const keysMax = this.#keysMax || Number.POSITIVE_INFINITY;
+    let budget = droppedMax + this.#readsInEvent;
+    this.#readsInEvent = 0;
+    while (budget-- > 0 && (table.keys > keysMax || table.usedBytes > tableBytesMax)) {
+      table.dropOldest(this.#notify);
     }
   }
 
-  #sendInvalidation(session: Session, keys: readonly string[] | undefined): void {
-    if (this.#engine.running === undefined) this.#send(session, keys);
-    else this.#late.push({ session, keys });
+  #invalidateKey(session: Session, key: Uint8Array, start: number, end: number): void {
+    if (this.#engine.running === undefined) {
+      this.#send(session, [latin1(key, start, end)]);
+      return;
+    }
+    this.#lateSessions.push(session);
+    this.#lateLengths.push(end - start);
+    this.#lateKeys.append(key, start, end);
+  }
+
+  #invalidateCache(session: Session): void {
+    if (this.#engine.running === undefined) {
+      this.#send(session, undefined);
+      return;
+    }
+    this.#lateSessions.push(session);
+    this.#lateLengths.push(allKeys);
   }
 
   #send(session: Session, keys: readonly string[] | undefined): void {

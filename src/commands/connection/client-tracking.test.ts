@@ -170,3 +170,24 @@ test('redirecting a broadcast to a privileged client does not widen it', () => {
   test.run('MSET', 'pub:a', 1, 'secret', 1);
   assert.deepEqual(messages(target), [invalid('pub:a')]);
 });
+
+test('the key limit holds however many keys one event reads', () => {
+  const { reader, test } = made();
+  test.engine.config.set([['tracking-table-max-keys', '2']], { isLocal: true, isLoading: false });
+  reader.run('MGET', ...Array.from({ length: 1000 }, (_, i) => `k${i}`));
+  test.engine.tracking.eventEnds();
+  assert.deepEqual([test.engine.tracking.figures.keys, reader.received().length], [2, 998]);
+});
+
+test('each reader of a key is recorded and notified once', () => {
+  const { reader, test } = made();
+  const readers = [reader, test.session(3), test.session(3)];
+  for (const each of readers) {
+    each.run('CLIENT', 'TRACKING', 'ON');
+    each.run('MGET', 'a', 'b', 'a');
+  }
+  assert.equal(test.engine.tracking.figures.items, 6);
+  test.run('MSET', 'b', '1', 'a', '1');
+  for (const each of readers) assert.deepEqual(each.received(), [invalid('b'), invalid('a')]);
+  assert.equal(test.engine.tracking.usedBytes, 0);
+});

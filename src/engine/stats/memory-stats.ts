@@ -5,6 +5,7 @@
  *   heap;
  * - the heap memory of data other than keys, such as search indexes;
  * - client memory, which is the actual buffers plus an estimate per session;
+ * - the tracking table;
  * - the output buffer that all replicas share.
  *
  * Any other memory that the JavaScript engine uses appears only in `resident`.
@@ -59,7 +60,8 @@ export class MemoryWatch {
 
   get usedBytes(): number {
     const { arena, auxiliary } = this.#engine.keyspace;
-    return arena.usedBytes + auxiliary.heapBytes + this.#clientBytes() + this.#sharedBytes();
+    const shared = this.#sharedBytes() + this.#engine.tracking.usedBytes;
+    return arena.usedBytes + auxiliary.heapBytes + this.#clientBytes() + shared;
   }
 
   /** Updates the peak. Must be called in every tick (round of periodic work). */
@@ -77,7 +79,7 @@ export class MemoryWatch {
     const { keyspace } = this.#engine;
     const { arena } = keyspace;
     const clients = this.#clientBytes();
-    const shared = this.#sharedBytes();
+    const shared = this.#sharedBytes() + this.#engine.tracking.usedBytes;
     const used = arena.usedBytes + keyspace.auxiliary.heapBytes + clients + shared;
     this.#notePeak(used);
     const databases = this.#databases();
