@@ -141,9 +141,15 @@ function valuesOf(row: DirectiveRow): string {
   return row.kind === 'integer' ? rangeOf(row) : '';
 }
 
-function rangeOf({ clampedTo, max = int32Max, min = 0, unit }: IntegerRow): string {
+function rangeOf({
+  clampedTo,
+  max = int32Max,
+  min = 0,
+  takesMemoryShare,
+  unit,
+}: IntegerRow): string {
   if (unit === 'octal') return 'octal';
-  if (unit === 'memory-or-percent') return 'size or percentage';
+  if (unit === 'memory-or-percent' || takesMemoryShare) return 'size or percentage';
   const [low, high] = clampedTo ?? [min, Number(max)];
   const shown = unit === 'memory' ? sizeOf : String;
   const words = unit === 'memory' ? ['size'] : [];

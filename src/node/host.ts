@@ -29,7 +29,7 @@ import { collation } from './collation.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { forgetHeapStatistics, heapStatistics, oldGenerationBytesMax } from './heap-statistics.ts';
 import { releaseLocks } from './locks/locks.ts';
-import { quota } from './quota.ts';
+import { memoryQuota, quota } from './quota.ts';
 import { isStandaloneExecutable } from './standalone-executable.ts';
 import { monotonicMs, setImmediate, setTimeout } from './timers.ts';
 import {
@@ -125,6 +125,7 @@ const identity = once(() => {
     archBits: /64|s390x/.test(arch()) ? 64 : 32,
     userId: process.getuid?.() ?? 0,
     systemMemoryBytes: totalmem(),
+    memoryLimitBytes: Math.min(totalmem(), memoryQuota(textOf)),
     processors: Math.min(availableParallelism(), quota(textOf)),
     isTerminal: process.stdout.isTTY === true,
     isDaemon: process.env[daemonVariable] === '1',

@@ -21,6 +21,8 @@ export interface Host {
   readonly archBits: number;
   readonly userId: number;
   readonly systemMemoryBytes: number;
+  /** The container's memory limit, or `systemMemoryBytes` if that is less. */
+  readonly memoryLimitBytes: number;
   /** The number of threads that this process can run in parallel. */
   readonly processors: number;
 

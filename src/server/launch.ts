@@ -30,7 +30,7 @@ import { fitOpenFiles } from './open-files.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
 import { readConfiguration, type StartConfiguration } from './startup-config.ts';
 import { type Supervisor, superviseBy } from './supervised.ts';
-import { warnOfBacklog, warnOfSystem } from './system-checks.ts';
+import { warnOfBacklog, warnOfMaxmemory, warnOfSystem } from './system-checks.ts';
 
 export interface LaunchOptions {
   readonly platform: Platform;
@@ -64,6 +64,7 @@ export abstract class Launch<Node extends Runtime> {
     this.log = new LogLines(log, clock, host.pid);
     this.config = new Config({
       directory: host.currentDirectory(),
+      memoryLimitBytes: host.memoryLimitBytes,
       changeDirectory: (path) => {
         const failed = host.changeDirectory(path);
         return failed === undefined
@@ -198,6 +199,7 @@ export abstract class Launch<Node extends Runtime> {
       log: this.log,
     });
     this.#node = node;
+    warnOfMaxmemory(node);
     node.configFile = this.#configFile;
     node.supervisor = this.#supervisor;
     if (!loadUsers(node, this.#users)) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Host } from '../platform/host.ts';
+import { SimServer } from '../sim/testing.ts';
 import { checkReport, warnOfSystem } from './system-checks.ts';
 
 function hostWith(runtimeVersion: string): Host {
@@ -16,4 +17,15 @@ test('a Node version that is open to hash flooding causes a warning', () => {
   for (const version of ['v20.20.2', 'v20.21.0', 'v22.22.2', 'v24.14.1', 'v25.8.2', 'v26.0.0']) {
     assert.equal(checkReport(hostWith(version)).isGood, true, version);
   }
+});
+
+test('a maxmemory that leaves no room for the runtime causes a warning', () => {
+  const logOf = (maxmemory: string): string => {
+    const server = new SimServer(1);
+    server.start(['--maxmemory', maxmemory]);
+    assert(server.isReady());
+    return server.machine.lines.join('\n');
+  };
+  assert.doesNotMatch(logOf('60%'), /WARNING: maxmemory/);
+  assert.match(logOf('99%'), /WARNING: maxmemory \(4055mb\) .* machine's memory \(4096mb\)/);
 });

@@ -98,3 +98,26 @@ export function warnOfBacklog({ config, log, platform }: Runtime): void {
       `/proc/sys/net/core/somaxconn is set to the lower value of ${kernelMax}.`,
   );
 }
+
+const mebibyte = 1024 * 1024;
+/** An allowance for the growth of the JavaScript heap and the compiled code under load. */
+const runtimeGrowthBytes = 48 * mebibyte;
+
+/** Warns if a full server would not fit in memory. Call it before the data is loaded. */
+export function warnOfMaxmemory({ config, log, platform: { host } }: Runtime): void {
+  const maxmemory = config.integer('maxmemory');
+  if (maxmemory === 0) return;
+  const overhead = host.memory().rssBytes + runtimeGrowthBytes;
+  const limit = host.memoryLimitBytes;
+  if (maxmemory + overhead <= limit) return;
+  const size = (bytes: number): string => `${Math.floor(bytes / mebibyte)}mb`;
+  const owner = limit < host.systemMemoryBytes ? 'container' : 'machine';
+  const advice =
+    limit - overhead < mebibyte ? '' : `, or set maxmemory below ${size(limit - overhead)}`;
+  log.write(
+    'warning',
+    `WARNING: maxmemory (${size(maxmemory)}) and the server's overhead (${size(overhead)}) do ` +
+      `not fit in the ${owner}'s memory (${size(limit)}), so the server may be killed before it ` +
+      `reaches maxmemory. Add memory${advice}.`,
+  );
+}

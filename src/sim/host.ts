@@ -30,6 +30,7 @@ export class SimHost implements Host {
   readonly processors = 2;
   readonly userId = 1000;
   readonly systemMemoryBytes = 4096 * mebibyte;
+  readonly memoryLimitBytes = this.systemMemoryBytes;
   readonly isTerminal = false;
   readonly isDaemon = false;
   readonly endsAfterHangup = false;

@@ -57,6 +57,7 @@ export interface ConfigOptions {
   readonly changeDirectory: ChangeDirectory;
   readonly log: (level: LogLevel, text: string) => void;
   readonly isSentinel?: boolean;
+  readonly memoryLimitBytes?: number;
 }
 
 /** An accepted name for a directive: its own or an alias. */
@@ -70,6 +71,7 @@ export interface Entry {
 
 export class Config implements CheckContext {
   readonly isSentinel: boolean;
+  readonly memoryLimitBytes: number | undefined;
   readonly log: ConfigOptions['log'];
 
   readonly #bools = new Map<string, BoolSlot>();
@@ -112,6 +114,7 @@ export class Config implements CheckContext {
 
   constructor(options: ConfigOptions) {
     this.isSentinel = options.isSentinel === true;
+    this.memoryLimitBytes = options.memoryLimitBytes;
     this.log = options.log;
     const { directory, changeDirectory } = options;
     this.#directory = new DirectorySlot(directives.dir, directory, changeDirectory);

@@ -33,6 +33,8 @@ export type DirectiveFlag =
 export interface CheckContext {
   textOf(directive: string): string;
   readonly isSentinel: boolean;
+  /** The memory of the container or machine, if known. */
+  readonly memoryLimitBytes?: number | undefined;
 }
 
 /** Returns undefined for a valid value, or Redis's error message. */
@@ -73,6 +75,8 @@ export interface IntegerRow extends RowBase {
   readonly clampedTo?: readonly [min: number, max: number];
   readonly check?: Check<number>;
   readonly unit?: IntegerUnit;
+  /** Also accepts `n%` of the container's or machine's memory, which is converted to bytes. */
+  readonly takesMemoryShare?: true;
   /** The value is treated as an unsigned 64-bit number, so that all 64 bits can be used. */
   readonly isUnsigned?: true;
   /** An out-of-range value gets the error message of Redis's module for probabilistic types. */

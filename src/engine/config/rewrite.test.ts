@@ -13,6 +13,7 @@ function configOf(text: string, isSentinel = false): Config {
     changeDirectory: (path) => ({ path }),
     log: () => {},
     isSentinel,
+    memoryLimitBytes: 1000,
   });
   const texts = { configFile: '', standardInput: undefined, options: text };
   const result = loadConfig(config, texts, {
@@ -193,4 +194,24 @@ test('forced, every directive is written, and the crash report lists its own', (
     'client-query-buffer-limit 1gb',
     'proto-max-bulk-len 512mb',
   ]);
+});
+
+test('maxmemory as a percentage is shown in bytes, and rewritten as a percentage', () => {
+  const config = configOf('maxmemory 60%');
+  const caller = { isLocal: true, isLoading: false };
+  assert.match(config.set([['maxmemory', '101%']], caller) ?? '', /less or equal to 100$/);
+  assert.notEqual(
+    config.set(
+      [
+        ['maxmemory', '5'],
+        ['hz', 'x'],
+      ],
+      caller,
+    ),
+    undefined,
+  );
+  assert.deepEqual([config.integer('maxmemory'), config.textOf('maxmemory')], [600, '600']);
+  assert.match(rewriteConfig('', config, plain), /^maxmemory 60%$/m);
+  config.set([['maxmemory', '600']], caller);
+  assert.match(rewriteConfig('', config, plain), /^maxmemory 600$/m);
 });

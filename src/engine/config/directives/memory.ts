@@ -7,7 +7,14 @@ import { type DirectiveTable, int32Min, int64Max, uint64Max } from '../directive
 const mebibyte = 1024 * 1024;
 
 export const memoryDirectives = {
-  maxmemory: { kind: 'integer', default: 0, max: uint64Max, unit: 'memory', isUnsigned: true },
+  maxmemory: {
+    kind: 'integer',
+    default: 0,
+    max: uint64Max,
+    unit: 'memory',
+    isUnsigned: true,
+    takesMemoryShare: true,
+  },
   'maxmemory-policy': {
     kind: 'enum',
     default: 'noeviction',

@@ -16,6 +16,8 @@ export class IntegerSlot implements Slot {
   #exact: bigint;
   #value: number;
   #isGiven = false;
+  /** The percentage of memory that the value was given as. Only CONFIG REWRITE shows it. */
+  #share: bigint | undefined;
 
   constructor(name: string, row: IntegerRow) {
     this.name = name;
@@ -42,13 +44,19 @@ export class IntegerSlot implements Slot {
   }
 
   set(args: readonly string[], _origin: Origin, checkContext: CheckContext): SetOutcome {
-    const parsed = this.#parse(args[0]);
+    const share = this.row.takesMemoryShare === true ? parsePercent(args[0]) : undefined;
+    if (share !== undefined && share > 100n) return { wrong: percentageAbove(100n) };
+    const parsed =
+      share === undefined
+        ? this.#parse(args[0])
+        : (BigInt(checkContext.memoryLimitBytes ?? 0) * share) / 100n;
     if (parsed === undefined) return { wrong: this.#unreadable() };
     const value = BigInt.asIntN(64, parsed);
     const wrong = this.#outOfBounds(value) ?? this.row.check?.(Number(value), checkContext);
     if (wrong !== undefined) return { wrong };
     const before = this.#exact;
     this.#isGiven = true;
+    this.#share = share;
     this.#put(this.row.isUnsigned === true ? BigInt.asUintN(64, value) : value);
     return outcomeOf(this.#exact !== before, this.row);
   }
@@ -73,7 +81,9 @@ export class IntegerSlot implements Slot {
   remember(): () => undefined {
     const value = this.#exact;
     const isGiven = this.#isGiven;
+    const share = this.#share;
     return () => {
+      this.#share = share;
       this.#isGiven = isGiven;
       this.#put(value);
     };
@@ -81,7 +91,8 @@ export class IntegerSlot implements Slot {
 
   rewrite(lines: RewriteLines): void {
     const isBytes = this.row.unit?.startsWith('memory') === true && !this.#isPercent();
-    const text = isBytes ? formatMemory(this.#exact) : this.get();
+    const plain = isBytes ? formatMemory(this.#exact) : this.get();
+    const text = this.#share === undefined ? plain : `${this.#share}%`;
     lines.put(this.name, `${this.name} ${text}`, this.#exact !== this.#default);
   }
 
@@ -93,8 +104,10 @@ export class IntegerSlot implements Slot {
     switch (this.row.unit) {
       case 'memory':
         return parseMemory(text);
-      case 'memory-or-percent':
-        return parseMemory(text) ?? parsePercent(text);
+      case 'memory-or-percent': {
+        const percent = parsePercent(text);
+        return percent === undefined ? parseMemory(text) : -percent;
+      }
       case 'octal':
         return parseOctal(text);
       default:
@@ -118,7 +131,7 @@ export class IntegerSlot implements Slot {
   #outOfBounds(value: bigint): string | undefined {
     if (this.row.unit === 'memory-or-percent' && value < 0n) {
       if (value >= this.#min) return undefined;
-      return `percentage argument must be less or equal to ${-this.#min}`;
+      return percentageAbove(-this.#min);
     }
     const compared = this.row.isUnsigned === true ? BigInt.asUintN(64, value) : value;
     if (compared >= this.#min && compared <= this.#max) return undefined;
@@ -134,7 +147,11 @@ export class IntegerSlot implements Slot {
 function parsePercent(text: string): bigint | undefined {
   if (text.length < 2 || !text.endsWith('%')) return undefined;
   const percent = parseStrict(text.slice(0, -1));
-  return percent === undefined || percent < 0n ? undefined : -percent;
+  return percent === undefined || percent < 0n ? undefined : percent;
+}
+
+function percentageAbove(max: bigint): string {
+  return `percentage argument must be less or equal to ${max}`;
 }
 
 function parseOctal(text: string): bigint | undefined {
