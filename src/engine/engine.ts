@@ -374,7 +374,7 @@ export class Engine implements KeyspaceListener {
 
   /** Ends the session's transaction and unwatches its keys. */
   discard(session: Session): void {
-    this.heapUse.drop(session, session.transaction?.queue.length ?? 0, 0);
+    this.heapUse.drop(session, 0, session.transaction?.heapBytes ?? 0);
     session.transaction = undefined;
     session.isDirtyByWatch = false;
     this.watched.unwatch(session);

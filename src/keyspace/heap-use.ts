@@ -19,6 +19,8 @@ const entryBytes = 512;
 
 export class HeapUse {
   bytes = 0;
+  /** The limit on `bytes`, which the server sets. */
+  bytesMax = Number.POSITIVE_INFINITY;
 
   /** Charges the user for `things` items whose strings total `textBytes`. */
   keep(user: HeapUser, things: number, textBytes: number): void {

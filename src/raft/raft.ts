@@ -54,7 +54,7 @@ import type { MemberState } from './storage/state-file.ts';
 import { Storage } from './storage/storage.ts';
 import type { Channel } from './transport/channel.ts';
 import type { Message } from './transport/messages.ts';
-import { classifyConnection } from './transport/new-connection.ts';
+import { NewConnections } from './transport/new-connection.ts';
 import type { Announcement } from './transport/transport.ts';
 import { Transport } from './transport/transport.ts';
 
@@ -77,6 +77,7 @@ export class Raft implements LocalMember {
   readonly consensus: Consensus;
   readonly storage: Storage;
   readonly transport: Transport;
+  readonly newConnections = new NewConnections();
   readonly members: Members;
   readonly applier: Applier;
   readonly settings: SharedSettings;
@@ -171,7 +172,7 @@ export class Raft implements LocalMember {
 
   /** Takes a new connection, and passes it to `asClient` unless it is from a member. */
   accept(connection: Connection, isLocal: boolean, asClient: () => void): void {
-    classifyConnection(connection, this.host.platform.clock, {
+    this.newConnections.classify(connection, this.host.platform.clock, {
       client: asClient,
       member: () => this.transport.accept(connection, isLocal),
     });

@@ -12,9 +12,6 @@ import { copyFromShared, copySlackBytes } from '../base/shared-copy.ts';
 import { replyBufferBytes, replyPooledBytesMax, viewedSourceBytesMin } from './limits.ts';
 import { ReplyChunks } from './reply-chunks.ts';
 
-/** From this length on, copies of a value in transit do not count toward `maxmemory`. */
-export const largeValueBytes = 1024 * 1024;
-
 const carriageReturn = 13;
 const newline = 10;
 const space = 32;
@@ -60,7 +57,10 @@ const gapHeader = new Uint8Array(gapBytes);
  * character stands for one byte.
  */
 export class ReplyWriter extends ReplyChunks {
-  /** The total length of the large bulk strings written since the owner last set this to 0. */
+  /**
+   * The total length of the bulk strings of about 16 KiB or more. The owner lowers it as they are
+   * sent.
+   */
   largeValueBytes = 0;
   /** The protocol version that the client chose with HELLO. */
   resp: 2 | 3 = 2;
@@ -130,7 +130,7 @@ export class ReplyWriter extends ReplyChunks {
 
   /** Reserves room for a long string and its header in one chunk, which saves a socket write. */
   #roomForLong(length: number): void {
-    if (length >= largeValueBytes) this.largeValueBytes += length;
+    this.largeValueBytes += length;
     const needed = length + longSlackBytes;
     if (this.limit - this.at < needed && !this.splitsElements) this.room(needed);
   }

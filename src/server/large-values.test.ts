@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Failure } from '../platform/failure.ts';
+import type { Connection } from '../platform/network.ts';
 import { encodeRequest } from '../resp/request-writer.ts';
 import { RequestClient, SimServer } from '../sim/testing.ts';
 
@@ -16,7 +17,7 @@ function serverWithKeys(): SimServer {
 }
 
 function evicted(server: SimServer): number {
-  return Number(/evicted_keys:(\d+)/.exec(String(server.ask('INFO', 'stats')))?.[1]);
+  return field(server, 'evicted_keys');
 }
 
 test('writing and reading a value of a third of maxmemory evicts nothing', () => {
@@ -36,23 +37,45 @@ test('large values that are stored still cause evictions', () => {
   assert(evicted(server) > 0);
 });
 
-test('a client that requests a large value without reading cannot grow a cache without bound', () => {
-  const server = serverWithKeys();
-  server.ask('SET', 'large', new Uint8Array(mebibyte));
-  const { network } = server.world.addMachine('stalled').boot();
+/** Connects a client that sends GET `count` times and reads nothing. */
+function stall(server: SimServer, name: string, count: number) {
+  const { network } = server.world.addMachine(name).boot();
   const get = encodeRequest(['GET', 'large']);
-  let request: (() => void) | undefined;
-  network.connect({ host: server.machine.address, port: 6379 }, new RequestClient(), (result) => {
+  const client = new RequestClient();
+  let link: Connection | undefined;
+  network.connect({ host: server.machine.address, port: 6379 }, client, (result) => {
     assert(!(result instanceof Failure));
+    link = result;
     result.pause();
-    request = () => void result.write(get, 0, get.length);
+    for (let i = 0; i < count; i++) result.write(get, 0, get.length);
   });
   server.advance(100);
-  assert(request !== undefined);
-  for (let i = 0; i < 50; i++) {
-    request();
-    server.advance(10);
-  }
-  const used = Number(/used_memory:(\d+)/.exec(String(server.ask('INFO', 'memory')))?.[1]);
-  assert(used > 10 * mebibyte && used < 25 * mebibyte, `${used} bytes`);
+  return { client, read: () => link?.resume() };
+}
+
+function field(server: SimServer, name: string): number {
+  return Number(new RegExp(`${name}:(\\d+)`).exec(String(server.ask('INFO')))?.[1]);
+}
+
+test('clients that do not read large replies are throttled, and get them all later', () => {
+  const server = serverWithKeys();
+  server.ask('SET', 'large', new Uint8Array(100_000));
+  const stalled = ['a', 'b', 'c'].map((name) => stall(server, name, 40));
+  server.advance(6000);
+  assert.equal(server.ask('SET', 'k', 'v'), 'OK');
+  assert.equal(evicted(server), 0);
+  assert(field(server, 'used_memory') < 7 * mebibyte);
+  for (const { read } of stalled) read();
+  server.advance(3000);
+  for (const { client } of stalled) assert.equal(client.replies.length, 40);
+});
+
+test('stalled clients are closed while their unsent values exceed maxmemory', () => {
+  const server = serverWithKeys();
+  server.ask('SET', 'large', new Uint8Array(3 * mebibyte));
+  for (const name of 'abcde') stall(server, name, 2);
+  assert.equal(server.ask('SET', 'k', 'v'), 'OK');
+  assert.equal(field(server, 'evicted_clients'), 0);
+  server.advance(7000);
+  assert.deepEqual([evicted(server), field(server, 'evicted_clients')], [0, 2]);
 });

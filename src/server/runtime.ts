@@ -141,13 +141,14 @@ export abstract class Runtime {
       (link, isSentinel) => {
         if (this.raft === undefined || isSentinel) this.clients.accept(link, isSentinel);
         else this.raft.accept(link, isLocalAddress(link.remote), () => this.clients.accept(link));
+        this.raft?.newConnections.bound(() => this.clients.freeFiles);
       },
       (message) => this.log.write('warning', message),
     );
     config.watch(['maxmemory', 'maxmemory-clients'], () => {
       const limits = [config.integer('maxmemory'), config.integer('maxmemory-clients')];
       this.clientMemory.isOn = limits.some((limit) => limit !== 0);
-      this.clientMemory.exemptBytesMax = config.integer('maxmemory');
+      this.clientMemory.limitBytes = config.integer('maxmemory');
       if (this.clientMemory.isOn) this.clients.countAll();
     });
     config.watch(['proto-max-bulk-len'], () => {
@@ -178,6 +179,9 @@ export abstract class Runtime {
   abstract refuseReply(connection: ClientConnection, text: string): void;
 
   abstract get peers(): Peers;
+
+  /** The descriptors that links to all known servers need, whether or not they are open now. */
+  abstract get linkFiles(): number;
 
   /** The maximum time until a pending shutdown completes, or undefined if none is pending. */
   abstract get endsInMs(): number | undefined;

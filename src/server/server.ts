@@ -31,6 +31,7 @@ import { ClusterMode } from './cluster/cluster-mode.ts';
 import { migrationOf } from './cluster/migration.ts';
 import { MemoryReturn } from './memory-return.ts';
 import { OomScore } from './oom-score.ts';
+import { filesPerNode } from './open-files.ts';
 import { ServerAof } from './persistence/append-only.ts';
 import { DataFiles } from './persistence/data-files.ts';
 import { loadDataSet } from './persistence/data-loading.ts';
@@ -270,6 +271,14 @@ export class Server extends Runtime {
       primaries: link?.state === 'connected' ? 1 : 0,
       busConnections: this.cluster?.bus.connectionCount ?? 0,
     };
+  }
+
+  get linkFiles(): number {
+    const { cluster, raft, shard } = this;
+    const view = shard?.state === undefined ? cluster?.cluster : shard.routing.cluster;
+    return (
+      filesPerNode * Math.max(view?.members.size ?? 0, raft?.log.membership.members.length ?? 0)
+    );
   }
 
   get endsInMs(): number | undefined {

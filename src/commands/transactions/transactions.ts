@@ -45,6 +45,8 @@ function exec(ctx: Context): void {
   if (engine.watched.hasExpired(session)) session.isDirtyByWatch = true;
   const { isDirtyByWatch } = session;
   engine.discard(session);
+  const { refusal } = transaction;
+  if (refusal !== undefined) fail(`EXECABORT Transaction discarded because of: ${refusal}`);
   if (transaction.isAborted) fail(replyErrors.execAbort);
   if (isDirtyByWatch || (ctx.args.count > 1 && !conditionsHold(ctx))) {
     reply.nullArray();

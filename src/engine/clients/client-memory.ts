@@ -8,12 +8,18 @@
  * (2) Nothing is counted unless a memory limit needs the totals (`isOn`).
  * (3) Redis stores a large argument without copying it, and sends a large value by reference. Here
  *     both are copies. They count toward `maxmemory-clients`, but keys are not evicted for them.
- * (4) That exemption ends at the size of `maxmemory`. Otherwise a client that keeps requesting a
- *     large value without reading would make a cache grow without bound.
+ * (4) The clients bear the cost instead. While the copies exceed a quarter of `maxmemory`, a client
+ *     with unsent copies is *throttled*: its next request waits until it has read them. While they
+ *     exceed `maxmemory`, such a client is closed if it stops reading.
  */
-import { largeValueBytes } from '../../resp/reply-writer.ts';
 import { memoryOf, overflowBytes } from '../client-line.ts';
 import type { Session } from '../session.ts';
+
+/** The unused part of a larger query buffer is a copy; see (3). */
+export const largeQueryBytes = 1024 * 1024;
+/** A client with fewer bytes of unsent copies is neither throttled nor closed; see (4). */
+const unsentBytesMin = 64 * 1024;
+const throttlingShare = 0.25;
 
 /** A connection's last contribution to the totals. */
 export class Counted {
@@ -36,8 +42,8 @@ export class ClientMemory {
   bytes = 0;
   /** Memory of the clients that are subject to `maxmemory-clients`. */
   evictableBytes = 0;
-  /** The most bytes that are exempt from eviction; see (4). */
-  exemptBytesMax = 0;
+  /** `maxmemory`, or 0. */
+  limitBytes = 0;
   /** The connection that is running requests from a large query buffer, if any. */
   running: Holder | undefined;
   /** The part of `bytes` that holds copies of large values; see (3). */
@@ -46,13 +52,29 @@ export class ClientMemory {
 
   /** The part of `bytes` that does not count toward `maxmemory`. */
   get exemptBytes(): number {
-    return Math.min(this.#copyBytes, this.exemptBytesMax);
+    return this.#copyBytes;
   }
 
   /** The memory that counts toward `maxmemory`. */
   get limitedBytes(): number {
     if (this.running !== undefined) this.#count(this.running);
     return this.bytes - this.exemptBytes;
+  }
+
+  /** Returns true if the client's next request should wait; see (4). */
+  throttles(holder: Holder): boolean {
+    return this.#addsToExcess(holder, throttlingShare * this.limitBytes);
+  }
+
+  /** Returns true if the client should be closed unless it reads; see (4). */
+  isExcessive(holder: Holder): boolean {
+    return !holder.session.noEvict && this.#addsToExcess(holder, this.limitBytes);
+  }
+
+  #addsToExcess(holder: Holder, bytesMax: number): boolean {
+    if (bytesMax === 0 || unsentCopyBytes(holder.session) < unsentBytesMin) return false;
+    this.#count(holder);
+    return this.#copyBytes > bytesMax;
   }
 
   /** Schedules a recount at the end of the event. */
@@ -81,8 +103,10 @@ export class ClientMemory {
     const held = session.isClosed ? 0 : memoryOf(session);
     const bytes = session.isReplica ? held - overflowBytes(session) : held;
     const evictableBytes = isLimited(session) ? held : 0;
-    const copyBytes = bytes > largeValueBytes ? copyBytesOf(holder) : 0;
-    if (session.carrier.outputBytes === 0) session.reply.largeValueBytes = 0;
+    const { carrier, reply } = session;
+    const copyBytes = session.isClosed ? 0 : holder.spentQueryBytes + unsentCopyBytes(session);
+    if (reply.largeValueBytes > 0)
+      reply.largeValueBytes = Math.min(reply.largeValueBytes, carrier.outputBytes);
     this.#copyBytes += copyBytes - counted.copyBytes;
     counted.copyBytes = copyBytes;
     this.bytes += bytes - counted.bytes;
@@ -92,9 +116,11 @@ export class ClientMemory {
   }
 }
 
-function copyBytesOf({ session, spentQueryBytes }: Holder): number {
-  const outputBytes = session.isReplica ? 0 : overflowBytes(session);
-  return spentQueryBytes + Math.min(outputBytes, session.reply.largeValueBytes);
+/** Pub/Sub messages are not included, because throttling would not stop them. */
+function unsentCopyBytes(session: Session): number {
+  const { largeValueBytes } = session.reply;
+  if (largeValueBytes === 0 || session.isReplica || session.subscriptions !== undefined) return 0;
+  return Math.min(overflowBytes(session), largeValueBytes);
 }
 
 /**

@@ -22,7 +22,7 @@ export const aclGate: Gate = {
 
 /** Returns the database in which the command will run, taking a queued SELECT into account. */
 function databaseOf({ database, transaction }: Session): number {
-  const index = transaction?.queue.commands.findLastIndex(({ name }) => name === 'select') ?? -1;
+  const index = transaction?.lastSelect ?? -1;
   if (transaction === undefined || index < 0) return database;
   const { bounds, bytes } = transaction.queue.at(index);
   const number = parseSafeInteger(bytes, bounds[2], bounds[3]);

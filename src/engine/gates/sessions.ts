@@ -5,6 +5,7 @@
 import { systemMemory } from '../../base/system-memory.ts';
 import { commandFlags } from '../command.ts';
 import { replyErrors } from '../reply-error.ts';
+import { queuedHeapBytes } from '../transaction.ts';
 import { flagsWithin, type Gate, kept } from './gate.ts';
 
 const { mayReplicate, noMulti, readonly, write } = commandFlags;
@@ -84,14 +85,14 @@ export const queueGate: Gate = {
     if (transaction === undefined) return undefined;
     const { args } = engine.context;
     const script = command.group === 'scripting' ? engine.scriptGuard : undefined;
-    const refusal = script?.refusal(session, command, args);
+    const refusal = transaction.refusal ?? script?.refusal(session, command, args);
     if (refusal !== undefined) return refusal;
     if (!transaction.isAborted && !session.isDirtyByWatch) {
       if (!systemMemory.obtains(args.end(args.count - 1) - args.start(0))) {
         return replyErrors.noMemory;
       }
       transaction.add(command, args, script?.flagsOf(command, args) ?? command.flags);
-      engine.heapUse.keep(session, 1, 0);
+      engine.heapUse.keep(session, 0, queuedHeapBytes);
     }
     engine.replyOf(session).simple('QUEUED');
     return kept;

@@ -5,6 +5,8 @@
  * with the turn's replies. When those are released, the member that the client is connected to
  * applies the changes to its `SessionState`, which therefore matches what the client has been told.
  */
+
+import { ByteQueue } from '../../base/byte-queue.ts';
 import { readOnlyRefusal } from '../../engine/acl/read-only-token.ts';
 import { Args } from '../../engine/args.ts';
 import type { QueuedCommand } from '../../engine/command-queue.ts';
@@ -69,6 +71,7 @@ export const noChanges = new Uint8Array(0);
 export const plainModes: Modes = { transaction: 'none', isWatching: false, isMonitor: false };
 const kinds: readonly SubscriptionKind[] = ['channels', 'patterns', 'shardChannels'];
 const tags = { settings: 0, modes: 1, subscription: 2, clear: 3, queue: 4, block: 5, unblock: 6 };
+const scratch = new FieldWriter();
 
 /** Encodes changes of a session. */
 export class ChangeWriter {
@@ -97,19 +100,14 @@ export class ChangeWriter {
 
   queue(words: readonly Uint8Array[]): void {
     this.#writer.byte(tags.queue);
-    this.#words(words);
+    writeWords(this.#writer, words);
   }
 
   blocked(request: BlockedRequest | undefined): void {
     this.#writer.byte(request === undefined ? tags.unblock : tags.block);
     if (request === undefined) return;
     this.#writer.number(Math.min(Math.ceil(request.deadlineMs), Number.MAX_SAFE_INTEGER));
-    this.#words(request.words);
-  }
-
-  #words(words: readonly Uint8Array[]): void {
-    this.#writer.count(words.length);
-    for (const word of words) this.#writer.byteString(word);
+    writeWords(this.#writer, request.words);
   }
 
   take(): Uint8Array {
@@ -125,7 +123,8 @@ export class SessionState {
   settings: Settings;
   modes = plainModes;
   blocked: BlockedRequest | undefined;
-  #queue: (readonly Uint8Array[])[] = [];
+  /** The words of the queued commands, encoded because there can be millions. */
+  #queue: ByteQueue | undefined;
   /** Each key is the digit of a subscription's kind, followed by its name. */
   #subscriptions: Set<string> | undefined;
 
@@ -150,18 +149,14 @@ export class SessionState {
   /** Applies encoded changes. The state may keep views of them. */
   apply(changes: Uint8Array): void {
     const reader = new FieldReader(changes);
-    const words = (): Uint8Array[] => {
-      const list: Uint8Array[] = [];
-      for (let count = reader.count(); count > 0; count--) list.push(reader.byteString());
-      return list;
-    };
     while (!reader.isDone) {
       const tag = reader.byte();
       if (tag === tags.settings) this.settings = JSON.parse(reader.text());
       else if (tag === tags.modes) this.modes = JSON.parse(reader.text());
-      else if (tag === tags.clear) this.#queue = [];
-      else if (tag === tags.queue) this.#queue.push(words());
-      else if (tag === tags.block) this.blocked = { deadlineMs: reader.number(), words: words() };
+      else if (tag === tags.clear) this.#queue = undefined;
+      else if (tag === tags.queue) this.#keepQueued(readWords(reader));
+      else if (tag === tags.block)
+        this.blocked = { deadlineMs: reader.number(), words: readWords(reader) };
       else if (tag === tags.unblock) this.blocked = undefined;
       else if (tag === tags.subscription) {
         const [kind, isOn, name] = [reader.byte(), reader.byte() === 1, reader.text()];
@@ -173,9 +168,22 @@ export class SessionState {
     }
   }
 
+  #keepQueued(words: readonly Uint8Array[]): void {
+    writeWords(scratch, words);
+    this.#queue ??= new ByteQueue();
+    this.#queue.append(scratch.bytes, 0, scratch.length);
+    scratch.clear();
+  }
+
+  *#queued(): Generator<Uint8Array[]> {
+    if (this.#queue === undefined) return;
+    const reader = new FieldReader(this.#queue.bytes.subarray(0, this.#queue.end));
+    while (!reader.isDone) yield readWords(reader);
+  }
+
   /** Ends the transaction and forgets the watched keys, as EXEC does. */
   endTransaction(): void {
-    this.#queue = [];
+    this.#queue = undefined;
     this.modes = { ...this.modes, transaction: 'none', isWatching: false };
   }
 
@@ -183,7 +191,7 @@ export class SessionState {
   write(to: ChangeWriter): void {
     to.settings(this.settings);
     to.modes(this.modes);
-    for (const words of this.#queue) to.queue(words);
+    for (const words of this.#queued()) to.queue(words);
     for (const key of this.#subscriptions ?? []) {
       to.subscription(kinds[Number(key[0])], key.slice(1), true);
     }
@@ -212,12 +220,23 @@ export class SessionState {
     const transaction = new Transaction();
     session.transaction = transaction;
     transaction.isAborted = modes.transaction === 'aborted';
-    for (const words of this.#queue) {
-      if (enqueue(engine, transaction, words)) engine.heapUse.keep(session, 1, 0);
-      else transaction.isAborted = true;
+    for (const words of this.#queued()) {
+      if (!enqueue(engine, transaction, words)) transaction.isAborted = true;
     }
+    engine.heapUse.keep(session, 0, transaction.heapBytes);
     return true;
   }
+}
+
+function writeWords(writer: FieldWriter, words: readonly Uint8Array[]): void {
+  writer.count(words.length);
+  for (const word of words) writer.byteString(word);
+}
+
+function readWords(reader: FieldReader): Uint8Array[] {
+  const words: Uint8Array[] = [];
+  for (let count = reader.count(); count > 0; count--) words.push(reader.byteString());
+  return words;
 }
 
 function enqueue(engine: Engine, transaction: Transaction, words: readonly Uint8Array[]): boolean {

@@ -9,32 +9,55 @@ import { greeting } from './handshake.ts';
 
 /** A connection that stays silent for this long is a client; but see late-greeting.ts. */
 const silenceMs = 500;
+/** This many connections can always wait for their first bytes, so that members get in. */
+const undecidedMin = 4;
 
 export interface Acceptors {
   client(connection: Connection): void;
   member(connection: Connection): void;
 }
 
-export function classifyConnection(connection: Connection, clock: Clock, to: Acceptors): void {
-  let first: Uint8Array = new Uint8Array(0);
-  const asClient = (): void => {
-    timer.cancel();
-    to.client(connection);
-    if (first.length > 0) connection.handler.received(first, first.length);
-  };
-  const timer = clock.after(silenceMs, asClient);
-  connection.handler = {
-    received(bytes, end) {
-      first = joinBytes([first, bytes.subarray(0, end)]);
-      const { length } = first;
-      if (length > greeting.length || !bytesEqual(first, 0, length, greeting, 0, length)) {
-        asClient();
-      } else if (length === greeting.length) {
-        timer.cancel();
-        to.member(connection);
-      }
-    },
-    drained() {},
-    closed: () => timer.cancel(),
-  };
+export class NewConnections {
+  /** For each connection that is not classified yet, oldest first: treats it as a client. */
+  readonly #undecided = new Set<() => void>();
+
+  /**
+   * Undecided connections must not use up the server's descriptors. If there are more than
+   * `freeFiles`, the oldest become clients at once, to whom the limit on clients applies.
+   */
+  bound(freeFiles: () => number): void {
+    for (const asClient of this.#undecided) {
+      if (this.#undecided.size <= Math.max(undecidedMin, freeFiles())) return;
+      asClient();
+    }
+  }
+
+  classify(connection: Connection, clock: Clock, to: Acceptors): void {
+    let first: Uint8Array = new Uint8Array(0);
+    const decided = (): void => {
+      timer.cancel();
+      this.#undecided.delete(asClient);
+    };
+    const asClient = (): void => {
+      decided();
+      to.client(connection);
+      if (first.length > 0) connection.handler.received(first, first.length);
+    };
+    this.#undecided.add(asClient);
+    const timer = clock.after(silenceMs, asClient);
+    connection.handler = {
+      received(bytes, end) {
+        first = joinBytes([first, bytes.subarray(0, end)]);
+        const { length } = first;
+        if (length > greeting.length || !bytesEqual(first, 0, length, greeting, 0, length)) {
+          asClient();
+        } else if (length === greeting.length) {
+          decided();
+          to.member(connection);
+        }
+      },
+      drained() {},
+      closed: decided,
+    };
+  }
 }

@@ -322,9 +322,6 @@ describe('memory retained for clients', () => {
     },
     'keys that they watch': (client, count) => client.say('WATCH', ...names(count)),
     'keys that they wait for': (client, count) => client.say('BLPOP', ...names(count), '0'),
-    'commands that they have queued': (client, count) => {
-      client.send(requestOf('MULTI') + requestOf('PING').repeat(count));
-    },
     'names of their own': (client, count) => {
       client.say('CLIENT', 'SETNAME', 'x'.repeat(512 * count));
     },
@@ -348,6 +345,19 @@ describe('memory retained for clients', () => {
       assert.equal(engine.heapUse.bytes, 0);
     });
   }
+
+  test('is bounded by aborting the largest transaction, with an error that names the limit', () => {
+    const server = new TestServer();
+    const [large, small] = [server.connect(), server.connect()];
+    large.send(requestOf('MULTI') + requestOf('INCR', 'n').repeat(28_000));
+    assert.equal(large.heard(), `+OK\r\n${'+QUEUED\r\n'.repeat(28_000)}`);
+    small.send(requestOf('MULTI') + requestOf('INCR', 'n').repeat(2000) + requestOf('EXEC'));
+    assert.ok(small.heard().endsWith(':2000\r\n'));
+    assert.equal(server.server.engine.heapUse.bytes, 0);
+    assert.match(large.ask('INCR', 'n'), /^-OOM transaction too large: .* 29127 commands/);
+    assert.match(large.ask('EXEC'), /^-EXECABORT .* because of: OOM transaction too large/);
+    assert.equal(large.ask('INCR', 'n'), ':2001\r\n');
+  });
 
   test('is released with the state that needed it', () => {
     const server = new TestServer();

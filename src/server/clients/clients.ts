@@ -17,8 +17,10 @@ import { overflowBytes } from '../../engine/client-line.ts';
 import { quote } from '../../engine/config/split-args.ts';
 import type { ClientClass, OutputLimits } from '../../engine/config/values.ts';
 import type { Session } from '../../engine/session.ts';
+import { queuedHeapBytes, Transaction } from '../../engine/transaction.ts';
 import type { Address, Connection, ConnectionHandler } from '../../platform/network.ts';
 import { replyLargeBufferBytes } from '../../resp/limits.ts';
+import { ClientFiles } from '../open-files.ts';
 import type { Runtime } from '../runtime.ts';
 import { adoptUser } from './certificate-users.ts';
 import { ClientConnection, isLocalAddress } from './connection.ts';
@@ -58,6 +60,8 @@ const heapShareMax = 0.25;
 const loggedQueryBytes = 64;
 /** Every client is checked once a second, and each tick checks at least this many clients. */
 const clientsPerTickMin = 5;
+/** How long a client may read nothing while unsent values exceed `maxmemory`. */
+const stalledMsMax = 5000;
 
 export class Clients {
   /** client-query-buffer-limit, in bytes. */
@@ -72,7 +76,7 @@ export class Clients {
   #keepAliveSeconds = 0;
   #timeoutMs = 0;
   #outputLimits: OutputLimits;
-  readonly #heapBytesMax: number;
+  readonly #files: ClientFiles;
   #nextId = 1;
   /** The number of clients that another server has accepted, and counts toward its limit. */
   #adopted = 0;
@@ -82,7 +86,8 @@ export class Clients {
     this.early = new EarlyClients(server);
     this.#place = this.#connections.values();
     const { config, platform } = server;
-    this.#heapBytesMax = platform.host.memory().heapLimitBytes * heapShareMax;
+    this.#files = new ClientFiles(server);
+    server.engine.heapUse.bytesMax = platform.host.memory().heapLimitBytes * heapShareMax;
     this.#outputLimits = config.outputLimits();
     config.watch(['client-output-buffer-limit'], () => {
       this.#outputLimits = config.outputLimits();
@@ -105,7 +110,10 @@ export class Clients {
     const { engine, log } = this.#server;
     const { stats } = engine;
     if (log.writes('verbose')) log.write('verbose', `Accepted ${acceptedText(link.remote)}`);
-    if (this.#connections.size - this.#adopted >= this.#clientsMax) {
+    if (
+      this.#connections.size - this.#adopted >=
+      Math.min(this.#clientsMax, this.#files.acceptedMax)
+    ) {
       stats.connectionsRejected++;
       refuse(link, tooManyClients);
       return;
@@ -198,6 +206,7 @@ export class Clients {
 
   /** Checks some clients for the idle timeout, output limits and oversized buffers. */
   tick(nowMs: number): void {
+    this.#boundFiles();
     const perTick = Math.ceil(this.#connections.size / this.#server.hz);
     const count = Math.min(this.#connections.size, Math.max(clientsPerTickMin, perTick));
     for (let i = 0; i < count; i++) {
@@ -217,6 +226,13 @@ export class Clients {
       connection.close('now');
       return;
     }
+    if (
+      connection.stalledMs(nowMs) >= stalledMsMax &&
+      this.#server.clientMemory.isExcessive(connection)
+    ) {
+      this.#evict(connection.session, ' that does not read its replies');
+      return;
+    }
     connection.trim(nowMs);
     if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(connection);
     if (connection.outputBytes > 0) this.checkOutput(connection);
@@ -226,11 +242,12 @@ export class Clients {
 
   /**
    * Closes the clients whose state takes the most JavaScript heap, until the total is within the
-   * limit. Must be called regularly while requests run.
+   * limit. If that state is mostly a transaction, only the transaction is aborted. Must be called
+   * regularly while requests run.
    */
   boundHeap(): void {
-    const { engine, log } = this.#server;
-    if (engine.heapUse.bytes <= this.#heapBytesMax) return;
+    const { engine } = this.#server;
+    if (engine.heapUse.bytes <= engine.heapUse.bytesMax) return;
     // Skip clients that are already closing, because they are freed in this event loop iteration
     // anyway. Also skip the primary, which would reconnect and send the same commands again.
     const staying = [...engine.sessions.values()].filter(
@@ -239,12 +256,55 @@ export class Clients {
     staying.sort((one, other) => other.heapBytes - one.heapBytes);
     let bytes = staying.reduce((sum, { heapBytes }) => sum + heapBytes, 0);
     for (const session of staying) {
-      if (bytes <= this.#heapBytesMax) return;
+      if (bytes <= engine.heapUse.bytesMax) return;
       bytes -= session.heapBytes;
-      log.write('warning', `Evicting client: ${engine.describe(session)}`);
-      engine.stats.evictedClients++;
-      session.carrier.close('now');
+      const queuedBytes = session.transaction?.heapBytes ?? 0;
+      if (2 * queuedBytes > session.heapBytes && engine.running === undefined) {
+        this.#abortTransaction(session);
+        bytes += session.heapBytes;
+      } else {
+        this.#evict(session, '');
+      }
     }
+  }
+
+  #abortTransaction(session: Session): void {
+    const { engine, log } = this.#server;
+    const commandsMax = Math.floor(engine.heapUse.bytesMax / queuedHeapBytes);
+    log.write('warning', `Aborting a transaction that is too large: ${engine.describe(session)}`);
+    engine.discard(session);
+    session.transaction = new Transaction();
+    session.transaction.isAborted = true;
+    session.transaction.refusal =
+      `OOM transaction too large: all clients together can queue at most ${commandsMax} ` +
+      'commands (see --max-old-space-size)';
+  }
+
+  #evict(session: Session, why: string): void {
+    const { engine, log } = this.#server;
+    log.write('warning', `Evicting client${why}: ${engine.describe(session)}`);
+    engine.stats.evictedClients++;
+    session.carrier.close('now');
+  }
+
+  /** Closes the newest clients if links to new servers need their descriptors. */
+  #boundFiles(): void {
+    this.#files.update();
+    const excess = -this.freeFiles;
+    if (excess <= 0) return;
+    const sessions = [...this.#connections.values()]
+      .map(({ session }) => session)
+      .filter(
+        ({ isForwarded, isReplica, noEvict, user }) =>
+          !isForwarded && !isReplica && !noEvict && user !== undefined,
+      );
+    for (const session of sessions.slice(-excess))
+      this.#evict(session, ' to free a file descriptor');
+  }
+
+  /** The number of descriptors that are neither used by clients nor reserved. */
+  get freeFiles(): number {
+    return this.#files.keptMax - (this.#connections.size - this.#adopted);
   }
 
   /**

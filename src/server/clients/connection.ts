@@ -11,8 +11,9 @@
  *     the end of the read is copied to the query buffer.
  * (2) A turn's replies are sent at the end of the turn, through the commit barrier. If earlier
  *     replies are still unsent, the new replies wait until the link has drained.
- * (3) A session runs no requests while it is blocked, suspended by `setHeld`, or closing. Input
- *     that arrives meanwhile stays in the query buffer, subject to client-query-buffer-limit.
+ * (3) A session runs no requests while it is blocked, suspended by `setHeld`, throttled
+ *     (client-memory.ts) or closing. Input that arrives meanwhile stays in the query buffer,
+ *     subject to client-query-buffer-limit.
  * (4) If a session is closed by its own request, it is freed and removed from the engine when that
  *     request ends. If anything else closes the session, it is freed and removed immediately.
  *     Nothing is run, written or counted for it afterwards.
@@ -20,7 +21,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { waitsForOthers } from '../../engine/blocking.ts';
-import { Counted } from '../../engine/clients/client-memory.ts';
+import { Counted, largeQueryBytes } from '../../engine/clients/client-memory.ts';
 import { detach } from '../../engine/clients/detach.ts';
 import type { InputRoute, RoutedConnection } from '../../engine/clients/input-route.ts';
 import { QueryBuffer } from '../../engine/clients/query-buffer.ts';
@@ -38,7 +39,7 @@ import {
   shortReadBytesMax,
 } from '../../platform/network.ts';
 import type { ReplyGuard } from '../../resp/reply-sink.ts';
-import { largeValueBytes, ReplyWriter } from '../../resp/reply-writer.ts';
+import { ReplyWriter } from '../../resp/reply-writer.ts';
 import { RequestParser } from '../../resp/request-parser.ts';
 import { blockHeadBytes } from '../../values/records.ts';
 import type { Runtime } from '../runtime.ts';
@@ -73,6 +74,10 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
   #inflow: Inflow | undefined;
   #isRunning = false;
   #isHeld = false;
+  #isThrottled = false;
+  /** The bytes that had left the server when `stalledMs` last saw progress, and when that was. */
+  #progressBytes = 0;
+  #progressMs: number;
   #isFlushing = false;
   #isDraining = false;
   #isDestroyed = false;
@@ -82,6 +87,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     this.#requests = server.requests;
     this.#token = server.requests.introduce(this);
     this.#link = link;
+    this.#progressMs = nowMs;
     this.#parser = new RequestParser(server.requestLimits, server.requestScratch);
     this.#share = new ReplyShare(nowMs);
     const reply = new ReplyWriter(server.replyBuffers);
@@ -127,6 +133,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
       }
     } else {
       this.#keep(bytes, start, end);
+      if (this.#isThrottled) this.throttle();
       if (server.clients.allowsQuery(this)) this.#runTail();
     }
     server.clients.allowsQuery(this);
@@ -188,7 +195,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     const closeIfDone = (): void => {
       const willResume =
         !session.isClosing && !waitsForOthers(session) && this.#inflow === undefined;
-      if (session.isClosed || (this.#isHeld && willResume)) return;
+      if (session.isClosed || (!this.mayRun() && willResume)) return;
       server.clients.lost(this, '');
       detach(server.engine, session);
       this.close(this.outflow === undefined ? 'afterReplies' : 'now');
@@ -258,7 +265,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   get spentQueryBytes(): number {
     const { bytes, length, start } = this.#query;
-    if (bytes.length <= largeValueBytes) return 0;
+    if (bytes.length <= largeQueryBytes) return 0;
     const { args } = this.#server.engine.context;
     const isInBuffer = this.#isRunning && args.bytes === bytes;
     const neededBytes = isInBuffer
@@ -341,7 +348,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Runs the buffered requests after the client has been unblocked or unpaused. */
   resume(): void {
-    if (!this.session.isClosing) {
+    if (this.#isThrottled) this.throttle();
+    if (!this.session.isClosing && !this.#isThrottled) {
       if (this.#query.length > 0) this.#runTail();
       else this.#runner.afterRun?.();
     }
@@ -372,6 +380,8 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     const { heldOutput } = session;
     if (heldOutput !== undefined) this.#send(heldOutput.released);
     this.#send(session.reply);
+    // How much of a batched write was sent is known only after the batch.
+    if (this.#isThrottled) this.resumeSoon();
     if (this.#server.clientMemory.isOn) this.#server.clientMemory.changed(this);
     if (heldOutput !== undefined && heldOutput.holds.length > 0) {
       if (heldOutput.length > this.#share.bytes) this.#server.clients.checkOutput(this);
@@ -389,8 +399,33 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     }
   }
 
-  /** Shrinks oversized buffers. Called from the server's periodic work (the tick). */
+  /**
+   * Decides whether further requests wait until the client has read its replies. They do not if
+   * they would take more memory than those replies, or come close to the query buffer limit.
+   */
+  throttle(): void {
+    const { clientMemory, clients } = this.#server;
+    // The link does not always report when its own bytes have left, so they alone throttle nothing.
+    const willFlush = this.#isDraining || this.outputBytes > this.#link.pendingBytes;
+    this.#isThrottled =
+      willFlush &&
+      clientMemory.throttles(this) &&
+      this.route?.isDirect !== false &&
+      this.#query.length < Math.min(this.outputBytes, clients.queryBufferMax / 2);
+  }
+
+  /** Returns for how long pending output has made no progress. Must be called regularly. */
+  stalledMs(nowMs: number): number {
+    const sentBytes = this.session.bytesWritten - this.#link.pendingBytes;
+    const waitsForClient = this.session.isForwarded ? this.outputBytes > 0 : this.#isDraining;
+    if (sentBytes !== this.#progressBytes || !waitsForClient) this.#progressMs = nowMs;
+    this.#progressBytes = sentBytes;
+    return nowMs - this.#progressMs;
+  }
+
+  /** Shrinks oversized buffers and ends needless throttling. Called from the server's tick. */
   trim(nowMs: number): void {
+    if (this.#isThrottled) this.resumeSoon();
     const idleSeconds =
       Math.floor(nowMs / 1000) - Math.floor(this.session.lastInteractionMs / 1000);
     const had = this.#query.bytes.length;
@@ -468,7 +503,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
     const { arena } = this.#server.engine.keyspace;
     if (isShared) arena.offer(bytes);
     const { clientMemory } = this.#server;
-    if (clientMemory.isOn && bytes.length > largeValueBytes) clientMemory.running = this;
+    if (clientMemory.isOn && bytes.length > largeQueryBytes) clientMemory.running = this;
     const at = this.#run(bytes, start, end);
     clientMemory.running = undefined;
     const isTaken = isShared && arena.endOffer();
@@ -508,7 +543,7 @@ export class ClientConnection implements ConnectionHandler, RoutedConnection, Re
 
   /** Returns true if the next request may run. */
   mayRun(): boolean {
-    return !this.session.isClosing && !this.#isHeld;
+    return !this.session.isClosing && !this.#isHeld && !this.#isThrottled;
   }
 
   /** Passes buffered input to `inflow`, followed by `latest`. */

@@ -179,7 +179,8 @@ export class RequestRunner {
 
   /** Checks the output limits in the middle of a pipeline. */
   checkOutput(): void {
-    if (this.#session.reply.length > outputCheckBytes)
-      this.#server.clients.checkOutput(this.#connection);
+    if (this.#session.reply.length <= outputCheckBytes) return;
+    this.#server.clients.checkOutput(this.#connection);
+    this.#connection.throttle();
   }
 }

@@ -226,6 +226,17 @@ export class SentinelNode extends Runtime implements SentinelMachine {
     return { replicas: 0, primaries: 0, busConnections: 0 };
   }
 
+  /** A server has two links. Another Sentinel has one, which all its primaries share. */
+  get linkFiles(): number {
+    const sentinels = new Set<unknown>();
+    let servers = 0;
+    for (const { peers, replicas } of this.sentinel.state.primaries.values()) {
+      servers += 1 + replicas.size;
+      for (const { contact } of peers.values()) sentinels.add(contact);
+    }
+    return 2 * servers + sentinels.size;
+  }
+
   get endsInMs(): undefined {
     return undefined;
   }
