@@ -6,7 +6,7 @@
  *   main-HASH.cjs.map            maps stack traces to lines of `src/`, which is not shipped
  *   main-HASH.cjs.*.cache        the V8 code cache of the main script (`bundle-cache.ts`)
  *   main.cjs                     loads the main script in Node and in bundlers that emit CommonJS
- *   module.js                    loads the main script in bundlers that emit ES modules
+ *   main.js, module.js           the main script and the API for bundlers that emit ES modules
  *   lab.js, lab.cjs              `starling/lab`: the simulator, which depends on main.cjs
  *   embedded*                    `starling/embedded` (`bundle-embedded.ts`)
  *   ioredis*, iovalkey*, redis*  the drop-in clients (`bundle-drop-in.ts`)
@@ -136,7 +136,8 @@ async function bundle(): Promise<void> {
     ...[main, lab, ...programs].flatMap(outputsOf),
     textFile(pageScript, consoleScript),
     await loaderOf(script, parts),
-    textFile('module.js', moduleFor(script, parts)),
+    textFile('main.js', moduleFor(script, parts)),
+    textFile('module.js', `import main from './main.js';\nexport const { ${apiNames} } = main;\n`),
     textFile('index.js', `export { ${apiNames} } from './index.cjs';\n`),
     textFile('index.cjs', indexScript),
     textFile('thread.cjs', "void require('./main.cjs').serveThread();\n"),
@@ -279,7 +280,7 @@ async function loaderOf(script: string, parts: readonly string[]): Promise<Outpu
   return { path: join(target, 'main.cjs'), contents: outputFiles[0].contents };
 }
 
-/** Returns `module.js`, the loader for bundlers that emit ES modules, which have no `require`. */
+/** Returns `main.js`, the loader for bundlers that emit ES modules, which have no `require`. */
 function moduleFor(script: string, parts: readonly string[]): string {
   const imports = parts.map((name, i) => `import part${i} from '${name}';\n`).join('');
   const rows = parts.map((name, i) => `  '${name}': part${i},\n`).join('');
@@ -288,7 +289,7 @@ import files from './${pageScript}';
 
 const parts = {
 ${rows}};
-export const { ${apiNames} } = make((name) => parts[name], '', () => files);
+export default make((name) => parts[name], '', () => files);
 `;
 }
 

@@ -26,7 +26,7 @@ export function apiPage(): string {
     ...moduleBlocks(declarationsOf('testkit')),
     '## starling/ioredis, starling/iovalkey and starling/redis',
     'These have the exports of the real clients, which [connect in memory](../testing/drop-in.md), ' +
-      'and two more.',
+      'and these functions.',
     ...moduleBlocks(dropInTypes),
     '## starling/embedded',
     fence('js', "import { open } from 'starling/embedded';"),

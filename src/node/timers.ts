@@ -16,6 +16,18 @@ export const clearTimeout = original(timers.clearTimeout, '_clearTimeout');
 export const setInterval = original(timers.setInterval, '_setInterval');
 export const clearInterval = original(timers.clearInterval, '_clearInterval');
 export const setImmediate = original(timers.setImmediate, '_setImmediate');
+const nextTick = original(process.nextTick, '_nextTick');
+
+/** Resolves when no other promise job is left, and before any timer or I/O. */
+export async function afterPromiseJobs(): Promise<void> {
+  // Outside a promise job, the tick would come first.
+  await undefined;
+  await new Promise((resolve) => {
+    nextTick(resolve);
+    // `nextTick` may have been a mock when this module was loaded.
+    setImmediate(resolve);
+  });
+}
 
 /** Starts a timer that does not keep the process alive. */
 export function backgroundTimer(delayMs: number, run: () => void): Timer {

@@ -7,6 +7,7 @@ import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
 import { installBun } from '../runtimes/installed.ts';
 import { install, libraries, run, samples, workspace } from './projects.ts';
 
@@ -45,6 +46,9 @@ test('Jest: every client version, every way to replace a module, and libraries',
       (name) => [name, name],
     ),
   );
+  const copies = Object.fromEntries(
+    ['ioredis-oldest', 'iovalkey', 'redis4', 'redis-oldest'].map((name) => [name, name]),
+  );
   const replaced = ['jest/replaced.test.cjs'];
   const mapper = { '^ioredis$': 'starling/ioredis', '^redis$': 'starling/redis' };
   const projects = [
@@ -53,6 +57,9 @@ test('Jest: every client version, every way to replace a module, and libraries',
     { rootDir: project('jest-oldest', oldest, clients) },
     { rootDir: project('jest-4', { iovalkey: 'iovalkey', redis: 'redis4' }, clients) },
     { rootDir: project('libraries', others, ['jest/libraries.test.cjs']) },
+    { rootDir: project('copies', { ...latest, ...copies }, ['jest/copies.test.cjs']) },
+    { rootDir: project('realm-1', latest, ['jest/realm.test.cjs']) },
+    { rootDir: project('realm-2', latest, ['jest/realm.test.cjs']) },
     { rootDir: project('keyv', keyv, ['jest/keyv.test.cjs']) },
     { rootDir: project('mocks', latest, [...replaced, 'jest/__mocks__']) },
     { rootDir: project('mapper', latest, replaced), moduleNameMapper: mapper },
@@ -68,13 +75,13 @@ test('Jest: every client version, every way to replace a module, and libraries',
   const jest = join(libraries, 'jest', 'bin', 'jest.js');
   const cache = `--cacheDirectory=${join(top, 'cache')}`;
   const output = node(top, '--experimental-vm-modules', jest, '--runInBand', cache);
-  assert.match(output, /Test Suites: 14 passed, 14 total/);
+  assert.match(output, /Test Suites: 17 passed, 17 total/);
   assert.doesNotMatch(output, /did not exit|DeprecationWarning|console\.(?:warn|error)/);
 });
 
-test('Vitest: vi.mock, an alias, and a library that is not inlined', () => {
+test('Vitest: vi.mock, an alias, a library that is not inlined, and deadlines', () => {
   const packages = { ioredis: 'ioredis', redis: 'redis', bullmq: 'bullmq', vitest: 'vitest' };
-  const files = ['vitest.config.mjs', 'mock.test.mjs', 'alias.test.mjs'];
+  const files = ['vitest.config.mjs', 'mock.test.mjs', 'alias.test.mjs', 'time.test.mjs'];
   const directory = project(
     'vitest',
     packages,
@@ -84,13 +91,56 @@ test('Vitest: vi.mock, an alias, and a library that is not inlined', () => {
   const vitest = join(libraries, 'vitest', 'vitest.mjs');
   assert.match(
     run(directory, process.execPath, vitest, 'run', timeout),
-    /Test Files {2}2 passed \(2\)/,
+    /Test Files {2}3 passed \(3\)/,
   );
+});
+
+test('Vitest: files share no data without isolation', () => {
+  const directory = project('shared', { ioredis: 'ioredis', vitest: 'vitest' }, []);
+  for (const name of ['a', 'b', 'c']) {
+    cpSync(join(samples, 'vitest', 'shared.test.mjs'), join(directory, `${name}.test.mjs`));
+  }
+  const flags = ['--no-isolate', '--no-file-parallelism', `--testTimeout=${testTimeout}`];
+  const vitest = join(libraries, 'vitest', 'vitest.mjs');
+  assert.match(run(directory, process.execPath, vitest, 'run', ...flags), /file 3/);
+});
+
+test('esbuild bundles the modules, with or without the clients', async () => {
+  const directory = workspace();
+  install(directory, latest);
+  cpSync(join(samples, 'node', 'application.mjs'), join(directory, 'application.mjs'));
+  const required = `new (require('starling/ioredis'))().ping()
+    .then(() => import('./application.mjs'));`;
+  writeFileSync(join(directory, 'application.cjs'), required);
+  for (const [entry, outfile, external] of [
+    ['application.cjs', join(top, 'required.cjs'), []],
+    ['application.mjs', join(directory, 'external.mjs'), ['ioredis', 'redis']],
+  ] as const) {
+    await build({
+      entryPoints: [join(directory, entry)],
+      bundle: true,
+      platform: 'node',
+      format: outfile.endsWith('.mjs') ? 'esm' : 'cjs',
+      external: [...external],
+      outfile,
+    });
+    assert.equal(node(top, outfile), '2\n');
+  }
+});
+
+test('the clients are found from the root of a workspace that does not hoist them', () => {
+  const member = project(join('strict', 'member'), latest, ['node/application.mjs']);
+  const root = join(top, 'strict');
+  assert.equal(node(root, join(member, 'application.mjs')), '2\n');
+  for (const [name, path] of Object.entries(latest)) {
+    install(join(root, 'node_modules', '.pnpm', `${name}@6.0.0`), { [name]: path });
+  }
+  assert.equal(node(root, '--eval', "import('./member/application.mjs')"), '2\n');
 });
 
 test('node:test: ES modules, mock timers, and startServer without a socket', () => {
   const directory = project('node', latest, ['node/clients.test.mjs']);
-  assert.match(node(directory, '--test-reporter=tap', 'clients.test.mjs'), /# pass 9\n# fail 0/);
+  assert.match(node(directory, '--test-reporter=tap', 'clients.test.mjs'), /# pass 13\n# fail 0/);
 });
 
 test('a script exits by itself, but not while a command waits for its timeout or a near expiry', () => {
@@ -102,10 +152,10 @@ test('a script exits by itself, but not while a command waits for its timeout or
 });
 
 test('Bun: direct construction and mock.module', async () => {
-  const directory = project('bun', latest, ['node/bun.test.mjs']);
+  const directory = project('bun', { ...latest, iovalkey: 'iovalkey' }, ['node/bun.test.mjs']);
   assert.match(
     run(directory, await installBun(), 'test', `--timeout=${testTimeout}`),
-    /2 pass\n 0 fail/,
+    /3 pass\n 0 fail/,
   );
 });
 

@@ -1,7 +1,12 @@
-/** The options that make ioredis and node-redis use a socket in memory. */
+/**
+ * The options that make ioredis and node-redis use a socket in memory.
+ *
+ * (1) As on a network, a connection is never established during a chain of promise jobs. A
+ *     framework may create a client, and listen for `ready` many `await`s later.
+ */
 import type { InProcessSocket } from '../../in-process/socket.ts';
 import { builtin } from '../builtin.ts';
-import { setImmediate } from '../timers.ts';
+import { afterPromiseJobs, setImmediate } from '../timers.ts';
 
 export type OpenSocket<Options> = (options: Options, start?: Promise<unknown>) => InProcessSocket;
 
@@ -10,7 +15,11 @@ export function connectorFor<Options>(open: OpenSocket<Options>): new (options: 
   return class {
     readonly #options: Options;
     #socket: InProcessSocket | undefined;
-    #start: Promise<unknown> = Promise.resolve();
+    /**
+     * ioredis adds its listeners one promise job after `connect`. If the socket had closed by then,
+     * ioredis would wait for `process.nextTick`, which fake timers may hold back.
+     */
+    #listening: Promise<unknown> = Promise.resolve();
 
     constructor(options: Options) {
       this.#options = options;
@@ -20,13 +29,9 @@ export function connectorFor<Options>(open: OpenSocket<Options>): new (options: 
       return true;
     }
 
-    /**
-     * ioredis adds its listeners one promise job later. If the socket had connected or closed by
-     * then, ioredis would wait for `process.nextTick`, which fake timers may hold back.
-     */
     async connect(): Promise<InProcessSocket> {
-      this.#start = Promise.resolve().then().then();
-      this.#socket = open(this.#options, this.#start);
+      this.#listening = Promise.resolve().then().then();
+      this.#socket = open(this.#options, afterPromiseJobs());
       return this.#socket;
     }
 
@@ -34,7 +39,7 @@ export function connectorFor<Options>(open: OpenSocket<Options>): new (options: 
       const socket = this.#socket;
       if (socket === undefined) return;
       if (socket.connecting) {
-        void this.#start.then(() => socket.destroy());
+        void this.#listening.then(() => socket.destroy());
         return;
       }
       socket.end();
@@ -50,23 +55,48 @@ export function connectorFor<Options>(open: OpenSocket<Options>): new (options: 
  */
 export const socketOpener = Symbol.for('starling.socketOpener');
 
+type Open = OpenSocket<never>;
+
 let isWrapped = false;
+let route: ((options: object) => Open | undefined) | undefined;
+let openNext: Open | undefined;
 
 /** Returns the part of node-redis's `socket` option that selects `open`. */
 export function socketOptionsFor<Options>(open: (options: Options) => object): object {
-  if (!isWrapped) {
-    isWrapped = true;
-    wrap(builtin('node:net'), 'connect');
-    wrap(builtin('node:net'), 'createConnection');
-    wrap(builtin('node:tls'), 'connect');
-  }
+  wrapAll();
   return { [socketOpener]: open };
+}
+
+/** Lets `choose` decide about the sockets whose options select nothing. */
+export function routeSockets(choose: typeof route): void {
+  wrapAll();
+  route = choose;
+}
+
+/** Selects `open` for the socket that the running code is about to create. */
+export function routeNextSocket(open: Open): void {
+  openNext = open;
+  void Promise.resolve().then(() => {
+    openNext = undefined;
+  });
+}
+
+function wrapAll(): void {
+  if (isWrapped) return;
+  isWrapped = true;
+  wrap(builtin('node:net'), 'connect');
+  wrap(builtin('node:net'), 'createConnection');
+  wrap(builtin('node:tls'), 'connect');
 }
 
 function wrap(module: object, name: string): void {
   const apply = (real: () => unknown, self: unknown, args: unknown[]): unknown => {
-    const open = (args[0] as { [socketOpener]?: OpenSocket<unknown> } | undefined)?.[socketOpener];
-    return open === undefined ? Reflect.apply(real, self, args) : open(args[0]);
+    const [options] = args;
+    if (typeof options !== 'object' || options === null) return Reflect.apply(real, self, args);
+    const open: Open | undefined =
+      Reflect.get(options, socketOpener) ?? openNext ?? route?.(options);
+    openNext = undefined;
+    return open?.(options as never, afterPromiseJobs()) ?? Reflect.apply(real, self, args);
   };
   Reflect.set(module, name, new Proxy(Reflect.get(module, name), { apply }));
 }

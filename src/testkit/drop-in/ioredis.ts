@@ -1,16 +1,17 @@
 /**
  * Builds `starling/ioredis`: a subclass of the user's ioredis or iovalkey that connects in memory.
  *
- * (1) No step of a connection or a command waits for `process.nextTick`, `setImmediate` or I/O, so
- *     fake timers cannot stall it.
+ * (1) No step of a connection or a command waits for I/O or for the test's `process.nextTick` or
+ *     `setImmediate`, so fake timers cannot stall it.
  * (2) The real class is unchanged, unless the test calls `interceptClients`.
  */
 import { connectorFor } from '../../node/network/client-options.ts';
-import type { TimerScope } from '../live/scope-clock.ts';
 import type { CallOrder } from './call-order.ts';
+import { type Interceptor, ownerOf } from './interception.ts';
 import { applyMockOptions, type MockOptions } from './mock-options.ts';
+import { addedExports, realmOf, type TestScope } from './realm.ts';
 import { replaceMethods } from './replace-methods.ts';
-import { type Address, type Servers, selectedBy, serversOf } from './servers.ts';
+import { type Address, type Servers, selectedBy } from './servers.ts';
 
 type Options = Address & MockOptions & Record<string, unknown>;
 
@@ -26,6 +27,7 @@ interface Client {
   options: Options;
   [callOrder]?: CallOrder;
   emit(event: string, value?: unknown): boolean;
+  on(event: string, listener: (value?: unknown) => void): this;
   connect(): Promise<void>;
   parseOptions(...args: unknown[]): void;
   setStatus(status: string, value?: unknown): void;
@@ -39,6 +41,9 @@ interface ClientClass {
   readonly prototype: Client;
 }
 
+/** The exports object of the real package, which is also its client class. */
+type Package = ClientClass & { Cluster: ClientClass; SentinelIterator?: unknown };
+
 const callOrder = Symbol('callOrder');
 const handshakeCommands = new Set([
   'hello',
@@ -51,13 +56,12 @@ const handshakeCommands = new Set([
 ]);
 const resolved = Promise.resolve();
 
-/** `Real` is the exports object of the real package, which is also its client class. */
-export function dropInIoredis(
-  Real: ClientClass & { Cluster: ClientClass },
-  scope: TimerScope,
-): object {
-  const servers = serversOf(scope);
-  const methods = methodsInMemory(Real.prototype, servers);
+export function dropInIoredis(Real: Package, scope: TestScope): object {
+  if (Real.SentinelIterator === undefined) {
+    throw new Error('ioredis 5 or later is required; use startServer() with older versions');
+  }
+  const realm = realmOf(scope);
+  const methods = methodsInMemory(Real.prototype, realm.servers);
 
   class Redis extends Real {
     static createClient(...args: unknown[]): Redis {
@@ -76,16 +80,7 @@ export function dropInIoredis(
     Redis,
     ...('Valkey' in Real ? { Valkey: Redis } : {}),
     Cluster: clusterClass(Redis),
-    serverOf: (target?: unknown) => servers.find(target, (options) => options),
-    interceptClients(): () => void {
-      const undo = [
-        replaceMethods(Real.prototype, methods),
-        replaceMethods(Real.Cluster.prototype, { connect: refuseCluster }),
-      ];
-      return () => {
-        for (const restore of undo) restore();
-      };
-    },
+    ...addedExports(realm, interceptorOf(Real, realm.servers), (options) => options),
   };
   // Own, enumerable properties, because the interop helpers of compilers copy only those.
   for (const [name, value] of Object.entries({ ...Real, ...own })) {
@@ -99,6 +94,46 @@ export function dropInIoredis(
   return Redis;
 }
 
+function interceptorOf(Real: Package, servers: Servers): Interceptor {
+  const patch = (prototype: Client): (() => void) =>
+    replaceMethods(prototype, methodsInMemory(prototype, servers));
+  return {
+    library: 'ioredis',
+    begin(patchOnce) {
+      const { prototype } = Real.Cluster;
+      patchOnce(Real.prototype, () => patch(Real.prototype));
+      patchOnce(prototype, () => replaceMethods(prototype, { connect: refuseCluster }));
+    },
+    constructing(emitter, patchOnce) {
+      const cluster = 'resolveSrv' in emitter && ownerOf(emitter, 'refreshSlotsCache');
+      if (cluster) patchOnce(cluster, () => replaceMethods(cluster, { connect: refuseCluster }));
+      const prototype = 'parseOptions' in emitter && ownerOf(emitter, '_readyCheck');
+      if (!prototype) return;
+      patchOnce(prototype, () => {
+        // The first client of this copy has parsed its options, but has not used them yet.
+        redirect(emitter as Client, servers);
+        return patch(prototype as Client);
+      });
+    },
+  };
+}
+
+const connectors = new WeakMap<Servers, object>();
+
+function redirect(client: Client, servers: Servers): void {
+  const Connector = connectors.get(servers) ?? connectorFor(servers.openSocket);
+  connectors.set(servers, Connector);
+  const { data, ...options } = client.options;
+  // ioredis 5 reads a file for CLIENT SETINFO, and automatic pipelines wait for `setImmediate`.
+  client.options = {
+    ...options,
+    ...(selectedBy(options) === undefined && { Connector }),
+    disableClientInfo: true,
+    enableAutoPipelining: false,
+  };
+  applyMockOptions(servers.at(options), { ...options, data });
+}
+
 /** The original methods, which stay reachable while `interceptClients` has replaced them. */
 const originals = new WeakMap<
   Client,
@@ -110,19 +145,10 @@ function methodsInMemory(prototype: Client, servers: Servers): Partial<Client> &
     originals.get(prototype) ?? prototype;
   originals.set(prototype, { _readyCheck, disconnect, parseOptions, sendCommand });
   let isCheckingReady = false;
-  const Connector = connectorFor(servers.openSocket);
   return {
     parseOptions(...args) {
       parseOptions.apply(this, args);
-      const { data, ...options } = this.options;
-      // ioredis 5 reads a file for CLIENT SETINFO, and automatic pipelines wait for `setImmediate`.
-      this.options = {
-        ...options,
-        ...(selectedBy(options) === undefined && { Connector }),
-        disableClientInfo: true,
-        enableAutoPipelining: false,
-      };
-      applyMockOptions(servers.at(options), { ...options, data });
+      redirect(this, servers);
     },
 
     setStatus(status, value) {
@@ -171,27 +197,52 @@ function methodsInMemory(prototype: Client, servers: Servers): Partial<Client> &
   };
 }
 
+type ClusterOptions = Options & { readonly redisOptions?: Options };
+
 /** A stand-in for `Cluster`: a client of the server at the first startup node's address. */
 function clusterClass(Redis: ClientClass): ClientClass {
   // ioredis routes pipelines by slot if the class is named `Cluster`.
   return class ClusterClient extends Redis {
     readonly startupNodes: readonly unknown[];
+    // Not private fields, because libraries call these methods through proxies.
+    readonly clusterOptions: ClusterOptions;
+    nodeClient: Client | undefined;
 
     constructor(...args: unknown[]) {
-      const [nodes = [], options = {}] = args as [unknown[]?, { redisOptions?: object }?];
-      super(nodes[0], { ...options.redisOptions, ...options });
+      const [nodes = [], options = {}] = args as [unknown[]?, ClusterOptions?];
+      // The real class has no limit on retries, and BullMQ's Worker refuses a client with one.
+      super(nodes[0], { maxRetriesPerRequest: null, ...options.redisOptions, ...options });
       this.startupNodes = nodes;
+      const redisOptions = { ...options.redisOptions, data: undefined };
+      this.clusterOptions = { ...options, data: undefined, redisOptions };
     }
 
+    /** As in the real class, a node's client has the `keyPrefix` of `redisOptions` only. */
     nodes(role = 'all'): Client[] {
-      if (role === 'all' || role === 'master') return [this];
       if (role === 'slave') return [];
-      throw new Error(`Invalid role "${role}". Expected "all", "master" or "slave"`);
+      if (role !== 'all' && role !== 'master') {
+        throw new Error(`Invalid role "${role}". Expected "all", "master" or "slave"`);
+      }
+      const keyPrefix = this.clusterOptions.redisOptions?.keyPrefix ?? '';
+      if (keyPrefix === this.options.keyPrefix || this.status === 'end') return [this];
+      this.nodeClient ??= new Redis({ ...this.options, keyPrefix }).on('error', (error) =>
+        this.emit('node error', error),
+      );
+      return [this.nodeClient];
     }
 
-    duplicate(nodes: readonly unknown[] = [], override: object = {}): ClusterClient {
+    override setStatus(status: string, value?: unknown): void {
+      super.setStatus(status, value);
+      if (status !== 'close') return;
+      this.nodeClient?.disconnect();
+      this.nodeClient = undefined;
+    }
+
+    /** `isCluster` is false, so libraries pass options as the first argument. */
+    duplicate(nodes: object = [], override: object = {}): ClusterClient {
+      if (!Array.isArray(nodes)) return this.duplicate([], nodes);
       const startupNodes = nodes.length > 0 ? nodes : this.startupNodes;
-      return new ClusterClient(startupNodes, { ...this.options, ...override });
+      return new ClusterClient(startupNodes, { ...this.clusterOptions, ...override });
     }
   };
 }

@@ -6,19 +6,27 @@
  *     `setImmediate`, which fake timers hold back and jsdom lacks.
  * (2) Other clients of the same package still use real sockets, unless the test calls
  *     `interceptClients`.
+ * (3) A `create` function that is not known to pass these options on works only while clients are
+ *     intercepted. A new release of node-redis therefore cannot add a path to the network.
  */
-import { socketOpener, socketOptionsFor } from '../../node/network/client-options.ts';
-import type { TimerScope } from '../live/scope-clock.ts';
+import {
+  routeNextSocket,
+  socketOpener,
+  socketOptionsFor,
+} from '../../node/network/client-options.ts';
+import { type Interceptor, ownerOf, watchEmitters } from './interception.ts';
+import { addedExports, realmOf, type TestScope } from './realm.ts';
 import { replaceMethods } from './replace-methods.ts';
-import { type Address, selectedBy, serversOf } from './servers.ts';
+import { type Address, type Servers, selectedBy } from './servers.ts';
 
 interface Options {
   readonly socket?: Address;
+  readonly commandOptions?: object;
 }
 
 type Method = (this: { readonly options?: Options }, ...args: never[]) => unknown;
 type Create = (options?: Options, ...more: unknown[]) => unknown;
-type Scope = TimerScope & { setImmediate?: (run: () => void, ...args: unknown[]) => unknown };
+type Scope = TestScope & { setImmediate?: (run: () => void, ...args: unknown[]) => unknown };
 
 /** Two classes that `@redis/client` does not export. */
 export interface Internals {
@@ -31,16 +39,51 @@ export interface Internals {
   readonly Socket: { readonly prototype: Record<string, Method> };
 }
 
+/** The members of node-redis's socket class that are used here. */
+interface Socket {
+  readonly isOpen: boolean;
+  connect(): unknown;
+  emit(...args: unknown[]): unknown;
+}
+
 const prepared = new WeakSet<object>();
 
 /** `real` is the exports object of `redis` or `@redis/client`. */
 export function dropInNodeRedis(
   real: Readonly<Record<string, Create>>,
-  internals: Internals,
   scope: Scope,
+  internals = internalsOf(real),
 ): object {
-  const servers = serversOf(scope);
-  const inMemory = (options?: Options): Options => ({
+  const realm = realmOf(scope);
+  prepare(internals, scope);
+  const interceptor = interceptorOf(internals, realm.servers, scope);
+  const exported: Record<string, unknown> = {
+    ...real,
+    ...addedExports(realm, interceptor, ({ socket }: Options) => socket ?? {}),
+  };
+  const replace =
+    (name: string, create: Create): Create =>
+    (options, ...more) => {
+      if (/^(?:create|Redis)Client(?:Pool)?$/.test(name)) {
+        return create(inMemory(options, scope), ...more);
+      }
+      const [group] = /Cluster|Sentinel/.exec(name) ?? [];
+      if (group !== undefined) refuse(name, `start${group}`);
+      if (realm.interception.covers('redis')) return create(options, ...more);
+      throw new Error(`${name} would use the network; call interceptClients() first`);
+    };
+  for (const [name, value] of Object.entries(real)) {
+    if (/^create[A-Z]/.test(name)) exported[name] = replace(name, value);
+    else if (/^Redis(?:Client|ClientPool|Cluster|Sentinel)$/.test(name)) {
+      exported[name] = classWith(value, (create) => replace(name, create));
+    }
+  }
+  return exported;
+}
+
+function inMemory(options: Options | undefined, scope: Scope): Options {
+  const { servers } = realmOf(scope);
+  return {
     ...options,
     socket: {
       ...options?.socket,
@@ -48,32 +91,72 @@ export function dropInNodeRedis(
     },
     // The handshake for maintenance notifications looks up the host name.
     ...{ maintNotifications: 'disabled' },
+    // The default timeout of version 6.4 needs Node's timers, which jsdom replaces.
+    ...('document' in scope && {
+      commandOptions: { timeout: undefined, ...options?.commandOptions },
+    }),
+  };
+}
+
+/** In a bundle, the classes cannot be loaded by path. A client that never connects reveals them. */
+function internalsOf(real: Readonly<Record<string, Create>>): Internals {
+  const found: Internals[] = [];
+  const stop = watchEmitters(onNewClient((internals) => found.push(internals)));
+  try {
+    real.createClient();
+  } finally {
+    stop();
+  }
+  if (found.length === 0) throw new Error('A bundled drop-in needs node-redis 4.1 to 6 on Node.js');
+  return found[0];
+}
+
+/** Returns an observer of new emitters. A client's constructor creates its socket. */
+function onNewClient(
+  found: (internals: Internals, options: Options | undefined, socket: Socket) => void,
+): (emitter: object) => void {
+  let last: { readonly client: { options?: Options }; readonly Client: object } | undefined;
+  return (emitter) => {
+    const Class = ownerOf(emitter, 'isOpen')?.constructor;
+    if (Class === undefined) return;
+    const before = last;
+    last = 'parseURL' in Class ? { client: emitter, Client: Class } : undefined;
+    if (before === undefined || !('quit' in emitter) || 'duplicate' in emitter) return;
+    const internals = { Client: before.Client, Socket: Class } as Internals;
+    found(internals, before.client.options, emitter as unknown as Socket);
+  };
+}
+
+function interceptorOf(own: Internals, servers: Servers, scope: Scope): Interceptor {
+  return {
+    library: 'redis',
+    begin: (patchOnce) => patchOnce(own.Client, () => intercept(own, scope)),
+    constructing: onNewClient((internals, options, socket) => {
+      prepare(internals, scope);
+      if (isInMemory(options)) return;
+      // The client's duplicates inherit these, but its socket has been given the earlier options.
+      for (const [name, value] of Object.entries(inMemory(options, scope))) {
+        Reflect.set(options ?? {}, name, value);
+      }
+      redirectSocket(socket, servers);
+    }),
+  };
+}
+
+/** A socket calls Node's `connect` within its own `connect`, and right after `reconnecting`. */
+function redirectSocket(socket: Socket, servers: Servers): void {
+  const { connect, emit } = socket;
+  replaceMethods(socket, {
+    connect(): unknown {
+      if (!socket.isOpen) routeNextSocket(servers.openSocket);
+      return connect.call(socket);
+    },
+    emit(...args: unknown[]): unknown {
+      const result = emit.apply(socket, args);
+      if (args[0] === 'reconnecting' && socket.isOpen) routeNextSocket(servers.openSocket);
+      return result;
+    },
   });
-  if (!prepared.has(internals.Client)) {
-    prepared.add(internals.Client);
-    prepare(internals, scope);
-  }
-  const exported: Record<string, unknown> = {
-    ...real,
-    serverOf: (target?: unknown) => servers.find(target, ({ socket }: Options) => socket ?? {}),
-    interceptClients: () => intercept(internals, inMemory),
-  };
-  const redirect =
-    (create: Create): Create =>
-    (options, ...more) =>
-      create(inMemory(options), ...more);
-  const kinds: Record<string, (create: Create) => Create> = {
-    Client: redirect,
-    ClientPool: redirect,
-    Cluster: () => () => refuse('createCluster', 'startCluster'),
-    Sentinel: () => () => refuse('createSentinel', 'startSentinel'),
-  };
-  for (const [kind, replace] of Object.entries(kinds)) {
-    const { [`create${kind}`]: create, [`Redis${kind}`]: Class } = real;
-    if (create !== undefined) exported[`create${kind}`] = replace(create);
-    if (Class !== undefined) exported[`Redis${kind}`] = classWith(Class, replace);
-  }
-  return exported;
 }
 
 /** Version 6 exports its classes. Applies `replace` to each way in which they create a client. */
@@ -94,25 +177,27 @@ function refuse(name: string, replacement: string): never {
   throw new Error(`${name} needs several servers; use ${replacement}() with the real node-redis`);
 }
 
-function intercept({ Client }: Internals, inMemory: (options?: Options) => Options): () => void {
+function intercept({ Client }: Internals, scope: Scope): () => void {
   const { extend, factory } = Client;
   if (factory !== undefined) {
     return replaceMethods(Client, {
       factory(config: unknown): Create {
         const create = factory.call(Client, config);
-        return (options) => create(inMemory(options));
+        return (options) => create(inMemory(options, scope));
       },
     });
   }
   return replaceMethods(Client, {
     extend: (config: unknown) =>
       new Proxy(extend?.call(Client, config) ?? Object, {
-        construct: (target, [options]) => new target(inMemory(options)),
+        construct: (target, [options]) => new target(inMemory(options, scope)),
       }),
   });
 }
 
 function prepare({ Client, Socket }: Internals, scope: Scope): void {
+  if (prepared.has(Client)) return;
+  prepared.add(Client);
   const methods: Record<string, Method> = {};
   for (const [name, { value }] of Object.entries(
     Object.getOwnPropertyDescriptors(Client.prototype),
@@ -127,7 +212,7 @@ function prepare({ Client, Socket }: Internals, scope: Scope): void {
   const { duplicate } = Client.prototype;
   methods.duplicate = function (overrides?: Options) {
     const open = this.options?.socket?.[socketOpener];
-    const socket = open && overrides?.socket && { [socketOpener]: open, ...overrides.socket };
+    const socket = open && { [socketOpener]: open, ...{ ...this.options, ...overrides }.socket };
     return duplicate.call(this, (socket ? { ...overrides, socket } : overrides) as never);
   };
   replaceMethods(Client.prototype, methods);

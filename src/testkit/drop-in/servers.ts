@@ -2,20 +2,27 @@
  * The servers of the drop-in clients: one for each address that a test names, started on first use.
  *
  * (1) The servers belong to the test's global object, so each Jest file starts without any.
+ *     Vitest's files can share that object and their clients. A new file then empties the servers.
  * (2) A server accepts any credentials until the test sets a password or creates that user.
  * (3) The options `ioredis` and `nodeRedis` of a server in memory select that server, whatever
  *     address they contain. No address leads to a fork, or to a server from `startServer`.
  */
-import type { InProcessSocket } from '../../in-process/socket.ts';
+import { InProcessNetwork } from '../../in-process/network.ts';
+import { RunQueue } from '../../in-process/run-queue.ts';
+import { InProcessSocket } from '../../in-process/socket.ts';
 import { socketOpener } from '../../node/network/client-options.ts';
+import { backgroundTimer, setImmediate } from '../../node/timers.ts';
+import { OwnRequests } from '../../server/own-requests.ts';
 import type { Server } from '../../server/server.ts';
+import { inEvent } from '../data/change.ts';
 import { attemptNow, planOf } from '../live/launch.ts';
 import { MemoryTransport } from '../live/memory-transport.ts';
 import { nodesInMemory } from '../live/node.ts';
-import type { TimerScope } from '../live/scope-clock.ts';
+import { systemScope, type TimerScope } from '../live/scope-clock.ts';
 import { LiveServer, portInMemory } from '../live/server.ts';
 import { World } from '../live/world.ts';
 import { CallOrder } from './call-order.ts';
+import { replaceMethods } from './replace-methods.ts';
 
 /** The address in a client's options. */
 export interface Address {
@@ -37,47 +44,108 @@ export interface DropInServer {
 }
 
 const loopbackNames: ReadonlySet<string> = new Set(['', 'localhost', '127.0.0.1', '::1']);
-const tables = new WeakMap<TimerScope, Servers>();
 const entries = new WeakMap<LiveServer, DropInServer>();
 
-export function serversOf(scope: TimerScope): Servers {
-  const servers = tables.get(scope) ?? new Servers(scope);
-  tables.set(scope, servers);
-  return servers;
+/** Applies to the address with this key, or to all addresses. */
+interface Rule {
+  readonly key: string | undefined;
 }
 
 export class Servers {
   readonly #scope: TimerScope;
   readonly #servers = new Map<string, DropInServer>();
+  readonly #refusing = new Set<Rule>();
+  readonly #onRealTime = new Set<Rule>();
+  #file: unknown;
 
   constructor(scope: TimerScope) {
     this.#scope = scope;
+    this.#file = vitestFileOf(scope);
   }
 
   /** A server that the test has closed is replaced by an empty one. */
   at(address: Address): DropInServer {
     const selected = selectedBy(address);
     if (selected !== undefined) return selected;
+    this.#noticeNewFile();
     const key = keyOf(address);
     const known = this.#servers.get(key);
     if (known !== undefined && !known.server.isClosed) return known;
     const started = this.#start(address);
     this.#servers.set(key, started);
+    this.#noticeNewFileIn(started.server, ['load', 'restore', 'snapshot', 'fork']);
     return started;
   }
 
   readonly openSocket = (address: Address, start?: Promise<unknown>): InProcessSocket => {
+    if (applies(this.#refusing, keyOf(address))) return refusedSocket(address, start);
     const { server, transport } = this.at(address);
-    return transport.socketTo(server.port, start);
+    const socket = transport.socketTo(server.port, start);
+    this.#noticeNewFileIn(socket, ['write']);
+    return socket;
   };
+
+  /** Returns a function that undoes this. */
+  refuseConnections(url: unknown): () => void {
+    const rule = { key: keyOfUrl('refuseConnections', url) };
+    this.#refusing.add(rule);
+    return () => void this.#refusing.delete(rule);
+  }
+
+  /** Returns a function that undoes this. */
+  useRealTime(url: unknown): () => void {
+    const rule = { key: url === undefined ? undefined : keyOfUrl('useRealTime', url) };
+    const apply = (): void => {
+      for (const [key, { transport }] of this.#servers) transport.clock.follow(this.#scopeOf(key));
+    };
+    this.#onRealTime.add(rule);
+    apply();
+    return () => {
+      this.#onRealTime.delete(rule);
+      apply();
+    };
+  }
+
+  #scopeOf(key: string): TimerScope {
+    return applies(this.#onRealTime, key) ? systemScope : this.#scope;
+  }
+
+  /** True for the kind of address that a server has if the test itself started it. */
+  looksTemporary(address: Address): boolean {
+    const key = keyOf(address);
+    return remoteHostOf(address) === undefined && key !== keyOf({}) && !this.#servers.has(key);
+  }
+
+  /** See (1). Vitest announces a new file to no module that is already loaded. */
+  #noticeNewFile(): void {
+    const file = vitestFileOf(this.#scope) ?? this.#file;
+    if (file === this.#file) return;
+    this.#file = file;
+    for (const [key, { server }] of this.#servers) {
+      if (server.isAwake && !server.server.replication.isReplica) {
+        inEvent(server.server, () => new OwnRequests(server.server).run('FLUSHALL'));
+        server.clearCommands();
+      } else this.#servers.delete(key);
+    }
+  }
+
+  #noticeNewFileIn(target: object, methods: readonly string[]): void {
+    for (const name of this.#file === undefined ? [] : methods) {
+      const method = Reflect.get(target, name);
+      replaceMethods(target, {
+        [name]: (...args: unknown[]): unknown => {
+          this.#noticeNewFile();
+          return method.apply(target, args);
+        },
+      });
+    }
+  }
 
   /** Returns the server for the argument of `serverOf`. `addressOf` reads a client's options. */
   find(target: unknown, addressOf: (options: never) => Address): LiveServer {
     if (target === undefined) return this.at({}).server;
-    if (typeof target === 'string' && URL.canParse(target)) {
-      const { hostname, port } = new URL(target);
-      if (hostname !== '') return this.at({ host: hostname, port }).server;
-    }
+    const address = addressOfUrl(target);
+    if (address !== undefined) return this.at(address).server;
     const options = (target as { options?: never } | null)?.options;
     if (options !== undefined) return this.at(addressOf(options)).server;
     throw new TypeError("serverOf: expected a client or a URL such as 'redis://localhost:6379'");
@@ -85,7 +153,7 @@ export class Servers {
 
   #start(address: Address): DropInServer {
     const port = Number(address.port);
-    const transport = new MemoryTransport(this.#scope, remoteHostOf(address));
+    const transport = new MemoryTransport(this.#scopeOf(keyOf(address)), remoteHostOf(address));
     const world = new World(false, transport);
     world.date.scope = this.#scope;
     const plan = { ...planOf({ listen: false }), prepare: acceptAnyLogin };
@@ -110,6 +178,34 @@ function entryOf(server: LiveServer, transport: MemoryTransport): DropInServer {
 
 function acceptAnyLogin({ engine }: Server): void {
   engine.acl.acceptsAnyLogin = true;
+}
+
+function vitestFileOf(scope: object): unknown {
+  return Reflect.get(scope, '__vitest_worker__')?.filepath;
+}
+
+function applies(rules: ReadonlySet<Rule>, key: string): boolean {
+  return [...rules].some((rule) => (rule.key ?? key) === key);
+}
+
+/** Returns a socket on a network that has no listener. */
+function refusedSocket(address: Address, start?: Promise<unknown>): InProcessSocket {
+  const network = new InProcessNetwork(new RunQueue(setImmediate).soon);
+  const host = remoteHostOf(address) ?? '127.0.0.1';
+  const to = { host, port: Number(address.port) || portInMemory };
+  return new InProcessSocket(network, to, { after: backgroundTimer, start });
+}
+
+function addressOfUrl(url: unknown): Address | undefined {
+  if (typeof url !== 'string' || !URL.canParse(url)) return undefined;
+  const { hostname, port } = new URL(url);
+  return hostname === '' ? undefined : { host: hostname, port };
+}
+
+function keyOfUrl(caller: string, url: unknown): string {
+  const address = addressOfUrl(url);
+  if (address !== undefined) return keyOf(address);
+  throw new TypeError(`${caller}: expected a URL such as 'redis://localhost:6379'`);
 }
 
 function keyOf({ host, name, path, port, sentinels }: Address): string {

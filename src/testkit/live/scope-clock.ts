@@ -5,33 +5,49 @@
  * (1) An idle server has no timer and does not read `Date`. Its due timers run when the next
  *     request arrives. It therefore never delays the exit of the process, `runAllTimers` ends, and
  *     the server of a finished test file can be garbage collected.
- * (2) The deadline of a blocked command is a timer of the test's global object. A fake timer fires
- *     when the test advances it, and a real one keeps the process alive.
+ * (2) The timeout of a blocked command or of CLIENT PAUSE is a timer of the test's global object. A
+ *     fake timer fires when the test advances it, and a real one keeps the process alive. The wait
+ *     then ends even if `Date` has stood still or gone back, unless the server's clock is frozen.
  * (3) While clients wait for the server's own timers, those run on real time too, whatever happens
  *     to the fake timers.
  * (4) Under a fake `Date`, no time passes during a request, and keys expire at their deadline
  *     instead of a millisecond later. Advancing by exactly a TTL then expires the key.
- * (5) While a subscriber may be waiting for expiry events, the earliest expiry has a fake timer.
- *     On real time it keeps the process alive, but only if it is near.
+ * (5) While a subscriber or a client-side cache must learn of expiries, the earliest one has a fake
+ *     timer. On real time a subscriber keeps the process alive, but only if that expiry is near.
  */
 import {
+  backgroundTimer,
   clearTimeout,
   dateNow,
   isNative,
   monotonicMs,
-  SystemDate,
   setImmediate,
   setTimeout,
 } from '../../node/timers.ts';
 import { delayMsMax, type Timer } from '../../platform/clock.ts';
 import type { Server } from '../../server/server.ts';
+import { indexedAt } from '../../values/timed-root.ts';
 import { type DateScope, unlinked } from '../linked-date.ts';
-import type { TimeSource } from './time.ts';
+import { readFakeDate } from './fake-date.ts';
+import type { Time, TimeSource } from './time.ts';
 import type { NetworkHost } from './wires.ts';
 
 export interface TimerScope extends DateScope {
   readonly setTimeout: (run: () => void, delayMs: number) => unknown;
   readonly clearTimeout: (timer: never) => void;
+}
+
+/** A wait with a deadline; see (2). */
+interface Wait {
+  readonly atMs: number;
+  isOver(): boolean;
+  timeOut(): void;
+}
+
+interface WaitTimer {
+  cancel(): void;
+  /** Continues on real time if the timer was fake, and the fake timers have been uninstalled. */
+  check(): void;
 }
 
 /** Time passes again after this long in one request, so that an endless script counts as busy. */
@@ -47,14 +63,14 @@ const nearMsMax = 5000;
 const searchedKeysMax = 1000;
 
 export class ScopeClock implements TimeSource {
-  readonly #scope: TimerScope;
+  #scope: TimerScope;
+  #time: Time | undefined;
   #server: Server | undefined;
   #place: NetworkHost | undefined;
   /** `Time` has one alarm at a time. */
   #alarm: { readonly dueUs: number; readonly run: () => void } | undefined;
   #realTimer: ReturnType<typeof setTimeout> | undefined;
-  /** Each function cancels the timer of one deadline. */
-  readonly #deadlines = new Set<() => void>();
+  readonly #waits = new Map<Wait, WaitTimer>();
   /** The fake timer of the earliest expiry. It stays here after it has fired. */
   #expiry:
     | { readonly atMs: number; readonly set: unknown; readonly cancel: () => void }
@@ -73,6 +89,15 @@ export class ScopeClock implements TimeSource {
     this.#scope = scope;
   }
 
+  followedBy(time: Time): void {
+    this.#time = time;
+  }
+
+  /** Uses the `Date` and the timers of `scope` from now on. */
+  follow(scope: TimerScope): void {
+    this.#scope = scope;
+  }
+
   /** Must be called after each start of the server. */
   attach(server: Server, place: NetworkHost): void {
     this.#server = server;
@@ -81,7 +106,25 @@ export class ScopeClock implements TimeSource {
     const { deadlineSet } = engine;
     engine.deadlineSet = (atMs) => {
       deadlineSet?.(atMs);
-      this.#wakeAt(server, atMs, 0);
+      const { session } = engine.context;
+      const { blocked } = session;
+      this.#await(server, {
+        atMs,
+        isOver: () => blocked === undefined || session.blocked !== blocked,
+        // The other kind of deadline is a time of day at which the command runs again.
+        timeOut: () => atMs === blocked?.deadlineMs && engine.unblock(session, undefined),
+      });
+    };
+    const { clientPauseChanged } = engine.pause;
+    let latest: object | undefined;
+    engine.pause.clientPauseChanged = (period) => {
+      clientPauseChanged?.(period);
+      latest = period;
+      if (period === undefined) return;
+      const isOver = (): boolean => latest !== period || engine.pause.untilMs === 0;
+      const timeOut = (): void => engine.unpause('client');
+      // Only a paused command keeps the process alive; see (3).
+      unref(this.#await(server, { atMs: period.untilMs, isOver, timeOut }));
     };
   }
 
@@ -91,11 +134,10 @@ export class ScopeClock implements TimeSource {
     const { now } = date;
     if (now !== this.#now) {
       this.#now = now;
-      this.#isFake = !isNative(now);
+      // A mock of the whole class may lack the function.
+      this.#isFake = typeof now === 'function' && !isNative(now);
     }
-    // A mock function without an implementation returns undefined.
-    const ms = Math.floor(Number(date.now()));
-    return ms >= 0 && ms <= Number.MAX_SAFE_INTEGER ? ms : dateNow();
+    return this.#isFake ? readFakeDate(date) : dateNow();
   }
 
   monotonicUs(): number {
@@ -116,7 +158,8 @@ export class ScopeClock implements TimeSource {
 
   wakes(): void {
     const ms = this.nowMs();
-    const notifies = this.#isFake && this.#server?.engine.notifyFlags !== 0;
+    const engine = this.#server?.engine;
+    const notifies = this.#isFake && (engine?.notifyFlags !== 0 || engine.tracking.isOn);
     // The promise job runs after the request, and before its caller can advance the timers.
     if (notifies || this.#expiry !== undefined) void Promise.resolve().then(this.#watchExpiry);
     // Requests of one turn share a reading of the clock, so it is not moved between them.
@@ -148,22 +191,39 @@ export class ScopeClock implements TimeSource {
     if (gates.busy === undefined && !isLoading) server.event(() => server.expire('slow'));
   }
 
-  /** See (2). */
-  #wakeAt(server: Server, atMs: number, retries: number): void {
+  /** Returns the scope's timer; see (2). */
+  #await(server: Server, wait: Wait, retries = 0): unknown {
     const { clock } = server.platform;
-    const fire = (): void => {
-      this.#deadlines.delete(cancel);
-      const leftMs = atMs - clock.nowMs();
-      if (leftMs > 0 && leftMs <= earlyMsMax && retries < retriesMax) {
-        this.#wakeAt(server, atMs, retries + 1);
-      }
-      clock.soon(() => {
-        this.wakes();
-        server.event(() => server.engine.expireWaits());
+    const end = (): void => {
+      this.wakes();
+      server.event(() => {
+        if (!wait.isOver() && this.#time?.stands !== true) wait.timeOut();
+        server.engine.expireWaits();
       });
     };
-    const { cancel } = this.#setTimer(atMs - clock.nowMs(), fire);
-    this.#deadlines.add(cancel);
+    const fire = (): void => {
+      if (!this.#waits.has(wait)) return;
+      const leftMs = wait.atMs - clock.nowMs();
+      const isEarly = leftMs > 0 && leftMs <= earlyMsMax && retries < retriesMax;
+      if (isEarly) this.#await(server, wait, retries + 1);
+      else clock.soon(end);
+    };
+    const delayMs = Math.max(0, wait.atMs - clock.nowMs());
+    // A longer wait than a timer supports ends by the time of day alone.
+    const run = delayMs > delayMsMax ? (): void => {} : fire;
+    const { cancel, timer } = this.#setTimer(delayMs, run);
+    const wasFake = this.#isFake;
+    let substitute: Timer | undefined;
+    this.#waits.set(wait, {
+      cancel: () => {
+        cancel();
+        substitute?.cancel();
+      },
+      check: () => {
+        if (wasFake && !this.#isFake) substitute ??= backgroundTimer(delayMs, run);
+      },
+    });
+    return timer;
   }
 
   /** See (5). */
@@ -179,7 +239,7 @@ export class ScopeClock implements TimeSource {
     const fire = (): void => clock.soon(() => this.wakes());
     const { cancel, timer } = this.#setTimer(atMs - clock.nowMs(), fire);
     // The timer is real if the test has replaced only `Date`.
-    (timer as { unref?: () => void } | undefined)?.unref?.();
+    unref(timer);
     this.#expiry = { atMs, set, cancel };
   };
 
@@ -223,9 +283,11 @@ export class ScopeClock implements TimeSource {
     const server = this.#server;
     if (server === undefined) return;
     const { engine } = server;
-    if (engine.blocking.count === 0) {
-      for (const cancel of this.#deadlines) cancel();
-      this.#deadlines.clear();
+    for (const [wait, timer] of this.#waits) {
+      if (wait.isOver()) {
+        timer.cancel();
+        this.#waits.delete(wait);
+      } else timer.check();
     }
     if (this.#alarm === undefined) return;
     const isAwaited =
@@ -233,8 +295,8 @@ export class ScopeClock implements TimeSource {
       engine.blocking.pausedCount > 0 ||
       engine.gates.busy !== undefined ||
       engine.isLoading ||
-      (!this.#isFake && isNear(awaitedExpiryMs(server), server));
-    if (!isAwaited && !mayNotify(server) && this.#deadlines.size === 0) return;
+      (!this.#isFake && hasSubscriber(server) && isNear(awaitedExpiryMs(server), server));
+    if (!isAwaited && !mayNotify(server) && this.#waits.size === 0) return;
     const delayMs = Math.ceil((this.#alarm.dueUs - this.monotonicUs()) / 1000);
     this.#realTimer = setTimeout(this.#poll, Math.min(Math.max(1, delayMs), delayMsMax));
     if (!isAwaited) this.#realTimer.unref();
@@ -250,26 +312,42 @@ export class ScopeClock implements TimeSource {
     this.#server = undefined;
     this.#watchExpiry();
     clearTimeout(this.#realTimer);
-    for (const cancel of this.#deadlines) cancel();
-    this.#deadlines.clear();
+    for (const timer of this.#waits.values()) timer.cancel();
+    this.#waits.clear();
   }
 }
 
-/** True if a subscriber may be waiting for the event of a key that expires. */
-function mayNotify({ engine }: Server): boolean {
+function unref(timer: unknown): void {
+  (timer as { unref?: () => void } | undefined)?.unref?.();
+}
+
+function hasSubscriber({ engine }: Server): boolean {
+  return engine.notifyFlags !== 0 && !engine.pubsub.isQuiet;
+}
+
+/** True if a client may have to be notified of a key or a hash field that expires. */
+function mayNotify(server: Server): boolean {
+  const { keyspace, tracking } = server.engine;
   return (
-    engine.notifyFlags !== 0 &&
-    !engine.pubsub.isQuiet &&
-    engine.keyspace.databases.some(({ expiringSize }) => expiringSize > 0)
+    (hasSubscriber(server) || tracking.isOn) &&
+    keyspace.databases.some(
+      (db) => db.expiringSize > 0 || db.nextTimedHash(Number.POSITIVE_INFINITY) !== 0,
+    )
   );
 }
 
-/** Returns the earliest expiry that a subscriber may be waiting for, or Infinity. */
+/** Returns the earliest expiry of which a client may have to be notified, or Infinity. */
 function awaitedExpiryMs(server: Server): number {
-  if (!mayNotify(server)) return Number.POSITIVE_INFINITY;
-  return server.engine.keyspace.databases
-    .filter(({ expiringSize }) => expiringSize > 0 && expiringSize <= searchedKeysMax)
-    .reduce((ms, database) => Math.min(ms, database.earliestExpiryMs()), Number.POSITIVE_INFINITY);
+  const { arena, databases } = server.engine.keyspace;
+  let ms = Number.POSITIVE_INFINITY;
+  for (const db of mayNotify(server) ? databases : []) {
+    const isSearched = db.expiringSize > 0 && db.expiringSize <= searchedKeysMax;
+    if (isSearched) ms = Math.min(ms, db.earliestExpiryMs());
+    const hashRef = db.nextTimedHash(ms);
+    // A field is always valid during the millisecond of its expiry.
+    if (hashRef !== 0) ms = indexedAt(arena, hashRef) + 1;
+  }
+  return ms;
 }
 
 /** A past expiry stops being near too, because a paused server or a replica keeps the key. */
@@ -278,4 +356,9 @@ function isNear(atMs: number, { platform }: Server): boolean {
 }
 
 /** The real clock and timers, for a server that fake timers must not affect. */
-export const systemScope: TimerScope = { Date: SystemDate, setTimeout, clearTimeout };
+export const systemScope: TimerScope = {
+  // A test can replace the `now` of the system's `Date`.
+  Date: { now: dateNow } as DateConstructor,
+  setTimeout,
+  clearTimeout,
+};

@@ -32,6 +32,8 @@ const pauseUsMin = 250_000;
 export interface TimeSource extends Pick<Clock, 'nowMs' | 'monotonicUs' | 'after'> {
   /** Called before a node does work. */
   wakes?(): void;
+  /** Called with the clock that follows this source. */
+  followedBy?(time: Time): void;
 }
 
 export class Time {
@@ -60,6 +62,7 @@ export class Time {
 
   constructor(real: TimeSource) {
     this.#real = real;
+    real.followedBy?.(this);
   }
 
   /** Copies the time of day from `other`, and stops if `other` is stopped. */

@@ -170,3 +170,12 @@ test("the ready check asks only whether the server is loading, unlike the test's
   await client.ping();
   expect(seen.sort()).toEqual(['info', 'info persistence']);
 });
+
+test("Cluster's keyPrefix does not apply to its nodes", async () => {
+  const cluster = new Redis.Cluster([{ port }], { keyPrefix: 'p:' });
+  await cluster.duplicate().set('k', 'v');
+  const [node] = cluster.nodes('master');
+  expect(await node.mget(await node.keys('*'))).toEqual(['v']);
+  cluster.disconnect();
+  await new Promise((resolve) => node.once('end', resolve));
+});

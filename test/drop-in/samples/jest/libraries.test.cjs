@@ -39,3 +39,12 @@ test("socket.io's adapter carries an event between two servers", async () => {
   one.serverSideEmit('hello', 'world');
   expect(await heard).toBe('world');
 });
+
+test("BullMQ's Worker accepts the Cluster stand-in", async () => {
+  const connection = new Redis.Cluster([{ host: 'cluster.invalid' }]);
+  const worker = new Worker('{jobs}', async () => 'done', { connection });
+  const completed = new Promise((resolve) => worker.once('completed', resolve));
+  await new Queue('{jobs}', { connection }).add('job', {});
+  expect((await completed).returnvalue).toBe('done');
+  await worker.close();
+});

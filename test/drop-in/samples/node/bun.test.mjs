@@ -15,4 +15,12 @@ test('setSystemTime moves the clock', async () => {
   const redis = new replacement.Redis();
   setSystemTime(new Date(Date.now() + 61_000));
   expect(await redis.get('k')).toBeNull();
+  expect(await redis.blpop('list', 0.01)).toBeNull();
+});
+
+test('interceptClients reaches another copy of a client', async () => {
+  replacement.interceptClients();
+  const { default: Valkey } = await import('iovalkey');
+  await new Valkey({ path: './absent.sock' }).set('k', 'v');
+  expect(await new replacement.Redis({ path: './absent.sock' }).get('k')).toBe('v');
 });

@@ -1,5 +1,6 @@
 /** The drop-in clients with `node:test`, and `startServer` on the same transport. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import * as realIoredis from 'ioredis';
 import * as realRedis from 'redis';
@@ -64,10 +65,7 @@ test("node-redis's classes connect in memory too, and clusters are refused at on
 test('the modules have every export of the real ones', () => {
   const missing = (real, own) => Object.keys(real.default).filter((name) => !(name in own));
   assert.deepEqual(missing(realRedis, redis), []);
-  assert.deepEqual(
-    missing(realIoredis, ioredis).filter((name) => name !== 'defaultOptions'),
-    [],
-  );
+  assert.deepEqual(missing(realIoredis, ioredis), []);
   assert.ok(new Redis() instanceof realIoredis.Redis);
 });
 
@@ -109,4 +107,52 @@ test('a script that never ends can be killed', async () => {
   await assert.rejects(other.get('k'), /BUSY/);
   await other.script('KILL');
   await ended;
+});
+
+test('ready waits for a listener that is added many promise jobs later', async () => {
+  const clients = [new Redis(), redis.createClient()];
+  clients[0].set('k', 'v');
+  clients[1].connect();
+  for (let i = 0; i < 1000; i++) await null;
+  assert.deepEqual([clients[0].status, clients[1].isReady], ['connecting', false]);
+  await Promise.all(clients.map((client) => once(client, 'ready')));
+});
+
+test('an address refuses connections until that is undone', async () => {
+  const url = 'redis://down.invalid:1234';
+  const undo = ioredis.refuseConnections(url);
+  const client = new Redis(url, { retryStrategy: () => 1 }).on('error', () => {});
+  assert.equal((await once(client, 'error'))[0].message, 'connect ECONNREFUSED down.invalid:1234');
+  const other = redis.createClient({ url, socket: { reconnectStrategy: false } });
+  await assert.rejects(other.on('error', () => {}).connect(), { code: 'ECONNREFUSED' });
+  undo();
+  assert.equal(await client.ping(), 'PONG');
+  assert.throws(() => redis.refuseConnections('localhost:1'), /expected a URL/);
+});
+
+test("node-redis's other ways to create a client connect in memory or throw", async () => {
+  const duplicate = await redis.createClient().duplicate({ socket: undefined }).connect();
+  assert.equal(await duplicate.ping(), 'PONG');
+  const url = 'redis://multi.invalid';
+  const options = { databases: [{ options: { url } }] };
+  assert.throws(() => redis.createMultiDbClient(options), /call interceptClients/);
+  assert.throws(() => redis.createMultiDbCluster(options), /use startCluster/);
+  const undo = redis.interceptClients();
+  const { client } = redis.createMultiDbClient(options);
+  await client.connect();
+  await client.set('k', 'multi');
+  await client.close();
+  const direct = await new realRedis.RedisClient({ url }).connect();
+  assert.equal(await direct.sendCommand(['GET', 'k']), 'multi');
+  undo();
+});
+
+test('a real client that is not intercepted causes a warning', async (t) => {
+  const warn = t.mock.method(process, 'emitWarning', () => {});
+  const attempt = (port) => once(new realIoredis.Redis(port), 'error');
+  await attempt(50_000);
+  assert.equal(warn.mock.callCount(), 0);
+  assert.match((await attempt(6379))[0].message, /the network is forbidden/);
+  assert.match(warn.mock.calls[0].arguments[0], /real server at localhost:6379.*interceptClients/);
+  process.exitCode = 0;
 });

@@ -7,7 +7,7 @@ export default {
   test: {
     fileParallelism: false,
     projects: [
-      { test: { name: 'mock', include: ['mock.test.mjs'], setupFiles } },
+      { test: { name: 'mock', include: ['mock.test.mjs', 'time.test.mjs'], setupFiles } },
       { test: { name: 'alias', include: ['alias.test.mjs'], setupFiles, alias } },
     ],
   },
