@@ -82,3 +82,18 @@ for (const setting of [
 test('quick restarts under load lose no confirmed write', () => {
   assert.deepEqual(playSeed(topology, 1, 'rollbacks').violations, []);
 });
+
+for (const value of ['later', 'saved']) {
+  test(`after a refusal, an operator can keep the ${value} data`, () => {
+    const settings = ['--repl-sync-replicas', '1', '--cluster-replica-no-failover', 'yes'];
+    const cluster = clusterOf(1, 'older', ...settings);
+    const [old, , , replica] = cluster.members;
+    restartPrimary(cluster);
+    cluster.advance(3000);
+    assert.equal(replica.server?.replication.link?.rollback.state, 'refused');
+    if (value === 'later') cluster.ask(replica, 'CLUSTER', 'FAILOVER', 'FORCE');
+    else cluster.ask(replica, 'CLUSTER', 'REPLICATE', old.id ?? '');
+    cluster.settle();
+    assert.equal(cluster.ask(value === 'later' ? replica : old, 'GET', firstShardKey), value);
+  });
+}
