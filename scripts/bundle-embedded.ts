@@ -94,13 +94,18 @@ async function unpackerCode({ compiled, options }: EmbeddedParts): Promise<strin
   return `(function(require){const module={exports:{}};${outputFiles[0].text}return module.exports})`;
 }
 
-/** The thread runs as CommonJS, because it inherits no options. */
-const threadStart = `(require).unpack(require('node:worker_threads').workerData.packed, require)
-  .then(({ program, saveCache }) => setImmediate(program.serveThread, saveCache));`;
+/** The thread runs as CommonJS, unless it inherits `--input-type` along with the permissions. */
+const threadStart = `;
+  const start = (load) => unpacker(load)
+    .unpack(load('node:worker_threads').workerData.packed, load)
+    .then(({ program, saveCache }) => setImmediate(program.serveThread, saveCache));
+  if (typeof require === 'function') start(require);
+  else import('node:module').then(({ createRequire }) => start(createRequire(process.execPath)));`;
 
 /**
  * How each form of the API finds the program. The thread reads the file itself if it can, which
- * spares the application's thread the time and the memory.
+ * spares the application's thread the time and the memory. It cannot under Yarn Plug'n'Play, where
+ * the file is in an archive that only the application's patched `fs` can read.
  */
 const locators = {
   'embedded.js': (script: string) => `
@@ -109,13 +114,14 @@ const locators = {
     async function locate() {
       const here = String(import.meta.url);
       const file = here.startsWith('file:') && fileURLToPath(here);
-      const path = file && file.replace(/[^\\\\/]*$/, '${script}');
+      const path = !process.versions.pnp && file && file.replace(/[^\\\\/]*$/, '${script}');
       return path && existsSync(path) ? { path } : (await import('./${script}')).default;
     }`,
   'embedded.cjs': (script: string) => `
     import { existsSync } from 'node:fs';
     function locate() {
-      const path = typeof __dirname === 'string' && __dirname.replace(/$/, '/${script}');
+      const path = !process.versions.pnp && typeof __dirname === 'string' &&
+        __dirname.replace(/$/, '/${script}');
       return path && existsSync(path) ? { path } : require('./${script}');
     }`,
   'embedded-module.js': (script: string) => `
@@ -133,7 +139,7 @@ function programCode(locator: string, script: string, unpacker: string): Plugin 
     export async function startThread(options) {
       const workerData = { ...options.workerData, packed: await findPacked() };
       // Some bundlers treat the first argument of "new Worker" as a file to bundle.
-      const code = unpacker + ${JSON.stringify(threadStart)};
+      const code = 'const unpacker = ' + unpacker + ${JSON.stringify(threadStart)};
       return Reflect.construct(Worker, [code, { ...options, eval: true, workerData }]);
     }
     let loaded;

@@ -9,6 +9,8 @@
  * (3) The process stays alive while a reply is awaited.
  * (4) Commands wait until the server has answered the greeting. A connection that a stopping server
  *     never served is therefore replaced without doubt.
+ * (5) `transaction` sends MULTI, the commands and EXEC as one request, so nothing comes between
+ *     them, and (1) applies to the whole.
  */
 import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
@@ -28,7 +30,7 @@ export interface Stream extends EventEmitter {
 }
 
 /** `failures` counts the connections in a row that were lost before they answered the greeting. */
-type Connect = (failures: number) => Promise<Stream>;
+export type Connect = (failures: number) => Promise<Stream>;
 
 type Written = (error?: Error | null) => void;
 
@@ -51,6 +53,8 @@ interface Pending {
   readonly request: string | Uint8Array;
   /** True if the command depends on an earlier WATCH or MULTI. */
   readonly isInTransaction: boolean;
+  /** The number of replies before the one that counts: those to MULTI and to queued commands. */
+  readonly queued: number;
   readonly isBinary: boolean;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
@@ -64,10 +68,15 @@ const special = new RegExp(`${unsupported.source}|${stateful.source}`, 'i');
 
 const aborted = 'The transaction was aborted by a restart';
 
+/** How long `drain` waits, because a command may block forever. */
+const drainMsMax = 1000;
+
 const dollar = 36;
 const zero = 48;
 
 export class Calls {
+  /** Called when `call` sends MULTI or WATCH. */
+  onTransaction: (() => void) | undefined;
   readonly #connect: Connect;
   readonly #password: string;
   readonly #hold = setTimeout(() => {}, delayMsMax).unref();
@@ -82,10 +91,26 @@ export class Calls {
   #transaction: 'none' | 'watching' | 'queuing' | 'lost' = 'none';
   #closed: Error | undefined;
   #idle: (() => void) | undefined;
+  #drained: Promise<void> | undefined;
+  /** How many of the first request's `queued` replies have arrived, and the first error in them. */
+  #queued = 0;
+  #refusal: ReplyError | undefined;
 
   constructor(connect: Connect, password: string) {
     this.#connect = connect;
     this.#password = password;
+  }
+
+  get isInTransaction(): boolean {
+    return this.#transaction !== 'none';
+  }
+
+  /** Returns another connection, which starts in the same logical database. */
+  duplicate(): Calls {
+    const other = new Calls(this.#connect, this.#password);
+    other.#database = this.#database;
+    if (this.#closed !== undefined) other.close(this.#closed);
+    return other;
   }
 
   call(words: readonly unknown[], isBinary: boolean): Promise<unknown> {
@@ -96,18 +121,52 @@ export class Calls {
         throw new TypeError("call expects a command, as in call('PING')");
       const request = encode(words);
       const isSpecial = special.test(name) || this.#transaction === 'lost';
-      const isInTransaction = this.#transaction !== 'none';
+      const { isInTransaction } = this;
       const done = isSpecial ? this.#follow(name.toLowerCase(), words[1], resolve) : resolve;
-      this.#send({ request, isInTransaction, isBinary, resolve: done, reject, next: undefined });
+      this.#send({
+        request,
+        isInTransaction,
+        queued: 0,
+        isBinary,
+        resolve: done,
+        reject,
+        next: undefined,
+      });
     });
   }
 
-  /** Resolves when every call so far has its reply. */
-  whenIdle(): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.#first === undefined) resolve();
-      else this.#idle = resolve;
+  /** See (5). Resolves to null if a watched key has changed. */
+  async transaction(commands: unknown, isBinary: boolean): Promise<unknown> {
+    if (this.#closed !== undefined) throw this.#closed;
+    const parts = [['MULTI'], ...checkedCommands(commands), ['EXEC']].map(encode);
+    const request = Buffer.concat(
+      parts.map((one) => (typeof one === 'string' ? Buffer.from(one) : one)),
+    );
+    const { isInTransaction } = this;
+    const state = this.#transaction;
+    if (state === 'queuing') throw new TypeError('transaction cannot be used after MULTI');
+    this.#transaction = 'none';
+    if (state === 'lost') throw new Error(aborted);
+    const queued = parts.length - 1;
+    const replies = await new Promise((resolve, reject) => {
+      this.#send({ request, isInTransaction, queued, isBinary, resolve, reject, next: undefined });
     });
+    const failed = Array.isArray(replies) && replies.find((one) => one instanceof ReplyError);
+    if (failed) throw Object.assign(new ReplyError(failed.message), { replies });
+    return replies;
+  }
+
+  /** Resolves when every call has its reply, or after `drainMsMax`. Call it only before `close`. */
+  async drain(): Promise<void> {
+    if (this.#first === undefined) return;
+    this.#drained ??= new Promise((resolve) => {
+      const timer = setTimeout(resolve, drainMsMax);
+      this.#idle = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+    await this.#drained;
   }
 
   /** Rejects all pending and later calls with `error`. */
@@ -133,6 +192,7 @@ export class Calls {
     if (state === 'lost') {
       throw new Error(`${aborted}. End it with EXEC or DISCARD`);
     }
+    if (name === 'multi' || name === 'watch') this.onTransaction?.();
     if (name === 'multi') this.#transaction = 'queuing';
     else if (name === 'watch' && state === 'none') this.#transaction = 'watching';
     if (name !== 'select') return resolve;
@@ -203,6 +263,8 @@ export class Calls {
     this.#stream?.destroy();
     this.#stream = undefined;
     this.#state = 'none';
+    this.#queued = 0;
+    this.#refusal = undefined;
   }
 
   #use(stream: Stream): void {
@@ -218,7 +280,8 @@ export class Calls {
       else this.#lose(new Error(`The command may or may not have run: ${why}`));
     });
     stream.on('data', (bytes: Buffer) => {
-      const start = parser.isIdle && this.#first?.isBinary === false ? bulkStart(bytes) : -1;
+      const isText = this.#first?.isBinary === false && this.#first.queued === 0;
+      const start = parser.isIdle && isText ? bulkStart(bytes) : -1;
       if (start >= 0) {
         this.#next()?.resolve(bytes.toString('utf8', start, bytes.length - 2));
         return;
@@ -235,10 +298,17 @@ export class Calls {
   }
 
   #settle(reply: Reply): void {
-    const pending = this.#next();
+    const pending = this.#first;
     if (pending === undefined) return;
     const value = toValue(reply, pending.isBinary);
-    if (value instanceof ReplyError) pending.reject(value);
+    // The error of a queued command says more than the EXECABORT that follows it.
+    if (value instanceof ReplyError) this.#refusal ??= value;
+    if (this.#queued++ < pending.queued) return;
+    const refusal = this.#refusal;
+    this.#queued = 0;
+    this.#refusal = undefined;
+    this.#next();
+    if (refusal !== undefined) pending.reject(refusal);
     else pending.resolve(value);
   }
 
@@ -265,7 +335,19 @@ export class Calls {
   }
 }
 
-function encode(words: readonly unknown[]): string | Uint8Array {
+function checkedCommands(commands: unknown): readonly (readonly unknown[])[] {
+  const usage = "transaction expects an array of commands, as in transaction([['INCR', 'a']])";
+  if (!Array.isArray(commands)) throw new TypeError(usage);
+  for (const words of commands) {
+    if (!Array.isArray(words) || typeof words[0] !== 'string') throw new TypeError(usage);
+    if (special.test(words[0])) {
+      throw new TypeError(`transaction does not support ${words[0].toUpperCase()}`);
+    }
+  }
+  return commands;
+}
+
+export function encode(words: readonly unknown[]): string | Uint8Array {
   let text = `*${words.length}\r\n`;
   let parts: Uint8Array[] | undefined;
   for (const word of words) {

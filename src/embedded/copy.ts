@@ -4,26 +4,46 @@
  * (1) AOF files only grow, and an open file outlives its deletion. The files of one manifest are
  *     therefore the database at one instant. The last may end in an incomplete command, which the
  *     first start of the copy removes.
- * (2) The destination appears complete and synced, or not at all.
+ * (2) If the AOF may lack writes, the server sends a snapshot instead.
+ * (3) The data appears complete and synced, or not at all, through one rename. An existing
+ *     destination may be a mount point or a link, so it is filled instead of replaced.
  */
 import * as fs from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { byteText, fileLines, unicodeText } from '../base/byte-text.ts';
 import { nodeDisk } from '../node/disk.ts';
+import { syncFlag } from '../node/permissions.ts';
 import { uniqueId } from '../node/unique-id.ts';
 import {
+  emptyManifest,
   formatManifest,
   loadedFiles,
+  type Manifest,
   manifestName,
   parseManifest,
+  withNewBase,
   withoutHistory,
 } from '../persistence/aof/manifest.ts';
+import type { Calls } from './calls.ts';
 
 /** An attempt fails only if a rewrite ends while the files are being opened. */
 const attemptsMax = 10;
+const { O_CREAT, O_EXCL, O_WRONLY } = fs.constants;
 const pieceBytes = 1024 * 1024;
 
-/** Creates the directory `destination`, which `fill` writes under a temporary name. */
+interface Layout {
+  readonly aofDirectory: string;
+  readonly logName: string;
+  readonly isAofComplete: boolean;
+}
+
+interface Source extends Layout {
+  readonly directory: string;
+  readonly isMemory: boolean;
+  snapshot(): AsyncIterable<Uint8Array>;
+}
+
+/** `fill` creates one entry in a temporary directory; see (3). */
 export async function makeCopy(
   destination: string,
   fill: (directory: string) => Promise<void>,
@@ -32,24 +52,59 @@ export async function makeCopy(
   const names = await fs.readdir(target).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
   });
-  if (names !== undefined && names.length > 0) throw new Error(`${target} is not empty`);
-  const temporary = `${target}.${uniqueId()}.tmp`;
+  // A new file system has this directory.
+  if (names?.some((name) => name !== 'lost+found')) throw new Error(`${target} is not empty`);
+  const dangling = names === undefined && (await fs.readlink(target).catch(() => ''));
+  if (dangling) return makeCopy(resolve(await fs.realpath(dirname(target)), dangling), fill);
+  const suffix = `.${uniqueId()}.tmp`;
+  const temporary = names === undefined ? target + suffix : join(target, suffix);
   await fs.mkdir(temporary, { recursive: true, mode: 0o700 });
   try {
     await fill(temporary);
     await syncDirectory(temporary);
-    if (names !== undefined) await fs.rmdir(target);
-    await fs.rename(temporary, target);
-    await syncDirectory(dirname(target));
+    const [entry] = names === undefined ? ['.'] : await fs.readdir(temporary);
+    await fs.rename(join(temporary, entry), join(target, entry));
+    await syncDirectory(dirname(temporary));
   } finally {
     await fs.rm(temporary, { recursive: true, force: true });
   }
 }
 
-/** Copies the AOF directory `from` to the new directory `to`. */
-export async function copyAof(from: string, to: string, logName: string): Promise<void> {
+export async function layoutOf(calls: Calls): Promise<Layout> {
+  const setting = async (name: string): Promise<string> =>
+    ((await calls.call(['CONFIG', 'GET', name], false)) as string[])[1];
+  const info = String(await calls.call(['INFO', 'persistence'], false));
+  // An AOF that was turned on again is incomplete until a rewrite has succeeded.
+  const doubt = /^aof_(?:enabled:0|rewrite_(?:in_progress|scheduled):1|last_\w+_status:err)/m;
+  return {
+    aofDirectory: await setting('appenddirname'),
+    logName: await setting('appendfilename'),
+    isAofComplete: !doubt.test(info),
+  };
+}
+
+export async function copyData(source: Source, copy: string): Promise<void> {
+  const { aofDirectory, logName } = source;
+  const save = (file: fs.FileHandle) => fs.writeFile(file, source.snapshot());
+  if (source.isMemory) return writeSynced(join(copy, 'dump.rdb'), save);
+  const to = join(copy, aofDirectory);
+  await fs.mkdir(to, 0o700);
+  let manifest: Manifest;
+  if (source.isAofComplete)
+    manifest = await copyAof(join(source.directory, aofDirectory), to, logName);
+  else {
+    manifest = withNewBase(emptyManifest, byteText(logName), true);
+    await writeSynced(join(to, unicodeText(loadedFiles(manifest)[0].name)), save);
+  }
+  await writeSynced(join(to, manifestName(logName)), (file) =>
+    file.writeFile(formatManifest(manifest), 'latin1'),
+  );
+  await syncDirectory(to);
+}
+
+/** Copies the files of the AOF directory `from`, and returns the manifest that lists them. */
+async function copyAof(from: string, to: string, logName: string): Promise<Manifest> {
   const name = manifestName(logName);
-  await fs.mkdir(to);
   for (let attempts = 1; ; attempts++) {
     const text = await fs.readFile(join(from, name), 'latin1');
     const manifest = parseManifest(fileLines(text));
@@ -65,16 +120,8 @@ export async function copyAof(from: string, to: string, logName: string): Promis
     } finally {
       await Promise.all(files.map((file) => file.close()));
     }
-    await writeSynced(join(to, name), (file) =>
-      file.writeFile(formatManifest(withoutHistory(manifest)), 'latin1'),
-    );
-    return syncDirectory(to);
+    return withoutHistory(manifest);
   }
-}
-
-export async function copyFile(from: string, to: string): Promise<void> {
-  const file = await fs.open(from);
-  await copyOpen(file, to).finally(() => file.close());
 }
 
 async function copyOpen(source: fs.FileHandle, to: string): Promise<void> {
@@ -92,10 +139,10 @@ async function copyOpen(source: fs.FileHandle, to: string): Promise<void> {
 }
 
 async function writeSynced(path: string, write: (file: fs.FileHandle) => Promise<void>) {
-  const file = await fs.open(path, 'ax');
+  const file = await fs.open(path, O_WRONLY | O_CREAT | O_EXCL | syncFlag, 0o600);
   try {
     await write(file);
-    await file.sync();
+    if (syncFlag === 0) await file.sync();
   } finally {
     await file.close();
   }

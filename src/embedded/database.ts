@@ -17,16 +17,18 @@ import { attemptVoid } from '../node/failures.ts';
 import { held } from '../node/held.ts';
 import { socketOptionsFor } from '../node/network/client-options.ts';
 import { clearInterval, monotonicMs, setImmediate, setInterval } from '../node/timers.ts';
-import { Calls, DrainingSocket, type Stream } from './calls.ts';
+import { DrainingSocket, type Stream } from './calls.ts';
+import { Connections } from './connections.ts';
 import { connectorOf, type InlineSocket } from './connector.ts';
-import { copyAof, copyFile, makeCopy } from './copy.ts';
+import { copyData, layoutOf, makeCopy } from './copy.ts';
 import { DataDirectory, ignoreInGit, makePrivate, pathOf } from './data-directory.ts';
-import type { Argument, Database } from './index.ts';
+import type { Argument, Command, Connection, Database } from './index.ts';
 import type { FromServer } from './messages.ts';
 import { Demand } from './owner-options.ts';
 import { onProcessEnd } from './process-end.ts';
 import { pause, type Role, takeRole } from './roles.ts';
 import type { Settings } from './settings.ts';
+import { snapshotOf } from './snapshot.ts';
 import { urlOf } from './url.ts';
 
 const backoffMsMin = 50;
@@ -37,8 +39,6 @@ const stableMs = 10_000;
 const renewalMs = 3_600_000;
 const aliasCheckMs = 1000;
 const reconnectMs = 5;
-/** How long `close` waits for the replies to earlier calls, which may block forever. */
-const lastCallsMs = 1000;
 
 export class OpenDatabase extends EventEmitter implements Database {
   readonly directory: string;
@@ -51,7 +51,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   readonly #closing = new AbortController();
   readonly #renewal: NodeJS.Timeout;
   readonly #demand: Demand;
-  readonly #calls: Calls;
+  readonly #connections: Connections;
   readonly #connector: object;
   readonly #offProcessEnd: () => void;
   #role: Role | undefined;
@@ -76,7 +76,7 @@ export class OpenDatabase extends EventEmitter implements Database {
     this.#address = socketAddress(directory);
     this.#directory = new DataDirectory(directory, settings);
     this.#demand = new Demand(settings.policy);
-    this.#calls = new Calls((failures) => this.#connect(failures), settings.password);
+    this.#connections = new Connections((failures) => this.#connect(failures), settings.password);
     const Connector = connectorOf(() => this.#openSocket());
     this.#connector = settings.isInline ? { Connector } : {};
     this.#renewal = setInterval(() => this.#keepAlias(), aliasCheckMs);
@@ -121,25 +121,32 @@ export class OpenDatabase extends EventEmitter implements Database {
   declare rawListeners: Database['rawListeners'];
 
   call<Result>(...words: [string, ...Argument[]]): Promise<Result> {
-    return this.#calls.call(words, false) as Promise<Result>;
+    return this.#connections.shared.call(words, false) as Promise<Result>;
   }
 
   callBuffer<Result>(...words: [string, ...Argument[]]): Promise<Result> {
-    return this.#calls.call(words, true) as Promise<Result>;
+    return this.#connections.shared.call(words, true) as Promise<Result>;
+  }
+
+  transaction<Result>(commands: readonly Command[]): Promise<Result> {
+    return this.#connections.transaction(commands, false) as Promise<Result>;
+  }
+
+  transactionBuffer<Result>(commands: readonly Command[]): Promise<Result> {
+    return this.#connections.transaction(commands, true) as Promise<Result>;
+  }
+
+  connection(): Connection {
+    return this.#connections.open();
   }
 
   async copy(destination: string | URL): Promise<void> {
     const { directory } = this;
-    const setting = async (name: string): Promise<string> =>
-      (await this.call<string[]>('CONFIG', 'GET', name))[1];
+    const { isMemory, password } = this.#settings;
     await makeCopy(pathOf(destination, 'copy'), async (copy) => {
-      if (this.#settings.isMemory) {
-        await this.call('SAVE');
-        await copyFile(join(directory, await setting('dbfilename')), join(copy, 'dump.rdb'));
-        return;
-      }
-      const name = await setting('appenddirname');
-      await copyAof(join(directory, name), join(copy, name), await setting('appendfilename'));
+      const layout = await this.#connections.borrow(layoutOf);
+      const snapshot = () => snapshotOf(this.#address, password);
+      await copyData({ ...layout, directory, isMemory, snapshot }, copy);
       if (this.isDeleted) throw this.#deletion;
     });
   }
@@ -170,7 +177,7 @@ export class OpenDatabase extends EventEmitter implements Database {
 
   async close(): Promise<void> {
     this.#forgetOnce();
-    await held(Promise.race([this.#calls.whenIdle(), pause(lastCallsMs, this.#closing.signal)]));
+    await this.#connections.drain();
     this.#stop(new Error('The database is closed'));
     const error = await held(this.#finished);
     if (error !== undefined) throw error;
@@ -198,7 +205,7 @@ export class OpenDatabase extends EventEmitter implements Database {
   /** Later calls reject with `why`. */
   #stop(why: Error): void {
     this.#forgetOnce();
-    this.#calls.close(why);
+    this.#connections.close(why);
     this.#closing.abort();
     clearInterval(this.#renewal);
   }
@@ -232,8 +239,8 @@ export class OpenDatabase extends EventEmitter implements Database {
   async #connect(failures: number): Promise<Stream> {
     const { signal } = this.#closing;
     const deadlineMs = monotonicMs() + this.#settings.timeoutMs - failures * reconnectMs;
-    if (failures > 0) await pause(reconnectMs, signal);
-    for (; !signal.aborted && monotonicMs() < deadlineMs; await pause(reconnectMs, signal)) {
+    if (failures > 0) await pause(reconnectMs);
+    for (; !signal.aborted && monotonicMs() < deadlineMs; await pause(reconnectMs)) {
       if (this.#directory.isReplaced) throw this.#deletion;
       if (this.#role === undefined) continue;
       const stream = this.#role.server?.connect?.() ?? new DrainingSocket().connect(this.#address);

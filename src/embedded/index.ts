@@ -50,7 +50,10 @@ export interface OpenOptions {
   readonly inline?: boolean;
   /** Whether the open database keeps the process alive. The default is true only with `port`. */
   readonly keepsProcess?: boolean;
-  /** How long to wait for another process that owns the data to load it. The default is 60000. */
+  /**
+   * How long to wait for another process that owns the data to load it and reply. The default is
+   * 60000.
+   */
   readonly timeoutMs?: number;
   /**
    * Accepts a directory on NFS, SMB, FUSE or a similar file system. You must then ensure that only
@@ -73,6 +76,9 @@ export interface DatabaseEvents {
 
 /** An argument of a command. Strings are sent as UTF-8. */
 export type Argument = string | number | bigint | Uint8Array;
+
+/** The name of a command, followed by its arguments. */
+export type Command = readonly Argument[];
 
 /** A reply. An integer is a bigint only if a number cannot hold it. Errors occur only in arrays. */
 export type Reply<Text = string> = Text | string | number | bigint | null | Error | Reply<Text>[];
@@ -102,6 +108,20 @@ export interface Emitter {
   setMaxListeners(count: number): this;
 }
 
+/** A private connection, for WATCH and blocking commands. Its calls work as the database's do. */
+export interface Connection {
+  call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
+  callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  /** Returns null, and runs nothing, if a watched key has changed. */
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result | null>;
+  transactionBuffer<Result = Reply<Uint8Array>[]>(
+    commands: readonly Command[],
+  ): Promise<Result | null>;
+  /** Waits up to a second for pending calls, and rejects those that still have no reply. */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
 export interface Database extends Emitter {
   /** The absolute path of the data directory. */
   readonly directory: string;
@@ -118,11 +138,22 @@ export interface Database extends Emitter {
   off<Name extends keyof DatabaseEvents>(name: Name, listener: DatabaseEvents[Name]): this;
   /**
    * Runs a command, as in `call('SET', 'key', 'value')`. An error reply rejects. All calls share
-   * one connection, so a blocking command delays the later ones.
+   * one connection, so use `transaction` instead of MULTI, and `connection` for WATCH and blocking
+   * commands.
    */
   call<Result = Reply>(command: string, ...args: Argument[]): Promise<Result>;
   /** Like `call`, but returns bulk strings as Buffers. */
   callBuffer<Result = Reply<Uint8Array>>(command: string, ...args: Argument[]): Promise<Result>;
+  /**
+   * Runs commands atomically, as in `transaction([['DECR', 'a'], ['INCR', 'b']])`, and returns
+   * their replies. An error reply rejects. If the other commands ran, the error has all the
+   * `replies`.
+   */
+  transaction<Result = Reply[]>(commands: readonly Command[]): Promise<Result>;
+  /** Like `transaction`, but returns bulk strings as Buffers. */
+  transactionBuffer<Result = Reply<Uint8Array>[]>(commands: readonly Command[]): Promise<Result>;
+  /** Returns a new connection to the logical database that `call` uses. Close it after use. */
+  connection(): Connection;
   /**
    * Copies the running database to a new or empty directory, which `open` accepts. The copy is
    * consistent, and has every write that was acknowledged before the call.

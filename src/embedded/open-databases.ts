@@ -7,6 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { held } from '../node/held.ts';
+import { warnIfDirectoriesUnsynced } from '../node/permissions.ts';
 import { pathOf, prepareDirectory, temporaryDirectory } from './data-directory.ts';
 import { OpenDatabase } from './database.ts';
 import type { Database, OpenOptions } from './index.ts';
@@ -19,7 +20,7 @@ interface Entry {
 }
 
 /** The number in the name must change whenever `Entry` does. */
-const tableKey = Symbol.for('starling.databases.2');
+const tableKey = Symbol.for('starling.databases.3');
 
 function table(): Map<string, Entry> {
   if (!(tableKey in Worker)) Object.defineProperty(Worker, tableKey, { value: new Map() });
@@ -31,6 +32,7 @@ export async function openDatabase(path: string | URL, options: OpenOptions): Pr
   const given = pathOf(path, 'open');
   const settings = settingsOf(options, isMemory);
   const directory = isMemory ? temporaryDirectory() : prepareDirectory(given, settings);
+  if (!isMemory) warnIfDirectoriesUnsynced();
   const entries = table();
   const known = entries.get(directory);
   if (known === undefined) {
@@ -44,7 +46,8 @@ export async function openDatabase(path: string | URL, options: OpenOptions): Pr
     return openDatabase(directory, options);
   }
   // Ignoring other options could leave the caller with less durability than it asked for.
-  const isSame = isDeepStrictEqual(known.settings.directives, settings.directives);
+  // The copy has this realm's prototype; Jest runs each test file in its own realm.
+  const isSame = isDeepStrictEqual({ ...known.settings.directives }, settings.directives);
   if (!isSame && Object.keys(options).length > 0) {
     throw new Error(`${directory} is already open with other options. Close it first, or restart`);
   }

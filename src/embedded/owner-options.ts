@@ -28,6 +28,8 @@ interface OwnerRecord {
   readonly holder: string;
   /** True for a tool, which stops its server when an application opens the directory. */
   readonly yields: boolean;
+  /** True if the server has its own thread, and so replies while its application is blocked. */
+  readonly threaded: boolean;
   /** Without passwords and tokens. */
   readonly directives: Readonly<Record<string, string>>;
 }
@@ -91,6 +93,7 @@ export async function ownerArguments(candidate: Candidate): Promise<readonly str
   const record: OwnerRecord = {
     holder: holderText(process.pid, hostname(), lockDetail),
     yields: settings.isTool,
+    threaded: !settings.isInline,
     directives: Object.fromEntries(
       Object.entries(directives).filter(([name]) => !secretName.test(name)),
     ),
@@ -109,6 +112,11 @@ function keepsRdb(
   if (previous === undefined) return has(settings.rdbFile) && has(settings.aofDirectory);
   // A tool does not know the file's name.
   return previous?.save === undefined && (settings.isTool || has(settings.rdbFile));
+}
+
+export function isThreaded({ directory }: Candidate, holder: string): boolean {
+  const record = recordOf(directory.path);
+  return record?.holder === holder && record.threaded === true;
 }
 
 /** Returns true, and asks the owner to stop, if it is a tool and this process is not. */

@@ -9,6 +9,8 @@
  *     whose lock is deleted is stopped; until then the AOF's own lock excludes other servers.
  * (3) A process follows only while the lock is held. On Windows any user can create a pipe under a
  *     free name, so a listener alone proves nothing.
+ * (4) The kernel also accepts connections for a blocked thread. An inline owner may be waiting for
+ *     this very process, as in `spawnSync`, so it must reply before it is followed.
  */
 import { connect } from 'node:net';
 import { unicodeText } from '../base/byte-text.ts';
@@ -24,7 +26,13 @@ import { Failure } from '../platform/failure.ts';
 import { type Lock, lockedCode } from '../platform/locks.ts';
 import { type DataDirectory, takeLock } from './data-directory.ts';
 import type { FromServer } from './messages.ts';
-import { agreeWithOwner, type Demand, ownerArguments, yields } from './owner-options.ts';
+import {
+  agreeWithOwner,
+  type Demand,
+  isThreaded,
+  ownerArguments,
+  yields,
+} from './owner-options.ts';
 import { type RunningServer, runInline, runOnThread } from './running-server.ts';
 import type { Settings } from './settings.ts';
 
@@ -65,14 +73,16 @@ export async function takeRole(candidate: Candidate): Promise<Role> {
     if (!(lock instanceof Failure)) return own(candidate, lock);
     const holder = unicodeText(lock.message);
     if (lock.code !== lockedCode) throw new Error(`${path} cannot be locked: ${holder}`);
-    const follower = (await yields(candidate, holder)) ? undefined : await follow(candidate);
+    const follower = (await yields(candidate, holder))
+      ? undefined
+      : await follow(candidate, holder, deadlineMs);
     if (follower !== undefined) {
       return { ...follower, shortfall: await agreeWithOwner(candidate, holder) };
     }
     if (monotonicMs() >= deadlineMs) {
       throw new Error(
         `${path} is owned by ${holder}, which has not accepted connections for ${timeoutMs} ` +
-          'ms. It may be paused, still loading the data, or on another machine',
+          'ms. It may be paused, blocked, still loading the data, or on another machine',
       );
     }
     linkEarlierSocket(path);
@@ -80,22 +90,40 @@ export async function takeRole(candidate: Candidate): Promise<Role> {
   }
 }
 
-/** Resolves to undefined if no server is listening. */
-function follow({ address, closing }: Candidate): Promise<Role | undefined> {
+/** Resolves to undefined if no server is listening, or if it does not reply; see (4). */
+function follow(
+  candidate: Candidate,
+  holder: string,
+  deadlineMs: number,
+): Promise<Role | undefined> {
+  const { address, closing } = candidate;
   return new Promise((resolve) => {
     const socket = connect(address).unref();
     const leave = (): void => void socket.destroy();
     closing.addEventListener('abort', leave);
     if (closing.aborted) leave();
+    let timer: NodeJS.Timeout | undefined;
     const ended = new Promise<undefined>((end) => {
       socket.once('close', () => {
         closing.removeEventListener('abort', leave);
+        clearTimeout(timer);
         resolve(undefined);
         end(undefined);
       });
     });
     socket.on('error', () => {});
-    socket.once('connect', () => resolve({ server: undefined, ended }));
+    const join = (): void => {
+      clearTimeout(timer);
+      resolve({ server: undefined, ended });
+    };
+    socket.once('connect', () => {
+      if (isThreaded(candidate, holder)) join();
+      else {
+        timer = setTimeout(leave, Math.max(pollMs, deadlineMs - monotonicMs())).unref();
+        // Any reply will do, including NOAUTH.
+        socket.once('data', join).write('PING\r\n');
+      }
+    });
     socket.resume();
   });
 }
@@ -167,14 +195,14 @@ async function runServer(candidate: Candidate, lock: Lock, release: () => void):
 }
 
 /** Waits without keeping the process alive. Returns early if the database is closed. */
-export function pause(ms: number, closing: AbortSignal): Promise<void> {
+export function pause(ms: number, closing?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       clearTimeout(timer);
-      closing.removeEventListener('abort', end);
+      closing?.removeEventListener('abort', end);
       resolve();
     };
-    const timer = setTimeout(end, closing.aborted ? 0 : ms).unref();
-    closing.addEventListener('abort', end);
+    const timer = setTimeout(end, closing?.aborted ? 0 : ms).unref();
+    closing?.addEventListener('abort', end);
   });
 }

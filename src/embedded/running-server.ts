@@ -4,6 +4,7 @@ import { InProcessNetwork } from '../in-process/network.ts';
 import { RunQueue } from '../in-process/run-queue.ts';
 import { oldGenerationBytesMax } from '../node/heap-statistics.ts';
 import { held } from '../node/held.ts';
+import { withoutNodeOptions } from '../node/permissions.ts';
 import { backgroundTimer, setImmediate } from '../node/timers.ts';
 import { InlineSocket } from './connector.ts';
 import {
@@ -34,6 +35,9 @@ type Receive = (message: FromServer) => void;
 const exitMsMax = 30_000;
 
 export async function runOnThread(start: ServerStart, receive: Receive): Promise<RunningServer> {
+  if (process.permission?.has('worker') === false) {
+    throw new Error('open needs a thread. Start Node.js with --allow-worker, or set inline: true');
+  }
   const unreadLines = new Int32Array(new SharedArrayBuffer(4));
   const ending = newEnding();
   const workerData: ThreadStart = { ...start, ending, unreadLines };
@@ -111,8 +115,7 @@ function isolation(): WorkerOptions {
   const heapBytes = oldGenerationBytesMax();
   return {
     name: 'starling',
-    execArgv: [],
-    env: { ...process.env, NODE_OPTIONS: '' },
+    ...withoutNodeOptions(),
     // V8 applies the application's heap limit to the thread too, so the server has to know it.
     resourceLimits: Number.isFinite(heapBytes)
       ? { maxOldGenerationSizeMb: heapBytes / 2 ** 20 }

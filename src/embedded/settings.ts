@@ -9,6 +9,7 @@ import {
   type OptionTable,
 } from '../options/check.ts';
 import { directiveArgument } from '../options/directives.ts';
+import { delayMsMax } from '../platform/clock.ts';
 import type { OpenOptions } from './index.ts';
 
 export interface Settings {
@@ -79,6 +80,8 @@ export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
     appendonly: !isMemory,
     // The AOF has all the data, and the next start would ignore a snapshot.
     save: '',
+    // `copy` may ask for a snapshot, and no other replica is likely to share it.
+    'repl-diskless-sync-delay': 0,
     // The default name contains the host name, which a restore on a new machine would not find.
     'backup-name': 'starling',
     ...(backupTo ? { 'backup-changes-every': 5 } : {}),
@@ -104,7 +107,7 @@ export function settingsOf(options: OpenOptions, isMemory: boolean): Settings {
     isTool,
     password: String(given.get('requirepass') ?? ''),
     keepsProcess: options.keepsProcess ?? typeof port === 'number',
-    timeoutMs: options.timeoutMs ?? 60_000,
+    timeoutMs: Math.min(options.timeoutMs ?? 60_000, delayMsMax),
     allowNetworkFileSystem: options.allowNetworkFileSystem === true,
   };
 }

@@ -5,6 +5,7 @@ import { nodeEncryption } from './age.ts';
 import { NodeBeacon } from './beacon/beacon.ts';
 import { nodeClock } from './clock.ts';
 import { nodeDisk } from './disk.ts';
+import { attemptVoid } from './failures.ts';
 import { heldFiles, noHeldFiles } from './held-files.ts';
 import { nodeHost } from './host.ts';
 import { nodeHttp } from './http/server.ts';
@@ -39,7 +40,7 @@ export function nodePlatform(
   if (internals === undefined) {
     // Start libuv's thread pool early. If the system permits no threads, starting the pool aborts
     // the process. That should happen before there is data to lose.
-    stat('.', () => {});
+    attemptVoid(() => stat('.', () => {}));
     installNativeCopy();
     internals = findSocketInternals();
   }

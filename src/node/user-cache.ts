@@ -3,15 +3,18 @@
  * user's cache directory, because the package may be read-only or shared.
  *
  * (1) A code cache is executable, so the directory must be writable only by the current user.
- * (2) V8 does not detect a damaged cache. A file is therefore synced before it gets its name.
+ * (2) V8 aborts the process on a damaged cache. A file therefore ends in a CRC-32, and is replaced
+ *     if that does not match.
  * (3) A cache only saves time, so no failure is reported.
  */
 import * as fs from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { cachedDataVersionTag } from 'node:v8';
+import { builtin } from './builtin.ts';
 
 const filesMax = 8;
+const checksumBytes = 4;
 
 export class UserCache {
   /** Undefined on the first start. */
@@ -25,9 +28,9 @@ export class UserCache {
   constructor(script: string) {
     const { arch, platform, version } = process;
     this.#name = `${script}.${version}-${platform}-${arch}-${this.#tag}.cache`;
-    const directory = candidates().find((one) => quietly(() => isPrivate(one)));
+    const directory = candidates().find((one) => quietly(() => isAbsolute(one) && isPrivate(one)));
     this.#directory = directory;
-    this.data = directory ? quietly(() => fs.readFileSync(join(directory, this.#name))) : undefined;
+    this.data = directory ? quietly(() => readIfIntact(join(directory, this.#name))) : undefined;
   }
 
   /** True if `save` would write the cache. It must agree with the flags in its name. */
@@ -43,13 +46,9 @@ export class UserCache {
     if (directory === undefined || this.data !== undefined) return;
     const temporary = join(directory, `${process.pid}-${process.hrtime.bigint()}.cache`);
     quietly(() => {
-      const number = fs.openSync(temporary, 'wx', 0o600);
-      try {
-        fs.writeFileSync(number, script.createCachedData());
-        fs.fsyncSync(number);
-      } finally {
-        fs.closeSync(number);
-      }
+      const data = script.createCachedData();
+      fs.writeFileSync(temporary, data, { flag: 'wx', mode: 0o600 });
+      fs.appendFileSync(temporary, checksumOf(data));
       fs.renameSync(temporary, join(directory, this.#name));
       removeOldest(directory);
     });
@@ -57,11 +56,27 @@ export class UserCache {
   }
 }
 
+function readIfIntact(path: string): Buffer | undefined {
+  const file = fs.readFileSync(path);
+  const data = file.subarray(0, -checksumBytes);
+  return data.length > 0 && checksumOf(data).equals(file.subarray(data.length)) ? data : undefined;
+}
+
+function checksumOf(data: Buffer): Buffer {
+  const { crc32, gzipSync } = builtin('node:zlib');
+  // Before Node.js 20.15 and 22.2, only the trailer of gzip provides it.
+  if (crc32 === undefined) return gzipSync(data, { level: 0 }).subarray(-8, -4);
+  const checksum = Buffer.alloc(checksumBytes);
+  checksum.writeUInt32LE(crc32(data));
+  return checksum;
+}
+
+/** A relative path is ignored, because it would run code from the working directory. */
 function candidates(): readonly string[] {
   const { env, platform, versions } = process;
   const chosen = env.STARLING_CACHE_DIR;
   if (chosen === 'off' || 'bun' in versions || 'deno' in versions) return [];
-  if (chosen) return [chosen];
+  if (chosen) return [quietly(() => resolve(chosen)) ?? chosen];
   if (platform === 'win32') return env.LOCALAPPDATA ? [join(env.LOCALAPPDATA, 'starling')] : [];
   const home = quietly(homedir) ?? '';
   const userId = process.geteuid?.();
@@ -69,7 +84,8 @@ function candidates(): readonly string[] {
   // With sudo, the variables may name another user's home.
   if (quietly(() => fs.statSync(home).uid) !== userId) return [temporary];
   const usual = join(home, platform === 'darwin' ? 'Library/Caches' : '.cache');
-  return [join(env.XDG_CACHE_HOME || usual, 'starling'), temporary];
+  const { XDG_CACHE_HOME: preferred = '' } = env;
+  return [join(isAbsolute(preferred) ? preferred : usual, 'starling'), temporary];
 }
 
 function isPrivate(directory: string): boolean {

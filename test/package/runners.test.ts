@@ -73,6 +73,36 @@ for (const [script, pattern] of Object.entries(passed)) {
   });
 }
 
+test('a second Jest file shares an embedded database that is open with the same options', () => {
+  const text = `test('opens', async () => {
+    const url = require('node:url').pathToFileURL('data');
+    const db = await require('starling/embedded').open(url, { appendfsync: 'always' });
+    const [count] = await db.transaction([['INCR', 'n']]);
+    console.log('count ' + count, await db.connection().call('PING'));
+  });`;
+  const files = { 'package.json': '{}', 'a.test.js': text, 'b.test.js': text };
+  assert.match(sh(directoryWith('embedded', files), 'jest --runInBand'), /count 2 PONG/);
+});
+
+test("an embedded database opens under Yarn Plug'n'Play", () => {
+  const body = `(async () => {
+    for (const inline of [false, true]) {
+      const db = await open('data', { inline });
+      console.log('count ' + (await db.call('INCR', 'n')));
+      await db.close();
+    }
+  })();`;
+  const directory = directoryWith('yarn', {
+    'package.json': JSON.stringify({ type: 'module', dependencies: { starling: tarball } }),
+    'yarn.lock': '',
+    '.yarnrc.yml': 'enableNetwork: false\nenableTelemetry: false\nglobalFolder: ./global\n',
+    'main.cjs': `const { open } = require('starling/embedded');${body}`,
+    'main.js': `import { open } from 'starling/embedded';${body}`,
+  });
+  const command = 'yarn install --no-immutable && yarn node main.cjs && yarn node main.js';
+  assert.match(sh(directory, command), /count 4/);
+});
+
 /**
  * One test fails on purpose. The others check the state that is left after the failing test and
  * after a concurrent test ends.

@@ -127,5 +127,6 @@ test('a drop-in client completes that cache, and later starts use the result', a
     .sort()
     .map((name) => statSync(join(caches, name)).size);
   assert.ok(full > first, `${full} and ${first} bytes`);
-  assert.deepEqual(await start(), [full, 0]);
+  const checksumBytes = 4;
+  assert.deepEqual(await start(), [full - checksumBytes, 0]);
 });

@@ -98,7 +98,7 @@ function serve(server: Server, { at, options, site }: Served, done: Done<Listeni
   const { host, port } = at;
   // Without a host, Node listens on IPv4 and IPv6, or on IPv4 alone if the machine lacks IPv6.
   const where = host === '*' ? {} : { host, ipv6Only: host.includes(':') };
-  server.listen({ ...where, port, backlog }, () => {
+  server.listen({ ...where, port, backlog, exclusive: true }, () => {
     isListening = true;
     if (!keepsProcess) server.unref();
     const address = server.address();

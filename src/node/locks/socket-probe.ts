@@ -6,6 +6,7 @@
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { attemptVoid } from '../failures.ts';
+import { withoutNodeOptions } from '../permissions.ts';
 
 const abandonedCodes = ['ECONNREFUSED', 'ENOENT'];
 const threadTimeoutMs = 10_000;
@@ -41,7 +42,7 @@ export function isAbandonedNow(address: string): boolean {
   attemptVoid(() => {
     const url = new URL(`data:text/javascript,${encodeURIComponent(probeProgram)}`);
     const workerData = { address, abandonedCodes, verdict, verdicts };
-    new Worker(url, { workerData, execArgv: [] }).on('error', () => {}).unref();
+    new Worker(url, { workerData, ...withoutNodeOptions() }).on('error', () => {}).unref();
     Atomics.wait(verdict, 0, verdicts.none, threadTimeoutMs);
   });
   return Atomics.load(verdict, 0) === verdicts.abandoned;

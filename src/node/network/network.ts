@@ -184,11 +184,11 @@ class NodeNetwork implements Network {
       return;
     }
     if (onWindows) {
-      server.listen({ path: file });
+      server.listen({ path: file, exclusive });
       return;
     }
     attemptVoid(() => unlinkSync(file));
-    withMode(at.mode, () => server.listen({ path: file, backlog: queueOf(at) }));
+    withMode(at.mode, () => server.listen({ path: file, backlog: queueOf(at), exclusive }));
   }
 
   /**
@@ -445,11 +445,14 @@ function isTakenByIpv4(at: ListenAt, error: NodeJS.ErrnoException): boolean {
   );
 }
 
+/** Otherwise the primary of `node:cluster` owns a worker's listener, and `disconnect` closes it. */
+const exclusive = true;
+
 function listenOptions(at: Exclude<ListenAt, { path: string }>): ListenOptions {
   // Only IPv6 addresses contain a colon. Avoid Node's `isIPv6`, whose first call takes
   // milliseconds.
   const ipv6Only = at.host.includes(':');
-  return { host: at.host, port: at.port, backlog: queueOf(at), ipv6Only };
+  return { host: at.host, port: at.port, backlog: queueOf(at), ipv6Only, exclusive };
 }
 
 /** Uses the umask so that the socket file never has wider permissions than `mode`. */

@@ -1,0 +1,71 @@
+/**
+ * The connections of a database's own client: the one that all uses of `db.call` share, and the
+ * private ones of `db.connection`.
+ */
+import { Calls, type Connect } from './calls.ts';
+import type { Connection } from './index.ts';
+
+const sharingWarning =
+  'db.call() shares one connection, so unrelated calls can join its MULTI or end its WATCH. Use ' +
+  'db.transaction(), or db.connection() for WATCH';
+
+export class Connections {
+  readonly shared: Calls;
+  readonly #private = new Set<Calls>();
+
+  constructor(connect: Connect, password: string) {
+    this.shared = new Calls(connect, password);
+    this.shared.onTransaction = () => {
+      this.shared.onTransaction = undefined;
+      process.emitWarning(sharingWarning, 'StarlingWarning', 'STARLING_SHARED_TRANSACTION');
+    };
+  }
+
+  /** Keeps the order of the shared connection, unless a caller has left MULTI or WATCH open. */
+  transaction(commands: unknown, isBinary: boolean): Promise<unknown> {
+    if (!this.shared.isInTransaction) return this.shared.transaction(commands, isBinary);
+    return this.borrow((calls) => calls.transaction(commands, isBinary));
+  }
+
+  /** Runs `work` on a private connection. */
+  borrow<Result>(work: (calls: Calls) => Promise<Result>): Promise<Result> {
+    const calls = this.#add();
+    return work(calls).finally(() => this.#remove(calls));
+  }
+
+  open(): Connection {
+    const calls = this.#add();
+    const close = (): Promise<void> => this.#remove(calls);
+    // The caller states the type of a reply.
+    return {
+      call: (...words) => calls.call(words, false) as Promise<never>,
+      callBuffer: (...words) => calls.call(words, true) as Promise<never>,
+      transaction: (commands) => calls.transaction(commands, false) as Promise<never>,
+      transactionBuffer: (commands) => calls.transaction(commands, true) as Promise<never>,
+      close,
+      [Symbol.asyncDispose]: close,
+    };
+  }
+
+  async drain(): Promise<void> {
+    await Promise.all([this.shared, ...this.#private].map((calls) => calls.drain()));
+  }
+
+  /** Rejects all pending and later calls with `error`. */
+  close(error: Error): void {
+    for (const calls of [this.shared, ...this.#private]) calls.close(error);
+    this.#private.clear();
+  }
+
+  #add(): Calls {
+    const calls = this.shared.duplicate();
+    this.#private.add(calls);
+    return calls;
+  }
+
+  async #remove(calls: Calls): Promise<void> {
+    await calls.drain();
+    calls.close(new Error('The connection is closed'));
+    this.#private.delete(calls);
+  }
+}

@@ -1,0 +1,143 @@
+/** Tests transactions, private connections, and `copy`, which uses one. */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { until } from '../../until.ts';
+import { scratchDirectory } from '../program.ts';
+import { Application, open, runOnce } from './application.ts';
+
+const inline = true;
+const commands = (...lines: string[]): string[][] => lines.map((line) => line.split(' '));
+
+test('a transaction keeps its place among the calls, and none joins it', async () => {
+  await using db = await open(':memory:', { inline });
+  const replies = await Promise.all([
+    db.call('SET', 'lock', 'mine'),
+    db.transaction(commands('INCR n', 'GET lock')),
+    db.call('SET', 'lock', 'x', 'NX'),
+    db.transactionBuffer([['GET', Buffer.from('n')]]),
+    db.transaction([]),
+  ]);
+  assert.deepEqual(replies, ['OK', [1, 'mine'], null, [Buffer.from('1')], []]);
+});
+
+test('an invalid transaction runs nothing, and a failed command rejects', async () => {
+  await using db = await open(':memory:', { inline });
+  await assert.rejects(db.transaction(commands('INCR n', 'GET')), /wrong number of arguments/);
+  await assert.rejects(db.transaction(commands('INCR n', 'exec')), /does not support EXEC/);
+  await assert.rejects(db.transaction([...commands('INCR n'), ['GET', null as never]]), /got null/);
+  await assert.rejects(db.transaction(['INCR', 'n'] as never), /an array of commands/);
+  await assert.rejects(
+    db.transaction(commands('INCR n', 'LPOP n')),
+    (error: Error & { replies: unknown[] }) =>
+      /^WRONGTYPE/.test(error.message) && error.replies[0] === 1,
+  );
+  assert.equal(await db.call('GET', 'n'), '1');
+});
+
+test('a private connection watches and blocks alone, and ends with the database', async () => {
+  await using db = await open(':memory:', { inline, directives: { requirepass: 'secret' } });
+  await db.call('SELECT', 3);
+  const [own, other] = [db.connection(), db.connection()];
+  await own.call('WATCH', 'n');
+  await db.transaction(commands('INCR n'));
+  assert.equal(await own.transaction(commands('INCR n')), null);
+  await own.call('WATCH', 'n');
+  assert.deepEqual(await own.transaction(commands('INCR n')), [2]);
+  const popped = own.call('BLPOP', 'list', 0);
+  await db.call('RPUSH', 'list', 'job');
+  await own.close();
+  assert.deepEqual(await popped, ['list', 'job']);
+  await assert.rejects(own.call('PING'), /connection is closed/);
+  await Promise.all([
+    assert.rejects(other.call('BLPOP', 'list', 0), /database is closed/),
+    db.close(),
+  ]);
+  await assert.rejects(db.connection().call('PING'), /database is closed/);
+});
+
+test('a takeover runs a waiting transaction once, unless it depends on WATCH', async (t) => {
+  const directory = scratchDirectory(t);
+  const code = `const db = await open(directory, { inline: true });
+    console.log('open');
+    while (!/blocked_clients:2/.test(await db.call('INFO', 'clients')));`;
+  await new Application(t, directory, code).line();
+  await using db = await open(directory, { inline });
+  const own = db.connection();
+  await own.call('WATCH', 'n');
+  await db.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
+  const aborted = assert.rejects(own.transaction(commands('INCR n')), /aborted by a restart/);
+  assert.deepEqual(await db.transaction(commands('GET n', 'INCR n')), [null, 1]);
+  await aborted;
+  assert.deepEqual(await own.transaction(commands('INCR n')), [2]);
+});
+
+test('MULTI on the shared connection warns once, and affects no transaction or copy', async (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  await using db = await open(scratchDirectory(t), { inline });
+  await db.call('WATCH', 'a');
+  await db.call('MULTI');
+  assert.equal(await db.call('INCR', 'n'), 'QUEUED');
+  assert.deepEqual(await db.transaction(commands('INCR n')), [1]);
+  const copy = scratchDirectory(t);
+  await db.copy(copy);
+  assert.deepEqual([await db.call('EXEC'), await runOnce(copy, ['GET', 'n'])], [[2], '1']);
+  assert.equal(mock.callCount(), 1);
+  assert.match(String(mock.calls[0].arguments[0]), /Use db\.transaction/);
+});
+
+test('copy does not wait behind BLPOP, and fills a directory without replacing it', async (t) => {
+  await using db = await open(scratchDirectory(t), { inline });
+  await db.call('SET', 'a', 1);
+  const popped = db.call('BLPOP', 'list', 0);
+  const [volume, links] = [scratchDirectory(t), scratchDirectory(t)];
+  fs.mkdirSync(join(volume, 'lost+found'));
+  for (const [name, target] of Object.entries({ link: volume, dangling: join(links, 'new') })) {
+    fs.symlinkSync(target, join(links, name), 'junction');
+    await db.copy(join(links, name));
+  }
+  assert.deepEqual(fs.readdirSync(volume).sort(), ['appendonlydir', 'lost+found']);
+  for (const copy of [volume, join(links, 'new')])
+    assert.equal(await runOnce(copy, ['GET', 'a']), '1');
+  await db.connection().call('RPUSH', 'list', 'job');
+  await popped;
+});
+
+test('copy has every write while the AOF is off, or not yet rewritten', async (t) => {
+  const directives = { appenddirname: 'log', requirepass: 'secret' };
+  await using db = await open(scratchDirectory(t), { inline, directives });
+  for (const state of ['no', 'yes']) {
+    await db.transaction(commands(`CONFIG SET appendonly ${state}`));
+    await db.call('SET', 'state', state);
+    const copy = scratchDirectory(t);
+    await db.copy(copy);
+    assert.equal(await runOnce(copy, ['GET', 'state'], { directives }), state);
+  }
+  await until(async () =>
+    /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/.test(await db.call('INFO')),
+  );
+});
+
+test("a copy of ':memory:' is exact, and is the only data on disk", async (t) => {
+  await using db = await open(':memory:', { inline });
+  const stream = ['XADD s 1 f v', 'XGROUP CREATE s g 0', 'XGROUP CREATECONSUMER s g c'];
+  const state = commands(
+    'XINFO STREAM s FULL',
+    'JSON.GET j',
+    'HPEXPIRETIME h FIELDS 1 f',
+    'ARGET r 5',
+  );
+  const names = fs.readdirSync(db.directory);
+  for (const lines of [
+    stream,
+    ['JSON.SET j $ [1]', 'HSETEX h EX 9999 FIELDS 1 f v', 'ARSET r 5 v'],
+  ]) {
+    await db.transaction(commands(...lines));
+    const directory = scratchDirectory(t);
+    await db.copy(directory);
+    await using copy = await open(directory, { inline });
+    assert.deepEqual(await copy.transaction(state), await db.transaction(state));
+  }
+  assert.deepEqual(fs.readdirSync(db.directory), names);
+});
