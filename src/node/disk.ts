@@ -9,6 +9,13 @@ import { type Done, Failure, failure } from '../platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
 import { NodeFile } from './file.ts';
 import { type HeldFiles, noHeldFiles, type Retries } from './held-files.ts';
+import {
+  deniedCode,
+  syncFlag,
+  syncs,
+  warnIfDirectoriesUnsynced,
+  withDeferredDenials,
+} from './permissions.ts';
 import { Readers } from './readers.ts';
 import { onWindows, processDirectory, type WorkingDirectory } from './working-directory.ts';
 
@@ -19,7 +26,7 @@ const flagsOf: Readonly<Record<OpenHow, number>> = {
   append: O_WRONLY | O_CREAT,
 };
 /** The flags of a written file's second descriptor; see `file.ts`. */
-const appending = O_WRONLY | O_CREAT | O_APPEND;
+const appending = O_WRONLY | O_CREAT | O_APPEND | syncFlag;
 
 /** The mode of new files, before the umask. */
 const fileMode = 0o666;
@@ -40,7 +47,7 @@ export function nodeDisk(
     const failed = attemptVoid(() => fs.renameSync(from, to));
     return readers.vacate(to, failed) ? renameNow(from, to) : failed;
   };
-  return {
+  return withDeferredDenials({
     open(path, how, done) {
       opening.retry<File>((tried) => openFile({ path: at(path), how, readers }, tried), done);
     },
@@ -75,7 +82,7 @@ export function nodeDisk(
     loadTextNow: (path) =>
       opening.retryNow(() => attempt(() => fs.readFileSync(at(path), 'latin1'))),
     replaceTextNow: (path, text) => replaceTextNow({ at, replacing }, path, text),
-  };
+  });
 }
 
 function makeDirectoryNow(path: Buffer, mode: number | undefined): Failure | undefined {
@@ -138,6 +145,10 @@ const unsyncable: ReadonlySet<string> = new Set(['EBADF', 'EINVAL', 'EISDIR', 'E
 /** Converts a directory sync error to a failure, or to undefined if it can be ignored. */
 export function directoryFailure(error: unknown): Failure | undefined {
   const failed = failureOf(error);
+  if (failed.code === deniedCode && syncFlag !== 0) {
+    warnIfDirectoriesUnsynced();
+    return undefined;
+  }
   return unsyncable.has(failed.code) ? undefined : failed;
 }
 
@@ -162,7 +173,7 @@ function syncDirectoryNow(path: Buffer): Failure | undefined {
   }
 }
 
-function withOpen(path: Buffer, flags: string, run: (number: number) => void): void {
+function withOpen(path: Buffer, flags: fs.OpenMode, run: (number: number) => void): void {
   const number = fs.openSync(path, flags, fileMode);
   try {
     run(number);
@@ -180,10 +191,10 @@ function replaceTextNow(
   const target = at(path);
   const temporary = at(join(directory, `${basename(path)}.${process.pid}.tmp`));
   const written = attemptVoid(() => {
-    withOpen(temporary, 'w', (number) => {
+    withOpen(temporary, flagsOf.write | syncFlag, (number) => {
+      keepMode(target, temporary);
       fs.writeFileSync(number, text, 'latin1');
-      keepMode(target, number);
-      fs.fsyncSync(number);
+      syncs.fsyncSync(number);
     });
   });
   const replace = (): Failure | undefined => attemptVoid(() => fs.renameSync(temporary, target));
@@ -196,7 +207,7 @@ function replaceTextNow(
 }
 
 /** Gives the new file the permissions of the file that it replaces. */
-function keepMode(path: Buffer, number: number): void {
+function keepMode(path: Buffer, successor: Buffer): void {
   const before = attempt(() => fs.statSync(path));
-  if (!(before instanceof Failure)) fs.fchmodSync(number, before.mode & 0o7777);
+  if (!(before instanceof Failure)) fs.chmodSync(successor, before.mode & 0o7777);
 }

@@ -9,6 +9,7 @@ import * as fs from 'node:fs';
 import type { File } from '../platform/disk.ts';
 import type { Done, Failure } from '../platform/failure.ts';
 import { attempt, attemptVoid, failureOf } from './failures.ts';
+import { syncs } from './permissions.ts';
 
 type Work = (finished: () => void) => void;
 
@@ -95,19 +96,19 @@ export class NodeFile implements File {
   }
 
   sync(done: Done<undefined>): void {
-    this.#enqueueVoid(done, (then) => fs.fsync(this.#number, then));
+    this.#enqueueVoid(done, (then) => syncs.fsync(this.#number, then));
   }
 
   syncNow(): Failure | undefined {
-    return attemptVoid(() => fs.fsyncSync(this.#number));
+    return attemptVoid(() => syncs.fsyncSync(this.#number));
   }
 
   datasync(done: Done<undefined>): void {
-    this.#enqueueVoid(done, (then) => fs.fdatasync(this.#number, then));
+    this.#enqueueVoid(done, (then) => syncs.fdatasync(this.#number, then));
   }
 
   datasyncNow(): Failure | undefined {
-    return attemptVoid(() => fs.fdatasyncSync(this.#number));
+    return attemptVoid(() => syncs.fdatasyncSync(this.#number));
   }
 
   truncate(sizeBytes: number, done: Done<undefined>): void {

@@ -23,7 +23,8 @@ const lacksFsync =
 /** The flag to add when a file is opened for writing. If it is not 0, skip fsync; see (1). */
 export const syncFlag = lacksFsync ? (fs.constants.O_SYNC ?? writeThrough) : 0;
 
-const skipped = (_number: number, done: fs.NoParamCallback): void => void setImmediate(() => done(null));
+const skipped = (_number: number, done: fs.NoParamCallback): void =>
+  void setImmediate(() => done(null));
 
 /** The functions that sync a file which was opened with `syncFlag`. */
 export const syncs = lacksFsync

@@ -12,6 +12,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { unicodeText } from '../../base/byte-text.ts';
 import { redisVersion } from '../../engine/version.ts';
 import { attempt, attemptVoid } from '../../node/failures.ts';
+import { syncFlag } from '../../node/permissions.ts';
 import { lastIncrement } from '../../persistence/aof/manifest.ts';
 import { logFileOf } from '../../persistence/aof/unlisted-files.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -31,6 +32,7 @@ interface LastRun {
   readonly backup: string;
 }
 
+const pieceBytes = 1024 * 1024;
 const recordName = 'last-run.json';
 const headBytes = 256;
 
@@ -187,9 +189,15 @@ function readPart(path: string, at: number, length: number): Buffer {
 function copySynced(from: string, to: string): void {
   fs.copyFileSync(from, to, fs.constants.COPYFILE_FICLONE);
   fs.chmodSync(to, fs.statSync(to).mode | 0o200);
-  const number = fs.openSync(to, 'r+');
+  const number = fs.openSync(to, fs.constants.O_RDWR | syncFlag);
   try {
-    fs.fsyncSync(number);
+    if (syncFlag === 0) fs.fsyncSync(number);
+    else {
+      // Without fsync, only writing the bytes again makes them durable.
+      for (let at = 0; at < fs.fstatSync(number).size; at += pieceBytes) {
+        fs.writeFileSync(number, readPart(from, at, pieceBytes));
+      }
+    }
   } finally {
     fs.closeSync(number);
   }
