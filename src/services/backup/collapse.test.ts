@@ -6,6 +6,7 @@ import { backupFiles } from './catalog.ts';
 import { collapseWarning } from './collapse.ts';
 import { type BackupFile, changesName, snapshotName } from './names.ts';
 import { filesToPrune } from './retention.ts';
+import { planFor } from './source.ts';
 
 const snapshot = (second: number, stream: string, keys: number, number = 1): string =>
   snapshotName({ atMs: second * 1000, stream: stream.repeat(8), number, keys });
@@ -24,9 +25,14 @@ function warningFor(names: readonly string[], sizeBytes?: number): string {
 
 test('after an empty restart, the last good point is the end of the earlier change log', () => {
   const later = [changes, snapshot(30, 'b', 0), snapshot(40, 'c', 5), snapshot(50, 'd', 0)];
-  assert.match(warningFor([snapshot(10, 'a', 1000), ...later]), /from 1000 to 0 .*--to .*:19Z$/);
+  assert.match(
+    warningFor([snapshot(10, 'a', 1000), ...later]),
+    /from 1000 to 0 .*--to .*:19Z, .*:20Z$/,
+  );
   const young = [snapshot(10, 'a', 0), changes, snapshot(30, 'b', 0)];
-  assert.match(warningFor(young), /collapsed to 0 .*:19Z$/);
+  assert.match(warningFor(young), /collapsed to 0 .*:19Z, /);
+  const whole = planFor(filesOf(young), 20, true);
+  assert.deepEqual('changes' in whole && whole.changes.map(({ name }) => name), [changes]);
   assert.equal(warningFor(young, 100), '');
 });
 

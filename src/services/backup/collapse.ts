@@ -31,10 +31,17 @@ export function collapseWarning(
   const { atMs, keys } = good.snapshot;
   const endSecond = Math.min(lastSecond(good) ?? 0, Math.floor(after.atMs / 1000) - 1);
   const point = secondText(Math.max(Math.floor(atMs / 1000), endSecond));
+  // `--to` alone accepts only a second that the change log covers completely.
+  const end = pointText(good.untilMs);
+  const rest =
+    end === point || end === pointText(after.atMs)
+      ? ''
+      : `, or, with the incomplete last second, starling-backup restore --allow-gaps --to ${end}`;
   return (
     `The key count collapsed ${keys > 0 ? `from ${keys} ` : ''}to ${after.keys} in the snapshot ` +
     `of ${pointText(after.atMs)}. The last good point is ${point}. To restore it, use ${option} ` +
-    point
+    point +
+    rest
   );
 }
 

@@ -180,6 +180,32 @@ test('the number of copies is bounded, and small ones do not displace the full o
   assert.deepEqual(node.keptKeys(), [1000, 3, 4]);
 });
 
+test('REPLICAOF on the wrong server keeps the data, and waits for room to do so', () => {
+  for (const load of ['disabled', 'swapdb', 'flushdb']) {
+    const node = nodeWith(1000, 'no');
+    const { disk } = node.machine;
+    node.ask('CONFIG', 'SET', 'repl-diskless-load', load);
+    disk.quotaBytes = 2000;
+    node.followStranger();
+    node.advance(3000);
+    assert.equal(node.ask('DBSIZE'), 1000);
+    assert.match(node.log, /set previous-data-copies to 0/);
+    disk.quotaBytes = Number.POSITIVE_INFINITY;
+    node.advance(30_000);
+    assert.equal(node.ask('DBSIZE'), 1);
+    assert.deepEqual(node.keptKeys(), [1000]);
+  }
+});
+
+test('a server without persistence writes no copy', () => {
+  const node = nodeWith(1000, 'no');
+  node.ask('CONFIG', 'SET', 'save', '');
+  node.followStranger();
+  node.advance(3000);
+  assert.equal(node.ask('DBSIZE'), 1);
+  assert.deepEqual(node.names(), []);
+});
+
 test('a replica that stops between its sync and its AOF rewrite loads the synced data', () => {
   const node = nodeWith(10, 'yes');
   node.ask('CONFIG', 'SET', 'rdb-key-save-delay', 10_000_000);
